@@ -22,9 +22,12 @@ SHAPES = (CLONE, PROMOTABLE, MIGRATABLE, TICKETED)
 TICKET = "permit"
 CONFIGS = ("any", "builtin", "generated")
 DEVICE_NAMES = ("power", "power2")
-DEVICES = ("plain", "ipmi", "pair", "sbd")
-"""One that reboots; one whose reboot is an off and an on; two in a level, asked at once; sbd."""
-DEVICE_AGENTS = {"ipmi": "fence_ipmilan", "sbd": "fence_sbd"}
+DEVICES = ("plain", "ipmi", "pair", "sbd", "bmc")
+"""One that reboots; one whose reboot is an off and an on; two in a level, asked at once; sbd;
+a slow one like `ipmi`, with the delay for the first node that `init` would give it."""
+BMC_ACTS_MS = 2_000
+BMC_DELAY_MS = 6_000
+DEVICE_AGENTS = {"ipmi": "fence_ipmilan", "bmc": "fence_ipmilan", "sbd": "fence_sbd"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -340,6 +343,8 @@ def _add_devices(configuration: etree._Element, kind: str, hosts: str) -> None:
         _pair(attributes, f"{name}-host-list", "pcmk_host_list", hosts)
         if kind == "pair":
             _pair(attributes, f"{name}-ip", "ip", name)
+        if kind == "bmc":
+            _pair(attributes, f"{name}-delay", "pcmk_delay_base", f"node1:{BMC_DELAY_MS}ms")
         operations = etree.SubElement(device, "operations")
         etree.SubElement(operations, "op", id=f"{name}-monitor", name="monitor", interval="60s")
     if kind == "pair":

@@ -9,6 +9,9 @@ A request once sent is carried out whatever becomes of him who asked. A trouble 
     half       acts, and says that it failed
     wrong      is wired to another machine: that one loses its power, and all is said to be well
 
+A device cannot be reached while the network switch is down, nor for a machine that is unplugged.
+The agent then tries again by itself, so its request may arrive long after it was started.
+
 sbd is no power switch. It leaves a message on a shared disk and reports success, whether or not
 the target's sbd still runs to read it. That is how it is meant to work, so it excuses nothing.
 """
@@ -22,9 +25,13 @@ from paceline.model.operation import FenceOperation, FenceResult
 from paceline.model.status import OperationOutcome
 from paceline.sim.chance import Chance
 from paceline.sim.clock import MS, Clock
+from paceline.sim.faults import RETRY_GAPS_MS
 
 SENT_US = 60_000
 """How long an agent needs until its request is with the device."""
+QUESTIONS = ("status", "monitor", "list", "metadata")
+ANSWERING_MS = (50, 300)
+"""The shortest and the longest time that a healthy device needs to answer a question."""
 
 
 class Power(Protocol):
@@ -56,6 +63,13 @@ class LedgerEntry:
     acted_us: int = 0
     said_us: int = 0
     said: str = ""
+    was_unreachable: bool = False
+    was_troubled: bool = False
+
+    @property
+    def has_had_trouble(self) -> bool:
+        """Whether the request has ended, and met a device that was not well."""
+        return bool(self.said) and (self.was_unreachable or self.was_troubled)
 
 
 class FenceDevices:
@@ -69,10 +83,17 @@ class FenceDevices:
         self.trouble = ""
         self.switching_ms = (200, 3_000)
         """The shortest and the longest time that a healthy device needs to act."""
+        self.outage_ends_us = 0
+        """Until then the network switch is down."""
+        self.unplugged: set[NodeName] = set()
+        """The machines whose BMCs have lost power with them."""
+        self.retry_gaps_ms = RETRY_GAPS_MS["ipmitool"]
         self.ledger: list[LedgerEntry] = []
         self.lied_about: set[NodeName] = set()
         """Nodes that were said to be off, and were not; until they lose power, or are seen."""
         self.on_lie: Callable[[NodeName], None] = lambda node: None
+        self.on_off: Callable[[LedgerEntry], None] = lambda command: None
+        """Called when a command has cut the power of its target."""
         self.runs_sbd: Callable[[NodeName], bool] | None = None
         """Set where the device is sbd: whether a node would read a message."""
 
@@ -88,40 +109,64 @@ class FenceDevices:
             self._clock.now_us, str(operation.device), executor, operation.task, operation.target
         )
         self.ledger.append(entry)
-        trouble = self.trouble
-        acts_us = SENT_US + self._chance.between(*self.switching_ms) * MS
-        if trouble == "slow":
-            acts_us += self._chance.between(5_000, 40_000) * MS
-        answers_us = acts_us + self._chance.between(20, 1_000) * MS
-        if trouble == "late":
-            answers_us += self._chance.between(15_000, 60_000) * MS
-        limit_us = operation.timeout_ms * MS
-        if trouble == "dead":
-            answers_us = limit_us + 1
 
-        def send() -> None:
-            if is_alive() and trouble == "wrong" and operation.task in ("off", "reboot"):
-                self._clock.after_us(acts_us - SENT_US, lambda: self._hit_another(entry))
-            elif is_alive() and trouble not in ("fail", "dead"):
-                self._clock.after_us(acts_us - SENT_US, lambda: self._act(entry))
+        def end(said: str) -> None:
+            if not entry.said:
+                entry.said_us, entry.said = self._clock.now_us, said
+                report(self._result(operation, entry))
+
+        def try_to_send(gaps_ms: tuple[int, ...]) -> None:
+            if entry.said or not is_alive():
+                return
+            if self._is_reachable(entry):
+                self._receive(entry, end)
+                return
+            entry.was_unreachable = True
+            if len(gaps_ms) > 1:
+                self._clock.after_ms(gaps_ms[0], lambda: try_to_send(gaps_ms[1:]))
+            else:
+                self._clock.after_ms(sum(gaps_ms), lambda: end("failed"))
+
+        self._clock.after_us(SENT_US, lambda: try_to_send(self.retry_gaps_ms))
+        self._clock.after_ms(operation.timeout_ms, lambda: end("timed out"))
+
+    def _is_reachable(self, entry: LedgerEntry) -> bool:
+        if entry.task == "metadata" or self.runs_sbd is not None:
+            return True
+        return self._clock.now_us >= self.outage_ends_us and entry.target not in self.unplugged
+
+    def _receive(self, entry: LedgerEntry, end: Callable[[str], None]) -> None:
+        """The device has the request: it acts on it, whatever becomes of the agent."""
+        trouble, is_question = self.trouble, entry.task in QUESTIONS
+        entry.was_troubled = bool(trouble)
+        if trouble == "dead":
+            return
+        acts_ms = self._chance.between(*(ANSWERING_MS if is_question else self.switching_ms))
+        if trouble == "slow":
+            acts_ms += self._chance.between(5_000, 40_000)
+        answers_ms = acts_ms + (0 if is_question else self._chance.between(20, 1_000))
+        if trouble == "late":
+            answers_ms += self._chance.between(15_000, 60_000)
+        if trouble == "wrong" and entry.task in ("off", "reboot"):
+            self._clock.after_ms(acts_ms, lambda: self._hit_another(entry))
+        elif trouble != "fail" and not is_question:
+            self._clock.after_ms(acts_ms, lambda: self._act(entry))
 
         def answer() -> None:
-            timed_out = answers_us > limit_us
-            ok = not timed_out and trouble not in ("fail", "half", "dead") and self._is_done(entry)
-            entry.said_us = self._clock.now_us
-            entry.said = "ok" if ok else "timed out" if timed_out else "failed"
-            outcome = OperationOutcome.TIMED_OUT if timed_out else OperationOutcome.DONE
-            report(
-                FenceResult(
-                    operation_id=operation.operation_id,
-                    outcome=outcome,
-                    rc=self._exit_status(entry) if ok else 1,
-                    exit_reason="" if ok else "the simulator's device failed",
-                )
-            )
+            is_done = is_question or (entry.acted_us > 0 and trouble != "half")
+            end("ok" if is_done and trouble != "fail" else "failed")
 
-        self._clock.after_us(SENT_US, send)
-        self._clock.after_us(min(answers_us, limit_us), answer)
+        self._clock.after_ms(answers_ms, answer)
+
+    def _result(self, operation: FenceOperation, entry: LedgerEntry) -> FenceResult:
+        is_late = entry.said == "timed out"
+        return FenceResult(
+            operation_id=operation.operation_id,
+            outcome=OperationOutcome.TIMED_OUT if is_late else OperationOutcome.DONE,
+            rc=self._exit_status(entry) if entry.said == "ok" else 1,
+            exit_reason="" if entry.said == "ok" else "the simulator's device failed",
+            exec_ms=(entry.said_us - entry.asked_us) // MS,
+        )
 
     def has_said_off(self, target: NodeName, since_us: int) -> bool:
         """Say whether a device said, at this moment or later, that it cut the power of a node."""
@@ -156,6 +201,7 @@ class FenceDevices:
         if entry.task in ("off", "reboot"):
             entry.acted_us = self._clock.now_us
             machine.power_off(f"fenced by {entry.executor}")
+            self.on_off(entry)
         if entry.task in ("on", "reboot"):
             entry.acted_us = self._clock.now_us
             machine.power_on()
@@ -167,9 +213,6 @@ class FenceDevices:
         entry.acted_us = self._clock.now_us
         self.note_reported_off(entry.target)
         self._machines[self._chance.pick(others)].power_off(f"hit instead of {entry.target}")
-
-    def _is_done(self, entry: LedgerEntry) -> bool:
-        return entry.acted_us > 0 or entry.task in ("status", "monitor", "list", "metadata")
 
     def _exit_status(self, entry: LedgerEntry) -> int:
         """Return 0, or 2 where a status asks for a machine that is off."""

@@ -57,6 +57,8 @@ SWARM_KINDS: dict[str, int] = {
     "cut-and-stop": 6,
     "wrong-clock": 8,
     "run-full": 6,
+    "switch": 14,
+    "unplug": 8,
 }
 """These are drawn only where they are named: by a swarm run, or with `--faults`."""
 COMMAND_KINDS: dict[str, int] = {"rebuild": 8, "stale-start": 8}
@@ -80,6 +82,17 @@ STRETCHED_MS_MAX = 50_000
 ABSENCE_MS = 60_000
 HOUR_MS = 3_600_000
 DEVICE_TROUBLES = ("fail", "dead", "slow", "late", "half")
+OUTAGE_MS_MAX = 90_000
+RETRY_GAPS_MS = {
+    "ipmitool": (2_000, 3_000, 4_000, 5_000, 6_000),
+    "tcp": (1_000, 2_000, 4_000, 8_000, 16_000, 32_000, 64_000),
+    "no-route": (),
+}
+"""How long a fence agent waits after each try that gets no answer, before it tries again or fails.
+
+ipmitool waits a second longer each time, and Linux doubles the wait for a TCP connection. Without
+a route, as when the switch takes the carrier away, an agent fails at once.
+"""
 AMBUSHES = ("crash", "cut", "kill-daemon", "freeze-daemon", "freeze", "kill-corosync")
 """What falls on a node within a few milliseconds after the next ring is formed."""
 TASKS = ("start", "stop", "monitor")
@@ -211,6 +224,11 @@ def _draw(chance: Chance, kind: str, at_ms: int, nodes: int) -> Fault:
             return Fault(at_ms, kind, one, 0, chance.pick(["a", "b", "c", "d"]))
         case "device":
             return Fault(at_ms, kind, (), 3 * fault_ms, chance.pick(list(DEVICE_TROUBLES)))
+        case "switch":
+            outage_ms = chance.between(1_000, OUTAGE_MS_MAX)
+            return Fault(at_ms, kind, (), outage_ms, chance.pick(list(RETRY_GAPS_MS)))
+        case "unplug":
+            return Fault(at_ms, kind, one, 20_000 + fault_ms, chance.pick(list(RETRY_GAPS_MS)))
         case "ambush":
             return Fault(at_ms, kind, one, fault_ms, chance.pick(list(AMBUSHES)))
         case "qdevice-down":

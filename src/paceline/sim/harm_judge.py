@@ -42,7 +42,7 @@ HARMLESS = frozenset({
 """These faults are no reason. A daemon that stays away beyond its grace time is one."""
 SEEN_BY_EFFECT = frozenset({
     "agent", "role-agent", "remote-agent", "crash", "power-all", "shutdown", "cold-start", "clock",
-    "wrong-clock", "ticket", "commands", "add-node", "remove-node", "service-dies",
+    "wrong-clock", "ticket", "commands", "add-node", "remove-node", "service-dies", "unplug",
 })  # fmt: skip
 """These count by what comes of them: a failed operation, a machine that is down, a request."""
 CLEAN = frozenset({"shutdown", "cold-start", "slow-stop", "commands"})
@@ -438,6 +438,17 @@ class HarmJudge:
             is_needed = target not in self._nodes or self._has_reason(target)
         if not is_needed:
             self._accuse("N2", target, f"needless fencing: {how}")
+
+    def has_rested_since(self, since_us: int) -> bool:
+        """Say whether the cluster has been at rest after a moment."""
+        return bool(self._rests_after(since_us))
+
+    def is_sound(self, machine: Machine) -> bool:
+        """Say whether a node is up and free of faults, and no failure asks for its fencing."""
+        self._look()
+        has_failed = self._failed_stops.get(machine.name) == machine.boots
+        is_up = self._fence_reason_us.get(machine.name, 0) < self._clock.now_us
+        return is_up and not has_failed and not self._ledger.asks_for_fencing
 
     def _has_reason(self, node: NodeName) -> bool:
         """Say whether there is a reason to fence a cluster node."""

@@ -24,7 +24,7 @@ EVERYTHING_PERCENT = 8
 GENERATED_PERCENT = 30
 REMOTE_PERCENT = 15
 NODES = [(2, 38), (3, 54), (4, 4), (5, 4)]
-FENCING = [("plain", 44), ("ipmi", 4), ("pair", 4), ("sbd", 24), ("watchdogs", 24)]
+FENCING = [("plain", 28), ("bmc", 16), ("ipmi", 4), ("pair", 4), ("sbd", 24), ("watchdogs", 24)]
 FAVOURED = {"kill-daemon": 40, "kill-daemons": 12, "shutdown": 55, "cut": 35}
 """Everyday events, with weights that put one of them into most runs."""
 DISARMING = ("cold-start", "cut-and-stop")

@@ -23,6 +23,7 @@ from paceline.replica.requests import (
 from paceline.sim.agents import AgentHost, Trouble
 from paceline.sim.chance import Chance
 from paceline.sim.cibs import (
+    BMC_ACTS_MS,
     TICKET,
     TICKETED,
     draw_options,
@@ -35,7 +36,15 @@ from paceline.sim.clock import MS, Clock
 from paceline.sim.daemon import TOKEN_MS, Daemon, ReplicaMaker
 from paceline.sim.devices import FenceDevices, Power
 from paceline.sim.engine import SimulatedEngine
-from paceline.sim.faults import QDEVICE_KINDS, REMOTE_KINDS, Fault, draw_faults, with_long_absence
+from paceline.sim.faults import (
+    QDEVICE_KINDS,
+    REMOTE_KINDS,
+    RETRY_GAPS_MS,
+    Fault,
+    draw_faults,
+    with_long_absence,
+)
+from paceline.sim.fencing_judge import FencingJudge
 from paceline.sim.generated import aim_faults, generate
 from paceline.sim.harm_judge import HarmJudge
 from paceline.sim.invariants import OFF_TASKS, Judge, Violation
@@ -221,6 +230,11 @@ class World:
             self.devices.runs_sbd = lambda name: (
                 name in self._by_name and self._by_name[name].runs_sbd
             )
+        if options.devices == "bmc":
+            self.devices.switching_ms = (BMC_ACTS_MS, BMC_ACTS_MS)
+        self._fencing_judge = FencingJudge(
+            self.clock, self.engine, self.devices, self.harm, self.judge, self._by_name
+        )
         self.judge.node_count = count
         self.judge.has_watchdogs = options.has_watchdogs
         self.devices.on_lie = self.services.lie_about
@@ -282,6 +296,7 @@ class World:
     def _look(self, machine: Machine, event: Event, effects: tuple[Effect, ...]) -> None:
         self.judge.saw_event(machine, event, effects)
         self.harm.saw_event(machine, event, effects)
+        self._fencing_judge.saw_event(machine, event, effects)
 
     def _equip(self, agents: AgentHost) -> None:
         agents.locate = self._locate
@@ -378,7 +393,8 @@ class World:
         self.engine.on_ring.clear()
         self.engine.heal()
         self._races = 0
-        self.devices.trouble = ""
+        self.devices.trouble, self.devices.outage_ends_us = "", 0
+        self.devices.unplugged.clear()
         self.services.homes.clear()
         self.services.are_stops_slow = False
         self._interrupts.clear()
@@ -490,7 +506,7 @@ class World:
             changes=len(changes),
             acknowledged=sum(c.outcome is Outcome.ACKNOWLEDGED for c in changes),
             starts=sum(w.what == "start" for w in self.services.witnessed),
-            fencings=len(self.devices.ledger),
+            fencings=sum(each.task in OFF_TASKS for each in self.devices.ledger),
             one_sided=self.engine.one_sided,
             plans=self.planner.computed,
             options=self.options,
@@ -559,6 +575,10 @@ class World:
             case "cut":
                 self.engine.cut([frozenset(NodeId(n) for n in fault.nodes)])
                 self._later(fault, self.engine.heal, "network healed")
+            case "switch":
+                self.begin_switch_outage(fault)
+            case "unplug":
+                self.unplug(fault, machines[0])
             case "crash" | "power-all":
                 for machine in machines:
                     machine.power_off(fault.kind)
@@ -607,6 +627,28 @@ class World:
                     )
             case _:
                 self._do_to_parts(fault, machines)
+
+    def begin_switch_outage(self, fault: Fault) -> None:
+        """Cut every node off from the others and from the fence devices."""
+        devices, ends_us = self.devices, self.clock.now_us + fault.lasts_ms * MS
+        devices.retry_gaps_ms = RETRY_GAPS_MS[fault.detail]
+        devices.outage_ends_us = max(devices.outage_ends_us, ends_us)
+        self.engine.cut([frozenset({machine.node_id}) for machine in self.machines])
+
+        def end() -> None:
+            if devices.outage_ends_us <= ends_us:
+                self.trace.tell("", "the switch is back")
+                self.engine.heal()
+
+        self._later(fault, end)
+
+    def unplug(self, fault: Fault, machine: Machine) -> None:
+        """Take the power from a machine and from its BMC."""
+        self.devices.retry_gaps_ms = RETRY_GAPS_MS[fault.detail]
+        self.devices.unplugged.add(machine.name)
+        machine.power_off("unplugged")
+        self._later(fault, partial(self.devices.unplugged.discard, machine.name))
+        self._later(fault, machine.power_on)
 
     def _drop_daemon(self, machine: Machine) -> None:
         """Kill a daemon that comes back only when a person starts it."""

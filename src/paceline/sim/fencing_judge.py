@@ -1,0 +1,114 @@
+"""Rules N5 to N7: a fencing belongs to one incident, and leaves a survivor.
+
+The harm judge asks whether a fencing had a reason at all. This one looks at its timing: at who
+sent which command to a device when, and at where the nodes were at that moment.
+"""
+
+from collections.abc import Mapping
+
+from paceline.model.identifiers import NodeName
+from paceline.model.operation import FenceOperation
+from paceline.replica.effects import Effect, ExecuteFence, Note
+from paceline.replica.events import Event, Submitted
+from paceline.replica.requests import FenceNode
+from paceline.sim.cibs import BMC_DELAY_MS
+from paceline.sim.clock import MS, Clock
+from paceline.sim.devices import FenceDevices, LedgerEntry
+from paceline.sim.engine import SimulatedEngine
+from paceline.sim.harm_judge import HarmJudge
+from paceline.sim.invariants import OFF_TASKS, Judge
+from paceline.sim.machine import Machine
+
+REJOINED_MS = 3_000
+"""After this time in one ring, the daemons have agreed on a view."""
+COMMAND_MS_MAX = BMC_DELAY_MS + 2_000
+"""The longest delay that a run configures, and the time to ask a healthy device a question."""
+BY_HAND_MS = 600_000
+"""A request by hand may go from node to node for so long, each with its timeouts."""
+
+
+class FencingJudge:
+    """Checks each command to a fence device."""
+
+    def __init__(
+        self,
+        clock: Clock,
+        engine: SimulatedEngine,
+        devices: FenceDevices,
+        harm: HarmJudge,
+        judge: Judge,
+        machines: Mapping[NodeName, Machine],
+    ) -> None:
+        """Begin to watch; `machines` are the cluster's nodes at any time."""
+        self._clock, self._engine, self._devices = clock, engine, devices
+        self._harm, self._judge, self._machines = harm, judge, machines
+        self._requested_us: dict[NodeName, int] = {}
+        """When an administrator last asked to fence each node."""
+        self._began: dict[NodeName, tuple[int, object]] = {}
+        """When each node last began a fencing that has sent no command, and in which ring."""
+        devices.on_off = self._check_survivor
+
+    def saw_event(self, machine: Machine, event: Event, effects: tuple[Effect, ...]) -> None:
+        """Note requests by hand, and check each command."""
+        if isinstance(event, Submitted) and isinstance(event.request, FenceNode):
+            self._requested_us[event.request.target] = self._clock.now_us
+        for effect in effects:
+            if isinstance(effect, Note) and effect.code == "fencing-began":
+                self._began[machine.name] = (self._clock.now_us, self._ring_of(machine))
+            elif isinstance(effect, ExecuteFence) and effect.operation.task in OFF_TASKS:
+                self._check_command(machine, effect.operation)
+
+    def _check_command(self, executor: Machine, operation: FenceOperation) -> None:
+        target = self._machines.get(operation.target)
+        began_us, ring = self._began.pop(executor.name, (0, None))
+        if target is None or self._is_requested(target.name):
+            return
+        if self._has_rejoined(executor, target):
+            self._judge.accuse("N6", target.name, f"fenced by {executor.name} after it rejoined")
+        is_undisturbed = ring is self._ring_of(executor) and self._harm.is_sound(executor)
+        waited_ms = (self._clock.now_us - began_us) // MS
+        if is_undisturbed and waited_ms > COMMAND_MS_MAX and self._has_only_old_failures():
+            what = f"waited {waited_ms} ms to fence {target.name} with a device that works"
+            self._judge.accuse("N7", executor.name, what)
+
+    def _ring_of(self, machine: Machine) -> object:
+        return self._engine.nodes[machine.node_id].ring
+
+    def _is_requested(self, target: NodeName) -> bool:
+        requested_us = self._requested_us.get(target)
+        return requested_us is not None and self._clock.now_us < requested_us + BY_HAND_MS * MS
+
+    def _has_rejoined(self, executor: Machine, target: Machine) -> bool:
+        """Say whether the target is back, and nothing can have been recovered without it."""
+        rulebook = self._judge.ledger.of_node(executor.name)
+        waits_for_fencing = rulebook.no_quorum_policy != "ignore" and all(
+            rulebook.rules_of(name).requires not in ("quorum", "nothing")
+            for name in rulebook.service_names
+        )
+        is_back = self._engine.together_us(executor.node_id, target.node_id) > REJOINED_MS * MS
+        return is_back and waits_for_fencing and self._harm.is_sound(target)
+
+    def _has_only_old_failures(self) -> bool:
+        """Say whether a device has had trouble, but not since the cluster was last at rest."""
+        troubles = [each.said_us for each in self._devices.ledger if each.has_had_trouble]
+        return bool(troubles) and self._harm.has_rested_since(max(troubles))
+
+    def _check_survivor(self, command: LedgerEntry) -> None:
+        """N5: a command takes effect after its target has switched its sender off.
+
+        Where the devices answered all the time, that means only that the configured delay is too
+        short for them.
+        """
+        pair = {command.executor, command.target}
+        if len(pair) < 2 or any(map(self._is_requested, pair)):
+            return
+        between = [each for each in self._devices.ledger if {each.executor, each.target} == pair]
+        is_mutual = any(
+            each.target == command.executor
+            and each.task in OFF_TASKS
+            and each.acted_us > command.asked_us
+            for each in between
+        )
+        outages = [each.asked_us for each in between if each.was_unreachable]
+        if is_mutual and outages and not self._harm.has_rested_since(max(outages)):
+            self._judge.accuse("N5", "", f"{' and '.join(sorted(pair))} have fenced each other")
