@@ -73,3 +73,19 @@ def test_failed_attempt_counts_until_the_device_is_started_again() -> None:
     before, after = (status(n2=(row("start", 0, 3, at_ms),)) for at_ms in (1000, 6000))
     assert find(replace(before, fencing=(attempt,)), bans=("n3",)) == FAILED
     assert find(replace(after, fencing=(attempt,)), bans=("n3",)) is None
+
+
+def test_only_a_failed_command_still_counts_after_the_target_has_come_back() -> None:
+    def find_after(task: str, *states: str) -> Unfenceable | None:
+        records = tuple(
+            FencingRecord(
+                target=NodeName("n1"), action="reboot", executor="n2", origin="n2", client="pcs",
+                state=state, completed_ms=5000, exit_reason=f"ipmi: {task} failed after 9.0 s (no)",
+            )
+            for state in states
+        )  # fmt: skip
+        return find(replace(status(n2=STARTED), fencing=records), bans=("n3",))
+
+    assert find_after("status", "failed") == FAILED
+    assert find_after("status", "failed", "cancelled") is None
+    assert find_after("off", "failed", "cancelled") == FAILED

@@ -111,6 +111,10 @@ class Node:
         self.cancelled: list[CancelRecurring] = []
         self.running: dict[str, Operation] = {}
         self.fences: list[FenceOperation] = []
+        self.questions: list[FenceOperation] = []
+        """Each `status` and `monitor` of a fencing; `fences` has all other operations."""
+        self.fence_runs: list[FenceOperation] = []
+        """Both kinds, in their order."""
         self.fence_waits: list[WaitFenceDelay] = []
         self.notes: list[Note] = []
         self.alerts: list[RaiseAlert] = []
@@ -190,6 +194,7 @@ class Bus:
         self.scheduler = scheduler
         self.agent = agent
         self.fence_agent = fence_agent
+        self.answer_question: FenceAgent = lambda operation: 0
         self.quorum_votes = votes or (1 if is_two_node else len(names) // 2 + 1)
         self.is_two_node = is_two_node
         self.device_votes = 0
@@ -359,8 +364,10 @@ class Bus:
                     node.inbox.append(armed)
                 node.fed_until_ms = effect.until_ms
             case ExecuteFence():
-                node.fences.append(effect.operation)
-                rc = self.fence_agent(effect.operation)
+                node.fence_runs.append(effect.operation)
+                is_question = effect.operation.task in ("status", "monitor")
+                (node.questions if is_question else node.fences).append(effect.operation)
+                rc = (self.answer_question if is_question else self.fence_agent)(effect.operation)
                 if rc is not None:
                     self.finish_fence(node.name, effect.operation, rc)
             case ComputePlan():

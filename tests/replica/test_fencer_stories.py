@@ -6,8 +6,11 @@ from replica_bus import Bus
 from replica_stories import DEVICE, configure, options
 from test_real_scheduler_stories import real
 
+from paceline.cib.fencing.devices import order_fencers
+from paceline.cib.parse.document import read_configuration
 from paceline.model.identifiers import NodeName
 from paceline.model.operation import FenceOperation
+from paceline.model.status import FencingRecord
 from paceline.replica.requests import FenceNode, Outcome
 
 NAMES = ("worker1", "worker2", "worker3")
@@ -155,3 +158,20 @@ def test_no_other_member_lets_a_node_in_when_a_person_asks() -> None:
     bus.settle()
     assert bus["worker1"].replies[answer].outcome is Outcome.FAILED
     assert len(bus["worker1"].fences) == before
+
+
+def test_members_take_turns_whatever_failed_in_an_earlier_incident() -> None:
+    configuration = read_configuration(fencing_cluster().replica("worker1").configuration)
+    target, members = NodeName("worker3"), (NodeName("worker1"), NodeName("worker2"))
+
+    def first_after(*attempts: tuple[str, str]) -> str:
+        records = [
+            FencingRecord(target=target, action="off", executor=by, origin=by, client="", state=end)
+            for by, end in attempts
+        ]
+        return order_fencers(configuration, target, (), members, records)[0]
+
+    old = [("worker1", "failed")] * 5
+    assert first_after(*old) == "worker2"
+    assert first_after(*old, ("worker2", "failed")) == "worker1"
+    assert first_after(*old, ("worker2", "cancelled")) == "worker1"

@@ -10,6 +10,7 @@ from paceline.model.identifiers import NodeName
 from paceline.model.operation import FenceOperation
 from paceline.replica.effects import EXIT_STAYS_DOWN
 from paceline.replica.events import Departure, InboxEmpty, LoopStalled
+from paceline.replica.member.fencing.delays import TWO_NODE_DELAY_MS
 from paceline.replica.member.fencing.summary import devices_ms
 from paceline.replica.requests import (
     ConfirmOff,
@@ -108,13 +109,12 @@ def test_higher_of_two_nodes_waits_before_it_shoots_when_no_delay_is_configured(
     assert [wait.delay_ms for wait in bus["worker2"].fence_waits] == [1000]
 
 
-@pytest.mark.parametrize(
-    ("status", "tasks"), [(2, ["status", "reboot"]), (0, ["status"]), (1, ["status"])]
-)
+@pytest.mark.parametrize(("status", "tasks"), [(2, ["reboot"]), (0, []), (1, [])])
 def test_race_delay_ends_only_if_the_device_reports_the_target_off(
     status: int, tasks: list[str]
 ) -> None:
-    bus = two_nodes(fence_agent=lambda x: status if x.task == "status" else None)
+    bus = two_nodes(fence_agent=lambda x: None)
+    bus.answer_question = lambda x: status
     bus.do_waits_last = True
     delay = b'<instance_attributes id="d"><nvpair id="d1" name="pcmk_delay_base" value="9s"/>'
     device = DEVICE.replace(b"</primitive>", delay + b"</instance_attributes></primitive>")
@@ -124,16 +124,17 @@ def test_race_delay_ends_only_if_the_device_reports_the_target_off(
     bus.settle()
     bus.crash("worker1")
     bus.settle()
-    bus.tick(3000)
+    bus.tick(8500)
     assert [each.task for each in bus["worker2"].fences] == tasks
-    bus.tick(9000)
-    assert [each.task for each in bus["worker2"].fences] == ["status", "reboot"]
+    bus.tick(1000)
+    assert [each.task for each in bus["worker2"].fences] == ["reboot"]
     assert bus.replica("worker2").status().nodes[0].is_unclean
 
 
 def test_failed_fencing_is_tried_again_with_growing_delay_and_blocks_recovery() -> None:
     bus = two_nodes(fence_agent=lambda operation: 1)
     bus.is_scheduler_slow = True
+    bus.do_waits_last = True
     before = len(bus["worker2"].executed)
     bus.crash("worker1")
     bus.settle()
@@ -141,7 +142,10 @@ def test_failed_fencing_is_tried_again_with_growing_delay_and_blocks_recovery() 
     for _ in range(3):
         bus.compute("worker2")
         bus.settle()
-        waits = [wait.delay_ms for wait in bus["worker2"].fence_waits]
+        began_ms, tried = bus.now_ms, len(bus["worker2"].fences)
+        while len(bus["worker2"].fences) == tried:
+            bus.tick(500)
+        waits.append(bus.now_ms - began_ms)
     assert waits == [1000, 2000, 3000]
     assert len(bus["worker2"].executed) == before
     assert bus.replica("worker2").status().fencing[-1].state == "failed"
@@ -279,7 +283,7 @@ def test_device_is_asked_for_its_list_when_nothing_says_which_nodes_it_knows() -
     bus.crash("worker1")
     bus.settle()
     bus.tick(5000)
-    assert asked == ["list", "status", "reboot"]
+    assert (asked, bus["worker2"].questions[-1].task) == (["list", "reboot"], "status")
 
 
 def test_failed_fencing_is_not_tried_again_when_the_target_is_back_with_a_new_life() -> None:
@@ -390,6 +394,7 @@ def test_mended_device_is_tried_at_once() -> None:
     document = change.configuration.replace(DEVICE, mended)
     bus.ask("worker2", msgspec.structs.replace(change, configuration=document))
     bus.settle()
+    bus.tick(TWO_NODE_DELAY_MS)
     assert bus.replica("worker2").status().nodes[0].is_fenced
 
 

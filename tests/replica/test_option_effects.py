@@ -511,7 +511,7 @@ def does_either_half_of_a_split_cluster_wait_long(setting):
     cluster.bus.quorum_votes = 1
     cluster.bus.regroup(["worker1"], ["worker2"])
     cluster.wait(2)
-    return 8000 in [wait.delay_ms for name in NODES[:2] for wait in cluster.bus[name].fence_waits]
+    return 8000 in [sum(x.delay_ms for x in cluster.bus[name].fence_waits) for name in NODES[:2]]
 
 
 @shows("fencing", "pcmk_monitor_action", "status", "monitor", "status")
@@ -528,7 +528,9 @@ def what_the_device_is_asked(setting, listed="worker2"):
     cluster.fence_status["list"] = 1
     cluster.configure(A)
     cluster.lose("worker2")
-    return [each.task for each in cluster.fencings()]
+    first, *tasks = (each.task for each in cluster.bus["worker1"].fence_runs)
+    assert first == "status", "a lost node's device is first asked whether it answers"
+    return tasks
 
 
 @shows("fencing", "pcmk_host_map", "worker2:7", ("worker2", None), ("7", None))
@@ -571,11 +573,12 @@ def runs_of_a_failing_device(setting, task):
     cluster._device += pairs("meta_attributes", "power", {"provides": "unfencing"}) * (task == "on")
     cluster.configure(A)
     for node in cluster.bus.nodes.values():
-        node.fences.clear()
+        node.fence_runs.clear()
+    cluster.bus.answer_question = cluster.bus.fence_agent
     cluster.fence_status = {task: 1, "other": 1}
     cluster.ask(FenceNode(target="worker2", client="test", task="reboot" if is_question else task))
-    first = next(node for node in cluster.bus.nodes.values() if node.fences)
-    runs = [each for each in first.fences if each.task in (task, "other")]
+    first = next(node for node in cluster.bus.nodes.values() if node.fence_runs)
+    runs = [each for each in first.fence_runs if each.task in (task, "other")]
     return runs[0].task, runs[0].timeout_ms, len(runs)
 
 

@@ -21,5 +21,5 @@ def test_crashed_node_is_switched_off_and_on_again(devices: str, first: list[str
     )
     result = run_seed(1, options)
     asked = [text.split()[1:3] for _, _, text in result.lines if text.startswith("asks power")]
-    wanted = [[f"{device}:", task] for task in ("off", "on") for device in first]
+    wanted = [[f"{device}:", task] for task in ("status", "off", "on") for device in first]
     assert (asked[: len(wanted)], result.violations) == (wanted, ())

@@ -15,7 +15,7 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.health.node_report import DeviceFault
 from paceline.model.operation import FenceOperation
 from paceline.model.status import ClusterStatus, OperationOutcome
-from paceline.replica.member.fencing.run import STATUS_OFF
+from paceline.replica.member.fencing.summary import STATUS_OFF
 from paceline.replica.member.settings import read_settings
 
 LOOK_S = 15.0

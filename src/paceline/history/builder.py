@@ -25,7 +25,7 @@ from paceline.history.client_outages import (
     Doubted,
     Ended,
 )
-from paceline.history.episode import DONE_WORDS, OpenEpisode, count_actions
+from paceline.history.episode import CANCELLED, DONE_WORDS, OpenEpisode, count_actions
 from paceline.history.pages import Memory, Pages
 from paceline.history.picture import Change, Picture, Tables
 from paceline.history.secrets import KeptConfiguration
@@ -313,6 +313,8 @@ class HistoryBuilder:
         if not problem and (word := DONE_WORDS.get(task)):
             text = f"{resource} was {word} on {node}" if resource else f"{node} was {word}"
             self._tell(word, text, node=node, resource=resource)
+        elif action.kind is ActionKind.FENCE and problem.startswith(CANCELLED):
+            self._tell("fencing-cancelled", f"the fencing of {node} was {problem}", node=node)
         elif action.kind is ActionKind.FENCE and problem != NO_RESULT:
             self._tell("fencing-failed", f"could not {task} {node}: {problem}", node=node)
 
@@ -322,6 +324,8 @@ class HistoryBuilder:
             ended = [each for each in self._fencings if each.target == action.node]
             if not ended:
                 return NO_RESULT
+            if ended[-1].is_cancelled:
+                return CANCELLED + ended[-1].exit_reason
             return "" if ended[-1].state == "done" else ended[-1].exit_reason or "failed"
         results, place = self._tables.results, (action.node, action.resource)
         failure = results.get((*place, f"{action.resource}_last_failure_0"))

@@ -24,6 +24,8 @@ STEPS_MAX, CAUSES_MAX = 10_000, 100
 """A cluster that never comes to rest begins another episode after so many."""
 NAMES_MAX = 3
 """Resources that are named in a deed; the others are counted."""
+CANCELLED = "cancelled: "
+"""Begins the problem of a fencing step that ended because its target came back."""
 DONE_WORDS = {
     FENCE: "fenced", UNFENCE: "unfenced", "start": "started", "stop": "stopped",
     "promote": "promoted", "demote": "demoted", "migrate_from": "migrated",
@@ -217,7 +219,9 @@ def _deeds(steps: Sequence[Step]) -> Iterator[str]:
     together: dict[tuple[str, str], list[str]] = {}
     for step in last.values():
         word = DONE_WORDS[step.task]
-        if not step.resource:
+        if not step.resource and step.problem.startswith(CANCELLED):
+            yield f"cancelled the fencing of {step.node}"
+        elif not step.resource:
             yield f"could not {step.task} {step.node}" if step.problem else f"{word} {step.node}"
         elif step.task != "stop" or step.resource not in running:
             together.setdefault((word, step.node), []).append(step.resource)

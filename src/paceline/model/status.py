@@ -199,7 +199,10 @@ WATCHDOG = "watchdog"
 
 
 class FencingRecord(Struct, frozen=True, gc=False, kw_only=True):
-    """One fencing that was wanted: `state` is pending, done, failed; `device` what did it."""
+    """One fencing that was wanted: `device` is what did it.
+
+    `state` is pending, done, failed, or cancelled: the target came back before a command was sent.
+    """
 
     target: NodeName
     action: str
@@ -215,6 +218,11 @@ class FencingRecord(Struct, frozen=True, gc=False, kw_only=True):
     def delegate(self) -> str:
         """Who did it: the target's own watchdog, or the member that asked the devices."""
         return self.device if self.device == WATCHDOG else self.executor or self.device
+
+    @property
+    def is_cancelled(self) -> bool:
+        """Whether it ended without a command to any device: it neither worked nor failed."""
+        return self.state == "cancelled"
 
     @property
     def is_real(self) -> bool:

@@ -89,6 +89,8 @@ class NodesConfigured(Struct, frozen=True, gc=False, kw_only=True):
 
     cluster_name: str
     nodes: tuple[tuple[NodeId, NodeName], ...]
+    token_ms: int = 0
+    """Corosync's token timeout; 0 if it is not known."""
 
 
 class Submitted(Struct, frozen=True, gc=False, kw_only=True):

@@ -333,6 +333,7 @@ class Replica:
                 self._regroup(self._membership.engine_lost())
             case NodesConfigured():
                 self._membership.nodes_configured(event)
+                self._fencing.nodes_configured(event)
             case Submitted(request=Shutdown()):
                 self._leaving.asked(event)
             case Submitted():
@@ -440,6 +441,7 @@ class Replica:
         tell(
             happened.PlanBegan,
             notes.plan_began,
+            fencing.plan_began,
             progress.plan_began,
             coordinator.plan_began,
             leaving.plan_began,

@@ -840,7 +840,7 @@ class World:
 
     def _node_list(self, ids: Iterable[NodeId]) -> NodesConfigured:
         nodes = tuple((node_id, NodeName(f"node{node_id}")) for node_id in sorted(ids))
-        return NodesConfigured(cluster_name="sim", nodes=nodes)
+        return NodesConfigured(cluster_name="sim", nodes=nodes, token_ms=TOKEN_MS)
 
     def _configure_nodes(self, ids: tuple[NodeId, ...]) -> None:
         """Bring another node list to every Corosync and daemon, as a reload does."""

@@ -26,7 +26,7 @@ def pair(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Nodes]:
 def test_nodes_quorum_and_ring_are_told_at_the_start(pair: Nodes) -> None:
     for node in pair.nodes:
         assert (
-            "NodesConfigured(cluster_name='test', nodes=((1, 'node1'), (2, 'node2')))"
+            "NodesConfigured(cluster_name='test', nodes=((1, 'node1'), (2, 'node2')), token_ms="
             in (node.texts("NodesConfigured")[0])
         )
         pair.wait(lambda node=node: "node_ids=(1, 2)" in "".join(node.texts("RingChanged")[-1:]))

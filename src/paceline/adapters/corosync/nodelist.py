@@ -69,6 +69,7 @@ def read_node_list(cmap: Keys, local: NodeId, host_name: str) -> NodeList:
         configured=NodesConfigured(
             cluster_name=str(cmap.find("totem.cluster_name") or ""),
             nodes=tuple(sorted(nodes.items())),
+            token_ms=token_ms,
         ),
         votes=tuple(sorted(votes.items())),
         device_votes=_number(cmap.find("quorum.device.votes")),

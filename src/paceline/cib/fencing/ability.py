@@ -3,6 +3,7 @@
 This is the one rule behind the problem "cannot be fenced", `foresee` and `--dry-run`.
 """
 
+import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import NamedTuple
@@ -13,6 +14,7 @@ from paceline.model.health.node_report import DeviceFault
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.status import (
     ClusterStatus,
+    FencingRecord,
     HistoryEntry,
     NodeKind,
     NodeStatus,
@@ -129,15 +131,28 @@ def _is_counted(node: NodeStatus, device: str) -> bool:
     return any(name.startswith(f"fail-count-{device}#") for name, _ in node.attributes)
 
 
+def _has_only_failed_questions(record: FencingRecord) -> bool:
+    tasks = set(re.findall(r"(?:^|; )\S+: (\w+) failed after ", record.exit_reason))
+    return record.state == "failed" and bool(tasks) and tasks <= {"status", "monitor"}
+
+
 def _failed_attempts(
     status: ClusterStatus,
     target: str,
     devices: Collection[str],
     started_ms: Mapping[tuple[str, str], int],
 ) -> Iterator[tuple[str, str]]:
-    """An attempt fails only after every device that its executor may use has failed."""
+    """An attempt fails only after every device that its executor may use has failed.
+
+    If the target has come back since, only a failed command still counts. A device that gave no
+    answer was probably cut off with the target, and the device checks report it if that lasts.
+    """
+    is_back = False
     for record in reversed(status.fencing):
         if record.target != target or record.action == "on" or record.state == "pending":
+            continue
+        is_back = is_back or record.is_cancelled
+        if record.is_cancelled or (is_back and _has_only_failed_questions(record)):
             continue
         if record.state != "failed":
             return

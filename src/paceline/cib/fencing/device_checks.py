@@ -4,7 +4,7 @@ A device's monitor runs on one node, which may be the one that the device fences
 nothing about the way from the node that would need the device.
 """
 
-from paceline.cib.fencing.devices import HEURISTICS, SELF_FENCING_AGENTS, FenceDevice, levels_for
+from paceline.cib.fencing.devices import FenceDevice, levels_for
 from paceline.model.configuration import Configuration
 from paceline.model.identifiers import OperationId
 from paceline.model.operation import FenceOperation
@@ -41,16 +41,11 @@ def choose_device_checks(
 
 
 def _question(device: FenceDevice, target: NodeStatus) -> FenceOperation:
-    has_no_power = (
-        device.is_unfencing
-        or device.agent_type in SELF_FENCING_AGENTS
-        or device.agent_type.startswith(HEURISTICS)
-    )
     return FenceOperation(
         operation_id=OperationId(f"check/{device.id}/{target.name}"),
         device=device.id,
         agent_type=device.agent_type,
-        task="monitor" if has_no_power else "status",
+        task="status" if device.switches_power else "monitor",
         target=target.name,
         parameters=device.parameters_for(target.name),
         timeout_ms=TIMEOUT_MS,

@@ -6,7 +6,6 @@ pcmk_TASK_retries, pcmk_host_argument, priority). Source: man pacemaker-fenced.
 """
 
 import re
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from enum import StrEnum
 from functools import reduce
@@ -45,6 +44,7 @@ SELF_FENCING_AGENTS = ("fence_sbd", "external/sbd", "fence_watchdog")
 AT_ONCE = 1
 """How much a device is asked at once, where it does not say (pcmk_action_limit)."""
 _SPECIAL = re.compile(r"pcmk_\w+|priority|provides|stonith-timeout")
+_INCIDENT_ENDS = ("done", "cancelled")
 _PLUG_NAMES = ("port", "plug")
 _ANY_TARGET = ("", "dynamic")
 _NO_FENCING = frozenset(
@@ -116,6 +116,12 @@ class FenceDevice(Struct, frozen=True, gc=False, kw_only=True):
         # Old configurations say `action=off` for what is `pcmk_reboot_action=off` today.
         old = dict(self.parameters).get("action", "")
         return old if task in ("reboot", "off") and old.lower() not in _NO_FENCING else task
+
+    @property
+    def switches_power(self) -> bool:
+        """Say whether it is a device outside the nodes that knows and switches their power."""
+        is_other = self.agent_type in SELF_FENCING_AGENTS or self.agent_type.startswith(HEURISTICS)
+        return not self.is_unfencing and not is_other
 
     @property
     def leaves_off(self) -> bool:
@@ -254,28 +260,24 @@ def order_fencers(
 ) -> tuple[NodeName, ...]:
     """Return which members can fence a node, best first; `members` are in the usual order.
 
-    Who may use no level of its devices is left out. Who failed to fence it comes after who did not:
-    a device may be out of reach from one node only.
+    Who may use no level of its devices is left out. A device may be out of reach from one node
+    only, so the member that failed last comes last. The number of failures does not count: those of
+    an earlier incident must not keep a member from its turn.
     """
-    failures = count_failures(records, target)
+    failed_at = {
+        record.executor: index
+        for index, record in enumerate(records)
+        if record.target == target and record.state == "failed"
+    }
+    ends = (i for i, x in enumerate(records) if x.target == target and x.state in _INCIDENT_ENDS)
+    began_at = max(ends, default=-1)
     devices = read_devices(configuration)
     able = [
         member
         for member in members
         if _levels_of(usable_by(configuration, devices, member), configuration, target, attributes)
     ]
-    return tuple(sorted(able, key=lambda member: failures[member]))
-
-
-def count_failures(records: Sequence[FencingRecord], target: NodeName) -> Counter[str]:
-    """Return how often each member failed to fence a node since that worked last."""
-    failures: Counter[str] = Counter()
-    for record in reversed(records):
-        if record.target == target and record.state != "pending":
-            if record.state != "failed":
-                break
-            failures[record.executor] += 1
-    return failures
+    return tuple(sorted(able, key=lambda member: max(began_at, failed_at.get(member, -1))))
 
 
 def _may_fence(device: FenceDevice, target: NodeName) -> bool:

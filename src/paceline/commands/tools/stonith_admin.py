@@ -159,8 +159,11 @@ def _node(named: str, given: Given, ports: ToolPorts) -> str:
 
 
 def _records(target: str, ports: ToolPorts) -> list[FencingRecord]:
-    """Return the fencings of a node, or of all nodes (`*`), oldest first."""
-    records = status_of(ports.cib.read(), ports.now_ms()).fencing
+    """Return the fencings of a node, or of all nodes (`*`), oldest first.
+
+    Cancelled ones are left out: scripts take whatever is not pending or successful as a failure.
+    """
+    records = [x for x in status_of(ports.cib.read(), ports.now_ms()).fencing if not x.is_cancelled]
     return [each for each in records if target == "*" or is_same_name(each.target, target)]
 
 

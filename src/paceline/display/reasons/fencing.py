@@ -30,6 +30,9 @@ def record_line(record: FencingRecord) -> str:
     on_behalf = f"on behalf of {record.client or 'the cluster'} from {record.origin}"
     if record.state == "pending":
         return f"{by} will {record.action} node {record.target} {on_behalf}"
+    if record.is_cancelled:
+        what = f"cancelled the {record.action} of node {record.target}"
+        return f"{by} {what} at {when}, before any device got the command: {record.exit_reason}"
     word = "was able to" if record.state == "done" else "was NOT able to"
     why = f": {record.exit_reason}" if record.exit_reason else ""
     return f"{by} {word} {record.action} node {record.target} {on_behalf} at {when}{why}"

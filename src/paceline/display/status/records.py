@@ -127,7 +127,7 @@ def failure_record(failure: FailedOperation) -> JsonRecord:
 
 
 def fencing_record(record: FencingRecord) -> JsonRecord:
-    """Return a fencing; its `state` is pending, done or failed."""
+    """Return a fencing; its `state` is pending, done, failed or cancelled."""
     return {
         "target": record.target,
         "action": record.action,

@@ -379,10 +379,12 @@ def add_failures(root: Element, view: StatusView) -> None:
 
 
 def _fencing(root: Element, view: StatusView) -> None:
-    if not view.fencing:
+    # Pacemaker's schema has no status for a cancelled fencing.
+    records = [each for each in view.fencing if not each.is_cancelled]
+    if not records:
         return
     section = _add(root, "fence_history", status="0")
-    for each in view.fencing:
+    for each in records:
         _add(
             section, "fence_event", action=each.action, target=each.target, client=each.client,
             origin=each.origin, status={"done": "success"}.get(each.state, each.state),

@@ -8,7 +8,7 @@ from paceline.foresight.survey.faults import FaultKind, Faults, needs_power_of_t
 from paceline.foresight.survey.ring import Side
 from paceline.foresight.survey.steady import Steady, watchdog_ms
 from paceline.model.plan import PlannedAction
-from paceline.replica.member.fencing.orders import TWO_NODE_DELAY_MS
+from paceline.replica.member.fencing.delays import default_delay_ms
 
 NO_ANSWER_MS = 20_000
 """When fence agents give up on a device that does not answer: their default power_timeout."""
@@ -77,8 +77,8 @@ def _delay_ms(
     """Return the delays of the cluster and of the agents, and the wait of the second of two."""
     members = list(steady.ring.votes)
     rank = members.index(member)
-    is_second = len(members) == 2 and len(side) == 1 and rank > 0 and not level[0].has_delay
-    return TWO_NODE_DELAY_MS * is_second + sum(
+    is_second = len(members) == 2 and len(side) == 1 and rank > 0
+    return default_delay_ms(level[0]) * is_second + sum(
         each.delay_ms(target, rank, len(members))
         + duration_ms_or(dict(each.parameters).get("delay"), 0)
         for each in level

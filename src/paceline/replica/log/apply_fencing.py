@@ -21,6 +21,8 @@ OFF_TASKS = ("off", "reboot")
 """Fencings after which nothing runs on the node, as the others count."""
 WITH_DEVICELESS = 4
 """From this feature level on, a client is told whether a fencing failed for lack of a device."""
+WITH_CANCELLED_FENCING = 6
+"""From this feature level on, a fencing that its target's return has ended stays on record."""
 NO_NODE_ID = NodeId(0)
 """Of a node that Corosync does not know; its own begin with 1 (corosync.conf(5))."""
 
@@ -79,12 +81,23 @@ def _record(
     )
 
 
+def is_cancelled(state: State, view: View, entry: FenceReported) -> bool:
+    """Say whether a fencing goes on record as ended by its target's return, before any command."""
+    is_back = find_present(state, view, entry.target) is not None
+    return entry.is_needless and is_back and state.core.value.level >= WITH_CANCELLED_FENCING
+
+
 def end_fencing(
     state: State, view: View, action: PlannedAction, executor: NodeName, entry: FenceReported
 ) -> list[Happening]:
     """Note how a fencing ended, and what that says of its target; return what happened by it."""
     happened: list[Happening] = []
-    if entry.is_needless:
+    if is_cancelled(state, view, entry):
+        record = _record(state, view, action, executor, "cancelled")
+        state.record_fencing(
+            replace(record, completed_ms=entry.time_ms, exit_reason=entry.exit_reason)
+        )
+    elif entry.is_needless:
         state.drop_pending_fencing(action.node, action.task)
     else:
         happened.append(_tell_end(state, view, action, executor, entry))

@@ -17,6 +17,7 @@ from paceline.replica.log.apply_fencing import (
     end_fencing,
     find_executor,
     find_present,
+    is_cancelled,
     record_pending,
 )
 from paceline.replica.log.apply_results import apply_at_once, doubt_result, put_result
@@ -44,7 +45,7 @@ from paceline.replica.log.happenings import (
     RequestApplied,
     ShutdownReached,
 )
-from paceline.replica.log.interlock import find_predecessor, find_refusal
+from paceline.replica.log.interlock import Limits, find_predecessor, find_refusal
 from paceline.replica.log.plan_run import (
     SHUTDOWN_TASK,
     Eligible,
@@ -111,6 +112,11 @@ class PlanApplier:
     def run(self) -> PlanRun | None:
         """The newest plan of the view."""
         return self._run.value
+
+    @property
+    def limits(self) -> Limits:
+        """How many copies the last plan allowed, in this view or an earlier one."""
+        return self._planned.value.limits if self._planned.value is not None else Limits()
 
     @property
     def is_wanted(self) -> bool:
@@ -450,7 +456,8 @@ class PlanApplier:
         if is_done:
             self._retry_refused()
         else:
-            state.want_plan(f"fencing {entry.target} failed")
+            ended = "was cancelled" if is_cancelled(state, view, entry) else "failed"
+            state.want_plan(f"fencing {entry.target} {ended}")
         return ""
 
     # Results

@@ -42,6 +42,7 @@ class Settings(Struct, frozen=True, gc=False, kw_only=True):
     shutdown_escalation_ms: int
     daemon_grace_ms: int
     fence_timeout_ms: int
+    priority_fencing_delay_ms: int
     watchdog_timeout_ms: int
     """After this time a lost node's watchdog has reset it; 0: nobody counts on watchdogs."""
     format: int
@@ -82,6 +83,7 @@ def _settings_at(sets: tuple[AttributeSet, ...], now_ms: int) -> Settings:
         shutdown_escalation_ms=options.shutdown_escalation_ms,
         daemon_grace_ms=options.daemon_grace_ms,
         fence_timeout_ms=options.fencing_timeout_ms,
+        priority_fencing_delay_ms=max(0, options.fencing_delay_ms),
         watchdog_timeout_ms=options.watchdog_timeout_ms,
         format=max(1, number_or(own_value(sets, FORMAT), 1)),
     )

@@ -1,4 +1,4 @@
-"""All fencings that this member executes, and the delays before them (DESIGN 7)."""
+"""All fencings that this member executes (DESIGN 7)."""
 
 from shlex import quote
 
@@ -7,7 +7,6 @@ from paceline.cib.fencing.agents import Levels, unfencing_levels
 from paceline.cib.fencing.devices import (
     SELF_FENCING_AGENTS,
     FenceDevice,
-    count_failures,
     devices_for,
     levels_for,
     unfencing_level,
@@ -17,28 +16,24 @@ from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import UNFENCED_BY_ATTRIBUTE
 from paceline.replica.effects import Effect, Note
-from paceline.replica.events import FenceDelayOver, FenceFinished
+from paceline.replica.events import FenceDelayOver, FenceFinished, NodesConfigured
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_activations import activations_on
-from paceline.replica.log.apply_fencing import NO_NODE_ID, OFF_TASKS
+from paceline.replica.log.apply_fencing import NO_NODE_ID, OFF_TASKS, find_present
 from paceline.replica.log.entries import AttributesSet, FenceReported, Flight
-from paceline.replica.log.happenings import FlightBegan, ViewEstablished
+from paceline.replica.log.happenings import FlightBegan, PlanBegan, ViewEstablished
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence
 from paceline.replica.log.views import View
+from paceline.replica.member.fencing.incident import Incident
 from paceline.replica.member.fencing.power_on import PowerReturns
-from paceline.replica.member.fencing.run import FenceRun, Life
+from paceline.replica.member.fencing.rejoin import is_termination_requested, may_stay
+from paceline.replica.member.fencing.run import FenceRun
+from paceline.replica.member.fencing.steps import Life
+from paceline.replica.member.fencing.timing import FenceTiming, is_by_hand
 from paceline.replica.member.fencing.watchdog_fencing import excludes_others, why_not_counted
 from paceline.replica.member.outlet import Outlet, Turn
 from paceline.replica.member.settings import Settings, SettingsReader
-
-TWO_NODE_DELAY_MS = 1000
-"""What the higher of two nodes waits where no delay is configured: a double shot gets unlikely.
-
-It should exceed the time that the device needs to take effect; nothing can exclude the rest.
-"""
-BACKOFF_MS = 1000
-BACKOFF_MS_MAX = 60_000
 
 
 class FenceOrders:
@@ -53,6 +48,8 @@ class FenceOrders:
         self._state = log.state
         self._outlet = outlet
         self._settings = settings
+        self._timing = FenceTiming(identity, log, outlet, settings)
+        self._incidents: dict[tuple[NodeName, bool], Incident] = {}
         self._runs: dict[str, FenceRun] = {}
         self._reports: dict[str, tuple[FenceRun, int]] = {}
         self._sent: dict[str, str] = {}
@@ -83,6 +80,8 @@ class FenceOrders:
         old = self._runs.get(flight.ref)
         if flight.ref not in self._reports and (old is None or old.is_waiting):
             self._begin(flight, view)
+        elif old is not None and is_by_hand(flight.action):
+            old.is_for_loss = False
 
     def _leave_off(self, target: NodeName) -> None:
         """Let no earlier reboot switch a node on that is to be off now."""
@@ -98,21 +97,25 @@ class FenceOrders:
         why_no_reset = self._why_no_reset(flight, view, settings)
         is_explained = settings.watchdog_timeout_ms or self._has_left_resources(flight.action)
         self._numbers += 1
+        life = Life(
+            boot_id=row.boot_id if row is not None else "",
+            incarnation=row.incarnation if row is not None else 0,
+            is_over=row is not None and row.presence is Presence.OFF,
+        )
+        is_lost = row is not None and row.presence in (Presence.LOST, Presence.FAILED)
         run = FenceRun(
             flight,
-            Life(
-                boot_id=row.boot_id if row is not None else "",
-                incarnation=row.incarnation if row is not None else 0,
-                is_over=row is not None and row.presence is Presence.OFF,
-            ),
+            life,
             number=self._numbers,
             timeout_ms=settings.fence_timeout_ms,
             target_id=row.node_id if row is not None else None,
             # A test must take the steps that a failover would.
             is_urgent=dict(flight.action.meta).get("client", TEST_CLIENT) == TEST_CLIENT,
+            incident=self._incident_of(flight.action, life),
+            is_for_loss=is_lost and not is_by_hand(flight.action),
             reset_ms=0 if why_no_reset else settings.watchdog_timeout_ms,
             why_no_reset=why_no_reset if is_explained else "",
-            delay_of=lambda device: self._device_delay_ms(flight.action, device),
+            delay_of=lambda device: self._timing.device_delay_ms(flight.action, device),
         )
         self._runs[flight.ref] = run
         began = Note(
@@ -122,19 +125,31 @@ class FenceOrders:
             facts=flight.action.facts,
             position=self._state.core.value.position,
         )
-        levels = self._levels(run)
-        delay_ms = self._delay_ms(flight, levels) + self._patience_ms(flight, view, levels)
-        is_race = self._is_race(flight.action, levels)
-        self._outlet.emit(began, *run.begin(levels, delay_ms=delay_ms, is_race=is_race))
+        self._outlet.emit(began, *self._timing.begin(run, self._levels(run)))
 
-    def _is_race(self, action: PlannedAction, levels: Levels) -> bool:
-        """Say whether a power switch waits only so that a lost node, if it lives, fences first."""
-        first = levels[0][0] if levels and levels[0] else None
-        if first is None or first.is_unfencing or first.agent_type in SELF_FENCING_AGENTS:
-            return False
-        is_delayed = first.has_delay or action.fencing_delay_ms > 0
-        is_first_try = not _is_by_hand(action) and not self._backoff_ms(action.node)
-        return is_delayed and is_first_try and self._is_doubtful(action.node)
+    def _incident_of(self, action: PlannedAction, life: Life) -> Incident:
+        """Return the incident that an attempt belongs to. A request by hand is one of its own."""
+        fresh = Incident(life=life, began_ms=self._outlet.now_ms)
+        if is_by_hand(action):
+            return fresh
+        known = self._incidents.get(_subject(action))
+        if known is None or known.life != life:
+            known = self._incidents[_subject(action)] = fresh
+        return known
+
+    def plan_began(self, _: PlanBegan) -> None:
+        """End the incidents whose fencing the new plan does not want, unless the node is lost."""
+        plan = self._log.plans.run
+        if self._incidents and plan is not None:
+            wanted = {_subject(x) for x in plan.actions.values() if x.kind is ActionKind.FENCE}
+            wanted |= {
+                (x.name, True) for x in self._state.nodes.values() if x.presence is Presence.LOST
+            }
+            self._incidents = {key: x for key, x in self._incidents.items() if key in wanted}
+
+    def nodes_configured(self, event: NodesConfigured) -> None:
+        """Note Corosync's token timeout."""
+        self._timing.token_ms = event.token_ms
 
     def may_shut_out(self, target: NodeName) -> bool:
         """Say whether a node's device may only have shut it out of something, and left it on."""
@@ -162,7 +177,7 @@ class FenceOrders:
         if action.task != "on":
             return levels
         is_running = target == me or row is None or row.node_id == NO_NODE_ID
-        if not is_running and not _is_by_hand(action) and unfencing_level(configuration, target):
+        if not is_running and not is_by_hand(action) and unfencing_level(configuration, target):
             return ()  # Only a person may switch its power on.
         devices = devices_for(configuration, target)
         return unfencing_levels(
@@ -196,9 +211,13 @@ class FenceOrders:
         self._looked_at = document
         effects: list[Effect] = []
         for run in self._runs.values():
-            if run.is_waiting and (levels := self._levels(run)) != run.levels:
-                delay_ms = self._delay_ms(run.flight, levels)
-                effects.extend(run.begin(levels, delay_ms=delay_ms))
+            if (
+                run.is_waiting
+                and run.outcome is None
+                and (levels := self._levels(run)) != run.levels
+            ):
+                run.incident.forget_devices()
+                effects.extend(self._timing.begin(run, levels))
         return tuple(effects)
 
     def _why_no_reset(self, flight: Flight, view: View, settings: Settings) -> str:
@@ -212,52 +231,6 @@ class FenceOrders:
                 f"pcs stonith confirm {quote(flight.action.node)}"
             )
         return why_not_counted(self._state, view, settings, flight.action.node)
-
-    def _delay_ms(self, flight: Flight, levels: Levels) -> int:
-        """Return the sum of the device's and the plan's delays."""
-        action = flight.action
-        if action.task not in OFF_TASKS:
-            return 0
-        first = levels[0][0] if levels and levels[0] else None
-        device_ms = self._device_delay_ms(action, first) if first is not None else 0
-        return device_ms + max(0, action.fencing_delay_ms)
-
-    def _device_delay_ms(self, action: PlannedAction, device: FenceDevice) -> int:
-        """Return a device's own delay, which `stonith_admin --delay=-1` switches off."""
-        if _is_by_hand(action) and action.fencing_delay_ms < 0:
-            return 0
-        return device.delay_ms(action.node, *self._rank())
-
-    def _patience_ms(self, flight: Flight, view: View, levels: Levels) -> int:
-        """Return what is waited after failures, and so that two nodes do not shoot at once.
-
-        Not where a person orders it: they see what came of it, and chose who fences whom.
-        """
-        action = flight.action
-        if _is_by_hand(action):
-            return 0
-        rank, ranks = self._rank()
-        first = levels[0][0] if levels and levels[0] else None
-        is_duel = ranks == 2 and len(view.nodes) == 1 and self._is_doubtful(action.node)
-        is_second = is_duel and rank > 0 and first is not None and not first.has_delay
-        is_shot = action.task in OFF_TASKS
-        return self._backoff_ms(action.node) + TWO_NODE_DELAY_MS * (is_second and is_shot)
-
-    def _rank(self) -> tuple[int, int]:
-        """Return this node's place among all by their ids, and how many there are."""
-        node_ids = sorted(row.node_id for row in self._state.nodes.values())
-        me = self._identity.node_id
-        return (node_ids.index(me) if me in node_ids else 0), len(node_ids)
-
-    def _is_doubtful(self, target: NodeName) -> bool:
-        """Say whether the other may be alive and shoot back: it was cut off, not seen to die."""
-        row = self._state.nodes.get(target)
-        return row is not None and row.presence is Presence.LOST
-
-    def _backoff_ms(self, target: NodeName) -> int:
-        """Return how long to wait after own failures: it doubles with each one in a row."""
-        failures = count_failures(self._state.fencing.value, target)[self._identity.node]
-        return min(BACKOFF_MS_MAX, BACKOFF_MS << min(failures - 1, 10)) if failures else 0
 
     def hear(self, event: FenceDelayOver | FenceFinished) -> None:
         """A delay is over, or a device answered: that is looked at once the inbox is empty.
@@ -285,8 +258,11 @@ class FenceOrders:
         self._outlet.emit(*self._look_at_devices())
         for event in heard:
             self._outlet.emit(*self._go_on_with(event, view, may_go))
-        for run in self._runs.values() if may_go else ():
-            if run.outcome is None and self._is_at_rest(run):
+        for run in self._runs.values():
+            run.is_for_loss &= not is_termination_requested(self._state, run.target)
+            if not may_go:
+                run.hold()
+            elif run.outcome is None and self._is_at_rest(run):
                 self._outlet.emit(*self._begin_or_abandon(run))
         self._outlet.want(Turn.FENCINGS)
 
@@ -310,7 +286,8 @@ class FenceOrders:
             return run.go_on() if unknown is None else run.ask_for_metadata(unknown)
         run.is_paused = False
         run.abandon(why_moot, is_needless=not run.is_committed)
-        text = f"fencing of {run.target} was skipped: {why_moot}"
+        ended = "was not continued" if run.is_committed else "was cancelled"
+        text = f"fencing of {run.target} {ended}: {why_moot}"
         position = self._state.core.value.position
         return (Note(level="notice", code="fencing-needless", message=text, position=position),)
 
@@ -322,8 +299,8 @@ class FenceOrders:
             event.operation_id if isinstance(event, FenceDelayOver) else event.result.operation_id
         )
         for run in self._runs.values():
-            if isinstance(event, FenceFinished) and run.take_power_state(event.result):
-                return ()
+            if (effects := run.take_for_gate(event)) is not None:
+                return effects
             if run.is_waiting_for(name):
                 return self._take(run, event, view, may_go)
         return ()
@@ -363,7 +340,8 @@ class FenceOrders:
         if self._has_booted(run):
             run.was_reset()
         elif run.target in view.nodes:
-            run.abandon(f"{run.target} came back")
+            is_needless = run.is_for_loss and not run.is_committed
+            run.abandon(f"{run.target} came back", is_needless=is_needless)
         elif not excludes_others(view):
             run.abandon("quorum was lost while its watchdog had its time")
         elif not is_direct:
@@ -377,7 +355,7 @@ class FenceOrders:
         return row is not None and row.boot_id != run.life.boot_id
 
     def _why_moot(self, run: FenceRun) -> str:
-        """Say why the life to be fenced is over: a newer one was seen, or the node is off."""
+        """Say why no further command is needed: the target is back, or it is off."""
         row = self._state.nodes.get(run.target)
         if run.flight.action.task not in OFF_TASKS or row is None:
             return ""
@@ -385,6 +363,10 @@ class FenceOrders:
             return f"{run.target} came back"
         if self._is_confirmed(run):
             return f"{run.target} is confirmed off by now"
+        is_back = find_present(self._state, self._log.view, run.target) is not None
+        may_end = is_back and run.is_for_loss and not run.is_half_done
+        if may_end and may_stay(self._state, run.target, self._log.plans.limits):
+            return f"{run.target} rejoined the cluster"
         return ""
 
     def view_established(self, happening: ViewEstablished) -> None:
@@ -394,6 +376,7 @@ class FenceOrders:
         """
         view = happening.view
         self._sent.clear()
+        self._timing.view_established(view)
         for ref, run in list(self._runs.items()):
             if ref not in self._state.flights and (run.is_delayed or not run.is_committed):
                 del self._runs[ref]
@@ -402,12 +385,20 @@ class FenceOrders:
         self._last_view = view.id
         self._outlet.want(Turn.FENCINGS)
 
+    def _end(self, run: FenceRun) -> None:
+        """Count a failed attempt; any other end also ends its incident."""
+        if run.outcome is not None and not run.outcome.is_done and not run.outcome.is_needless:
+            run.incident.failures += 1
+        else:
+            self._incidents.pop(_subject(run.flight.action), None)
+
     def tell_results(self) -> None:
         """Tell how fencings ended, each once in a view until that took effect."""
         view = self._log.own_view(self._identity.node)
         if view is None:
             return
         for ref in [ref for ref, run in self._runs.items() if run.outcome is not None]:
+            self._end(self._runs[ref])
             self._reports[ref] = (self._runs.pop(ref), self._outlet.wall_ms)
         for ref, (run, ended_ms) in list(self._reports.items()):
             if ref not in self._state.flights:
@@ -442,6 +433,6 @@ def _marks_of(run: FenceRun, view: View) -> AttributesSet:
     return AttributesSet(view=view.id, request_id=RequestId(""), node=run.target, values=values)
 
 
-def _is_by_hand(action: PlannedAction) -> bool:
-    """Say whether a person or a tool ordered it, not a plan."""
-    return any(name == "client" for name, _ in action.meta)
+def _subject(action: PlannedAction) -> tuple[NodeName, bool]:
+    """Return what an incident is about: a node, and whether it is to be fenced or unfenced."""
+    return action.node, action.task in OFF_TASKS

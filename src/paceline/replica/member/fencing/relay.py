@@ -11,7 +11,7 @@ from paceline.model.identifiers import NodeName, RequestId
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence
-from paceline.replica.member.fencing.run import Life
+from paceline.replica.member.fencing.steps import Life
 from paceline.replica.member.settings import SettingsReader
 from paceline.replica.requests import FenceNode
 

@@ -1,10 +1,11 @@
 """Fence one node: devices in order until a level's all have confirmed (DESIGN 7).
 
-new --delay--> delayed --over, or the device says that the target is off--> paused
+new --delay--> delayed --over--> paused
 new --no delay--> paused
 paused --it is to switch on, and an agent's metadata is not known--> learning --answer--> paused
 paused --inbox empty, a view and its own Corosync quorate--> asking --can fence--> acting
 acting --ok--> next step;  only late steps are left--> done
+for a lost node, before each level: at the gate --go--> asking;  --skip--> next level
 asking --cannot--> next device;  acting --failed--> again (in its time), else next level
 asking, acting --a device with a delay of its own is next--> delayed
 asking, acting --failed, and no view or the target's life is over by then--> failed
@@ -27,15 +28,24 @@ from paceline.model.operation import FenceOperation, FenceResult
 from paceline.model.status import WATCHDOG, OperationOutcome
 from paceline.model.values.node_name import find_name
 from paceline.replica.effects import Effect, ExecuteFence, Note, WaitFenceDelay
+from paceline.replica.events import FenceDelayOver, FenceFinished
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.entries import Flight
+from paceline.replica.member.fencing.delays import Delays, agent_delay_ms
+from paceline.replica.member.fencing.gate import Gate, Verdict
+from paceline.replica.member.fencing.incident import Incident
+from paceline.replica.member.fencing.level_watch import LevelWatch, question_timeout_ms
 from paceline.replica.member.fencing.power_on import Owed
-from paceline.replica.member.fencing.steps import Step, steps_of, together
-from paceline.replica.member.fencing.summary import account, answer_text, is_success
+from paceline.replica.member.fencing.steps import Life, Step, steps_of, together
+from paceline.replica.member.fencing.summary import (
+    STATUS_OFF,
+    STATUS_ON,
+    account,
+    answer_text,
+    is_success,
+)
 
 _NOT_RUN = (OperationOutcome.NOT_INSTALLED, OperationOutcome.NOT_SUPPORTED)
-STATUS_ON, STATUS_OFF = 0, 2
-"""Exit statuses of an agent's `status`: both say that the device knows the node."""
 
 
 class FenceOutcome(Struct, frozen=True, gc=False, kw_only=True):
@@ -47,17 +57,6 @@ class FenceOutcome(Struct, frozen=True, gc=False, kw_only=True):
     """It failed because no device could be used for the target."""
     device: str = ""
     exit_reason: str = ""
-
-
-class Life(Struct, frozen=True, gc=False, kw_only=True):
-    """Which life of the target is fenced: a confirmation clears only this one.
-
-    `is_over`: the target was off before; people may want such a machine switched all the same.
-    """
-
-    boot_id: str
-    incarnation: int
-    is_over: bool = False
 
 
 class FenceRun:
@@ -72,6 +71,8 @@ class FenceRun:
         timeout_ms: int,
         target_id: NodeId | None = None,
         is_urgent: bool = False,
+        incident: Incident | None = None,
+        is_for_loss: bool = False,
         reset_ms: int = 0,
         why_no_reset: str = "",
         delay_of: Callable[[FenceDevice], int] = lambda _device: 0,
@@ -79,6 +80,7 @@ class FenceRun:
         """Prepare; `begin` says what to do first.
 
         `is_urgent`: services wait for it, not a person (`steps_of`).
+        `is_for_loss`: a plan wants it because the target is lost.
         `delay_of` gives how long a device waits before it switches the target off, in ms.
         `reset_ms`: after this time the target's own watchdog has reset it; 0 where that does not
         count, and `why_no_reset` says why, where people might expect it.
@@ -86,9 +88,12 @@ class FenceRun:
         self.flight = flight
         self.life = life
         self.target: NodeName = flight.action.node
+        self.incident = incident or Incident(life=life, began_ms=0)
+        self.is_for_loss = is_for_loss
         self.is_committed = False
+        """An agent was started with a command, so a device may have received that."""
         self.is_waiting = True
-        """No device was asked for anything yet."""
+        """It can still begin anew: no device was asked for more than whether it answers."""
         self.is_delayed = False
         """A later device waits for its own delay; none is being asked."""
         self.is_paused = False
@@ -107,7 +112,9 @@ class FenceRun:
         self._together: dict[OperationId, FenceResult | None] = {}
         self._task = flight.action.task
         self.levels: Levels = ()
-        self._levels: list[tuple[Step, ...]] = []
+        self._levels: list[tuple[FenceDevice, ...]] = []
+        self._gate: Gate | None = None
+        self._is_at_gate = False
         self._number = number
         self._timeout_ms = timeout_ms
         self._reset_ms = reset_ms
@@ -120,44 +127,64 @@ class FenceRun:
         self._asked: set[str] = set()
         self._asking = ""
         self._questions = 0
-        self._current = self._looking = OperationId("")
+        self._current = OperationId("")
         self._used: list[str] = []
         self._said: list[str] = []
 
-    def begin(self, levels: Levels, *, delay_ms: int, is_race: bool = False) -> tuple[Effect, ...]:
+    def begin(self, levels: Levels, *, delay_ms: int) -> tuple[Effect, ...]:
         """Wait for the delay, if there is one, and then for `go_on`; it holds the first device's.
 
-        With `is_race`, the delay only lets the target win. So the first device is asked meanwhile
-        whether the target is off. It is then fenced at once: that answer confirms nothing.
         While it waits it can begin anew, with other devices and another delay.
         """
-        self.levels = levels
-        self.learning = ""
-        self._levels = [
-            steps_of(level, self._task, is_urgent=self._is_urgent) for level in levels if level
-        ]
+        self.levels, self.learning = levels, ""
+        self._gate, self._is_at_gate = None, False
+        self._levels = [level for level in levels if level]
         self._has_waited = {device.id for level in levels[:1] for device in level[:1]}
         self.is_paused = delay_ms <= 0
-        self._current, self._looking = self._next_id(), OperationId("")
+        self._current = self._next_id()
         if self.is_paused:
             return ()
-        wait = WaitFenceDelay(operation_id=self._current, delay_ms=delay_ms)
-        if not is_race:
-            return (wait,)
-        # A device runs one action at a time, so this one must not outlast the delay.
-        step = Step(device=levels[0][0], task="status")
-        question = replace(self._operation(step, step.task), timeout_ms=delay_ms)
-        self._looking = question.operation_id
-        return wait, ExecuteFence(operation=question)
+        return (WaitFenceDelay(operation_id=self._current, delay_ms=delay_ms),)
 
-    def take_power_state(self, result: FenceResult) -> bool:
-        """Say whether this is the answer to the question during the delay, and act on it."""
-        if result.operation_id != self._looking:
-            return False
-        is_off = result.outcome is OperationOutcome.DONE and result.rc == STATUS_OFF
-        if is_off and self.is_waiting and not self.is_paused:
-            self.is_paused, self._current = True, self._next_id()
-        return True
+    def begin_with_gate(
+        self,
+        levels: Levels,
+        delays: Delays,
+        usual_ms: Callable[[FenceDevice], int],
+        now_ms: Callable[[], int],
+    ) -> tuple[Effect, ...]:
+        """Begin for a lost node: each level gets its command only when the gate allows that.
+
+        `usual_ms` says how long a device normally takes to answer.
+        """
+
+        def question(device: FenceDevice, task: str) -> FenceOperation:
+            operation = self._operation(Step(device=device, task=task), task)
+            command_ms = device.timeout_ms(self._task, self._timeout_ms)
+            limit_ms = question_timeout_ms(device, usual_ms(device), command_ms)
+            return replace(operation, timeout_ms=limit_ms)
+
+        self.begin(levels, delay_ms=0)
+        self._is_at_gate = True
+        watches = [LevelWatch(level, self.incident, question, usual_ms) for level in self._levels]
+        self._gate = Gate(watches, delays, self.incident, next_id=self._next_id, now_ms=now_ms)
+        return self._gate.open()
+
+    def take_for_gate(self, event: FenceDelayOver | FenceFinished) -> tuple[Effect, ...] | None:
+        """Pass an event to the gate; None if it is not the gate's."""
+        effects = self._gate.hear(event) if self._gate and self.outcome is None else None
+        self.is_paused |= effects is not None and self._is_at_gate
+        return effects
+
+    def hold(self) -> None:
+        """This member may not fence now."""
+        if self._gate is not None:
+            self._gate.hold()
+
+    @property
+    def is_half_done(self) -> bool:
+        """Whether a device of the current level has acted, and the others are still to follow."""
+        return bool(self._used)
 
     def is_waiting_for(self, operation_id: str) -> bool:
         """Say whether this answer is the one awaited; late ones are passed over."""
@@ -241,6 +268,8 @@ class FenceRun:
     # Steps
 
     def _next_level(self) -> tuple[Effect, ...]:
+        self._steps, self._used = [], []
+        self._tries = self._spent_ms = 0
         if not self._levels and self._reset_ms:
             return self.await_reset()
         if not self._levels:
@@ -249,9 +278,34 @@ class FenceRun:
             why = ", ".join(filter(None, (nobody, self._why_no_reset)))
             self.abandon(why, is_deviceless=not self._has_run_agent)
             return ()
-        self._steps = list(self._levels.pop(0))
-        self._used = []
-        self._tries = self._spent_ms = 0
+        if self._gate is not None:
+            return self._pass_gate(self._gate)
+        return self._use_level(self._levels.pop(0))
+
+    def _pass_gate(self, gate: Gate) -> tuple[Effect, ...]:
+        """The gate also waits in place of the first device, so that its delay can be cancelled."""
+        first, *others = self._levels[0]
+        own_ms = (
+            0 if first.id in self._has_waited else self._delay_of(first) + agent_delay_ms(first)
+        )
+        verdict, effects = gate.check(own_ms)
+        self._is_at_gate = verdict is Verdict.WAIT
+        if self._is_at_gate:
+            self.is_waiting, self.is_delayed = not self.is_committed, self.is_committed
+            self._current = OperationId("")
+            return effects
+        del self._levels[0]
+        if verdict is Verdict.SKIP:
+            self._said += gate.failures
+            self._has_run_agent = True
+            return (*effects, *self._next_level())
+        self._has_waited.add(first.id)
+        if agent_delay_ms(first):
+            first = replace(first, parameters=tuple(x for x in first.parameters if x[0] != "delay"))
+        return (*effects, *self._use_level((first, *others)))
+
+    def _use_level(self, level: tuple[FenceDevice, ...]) -> tuple[Effect, ...]:
+        self._steps = list(steps_of(level, self._task, is_urgent=self._is_urgent))
         at_once = together(self._steps, self.target)
         return self._act_together(at_once) if at_once else self._next_step()
 

@@ -16,6 +16,17 @@ the board says that the power is off. Of other agents that is not known: some ha
 """
 
 
+class Life(Struct, frozen=True, gc=False, kw_only=True):
+    """Which life of the target is fenced: a confirmation clears only this one.
+
+    `is_over`: the target was off before; people may want such a machine switched all the same.
+    """
+
+    boot_id: str
+    incarnation: int
+    is_over: bool = False
+
+
 class Step(Struct, frozen=True, gc=False, kw_only=True):
     """One thing that a device is to do. An optional one may fail (switching on again).
 

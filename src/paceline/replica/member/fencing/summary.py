@@ -7,6 +7,8 @@ from paceline.model.agents.symptoms import cleaned, explaining_lines, find_sympt
 from paceline.model.operation import FenceResult
 from paceline.model.status import OperationOutcome
 
+STATUS_ON, STATUS_OFF = 0, 2
+"""Exit statuses of an agent's `status`: both say that the device knows the node."""
 SAID_MAX = 8
 """So many of the last answers go on record; the executor's log has all."""
 REASON_CHARACTERS_MAX = 200

@@ -1,0 +1,42 @@
+"""Decide whether a node that was lost and is back still has to be fenced.
+
+A lost node is fenced because nobody knows what runs there. Once it is in the view again, its own
+records say that, and no resource that requires fencing was recovered meanwhile. So nothing is left
+to protect. If there is another reason, such as a failed stop, the next plan fences it for that.
+"""
+
+from paceline.cib.parse.attributes import number_or
+from paceline.model.activation import ActiveRole
+from paceline.model.identifiers import NodeName, base_name
+from paceline.model.values.booleans import parse_flag
+from paceline.replica.log.apply_activations import activations_on
+from paceline.replica.log.interlock import Limits
+from paceline.replica.log.tables import State
+
+DLM_AGENT = "controld"
+"""DLM blocks all locks until a member that it has lost is fenced, even if that member returns."""
+
+
+def may_stay(state: State, node: NodeName, limits: Limits) -> bool:
+    """Say whether the records of a node that is back agree with those of the other nodes.
+
+    They do not if both sides have started or promoted a resource that does not wait for fencing.
+    """
+    for own in activations_on(state, node):
+        if own.agent.agent_type == DLM_AGENT:
+            return False
+        allowance = limits.allowance_of(own.resource)
+        records = state.activations.get(base_name(own.resource)) or ()
+        # The two ends of a live migration are one copy.
+        copies = [each for each in records if not each.is_stranded and not each.migrates_from]
+        promoted = [each for each in copies if each.role is ActiveRole.PROMOTED]
+        is_too_many = allowance.copies is not None and len(copies) > allowance.copies
+        if is_too_many or len(promoted) > allowance.promoted:
+            return False
+    return True
+
+
+def is_termination_requested(state: State, node: NodeName) -> bool:
+    """Say whether a node has the attribute `terminate`, which a merge of partitions can lose."""
+    word = dict(state.attributes.get(node) or ()).get("terminate", "")
+    return parse_flag(word, False) or number_or(word, 0) > 1

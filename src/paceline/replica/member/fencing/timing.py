@@ -1,0 +1,131 @@
+"""Gather from the cluster's state what `delays` needs, and begin a run with the result."""
+
+from paceline.cib.fencing.agents import Levels
+from paceline.cib.fencing.devices import FenceDevice, levels_for
+from paceline.model.identifiers import NodeName, base_name
+from paceline.model.plan import PlannedAction
+from paceline.model.status import OperationOutcome
+from paceline.replica.effects import Effect
+from paceline.replica.identity import Identity
+from paceline.replica.log.apply_fencing import OFF_TASKS
+from paceline.replica.log.log import Log
+from paceline.replica.log.tables import Presence
+from paceline.replica.log.views import View
+from paceline.replica.member.fencing.delays import (
+    Delays,
+    Race,
+    agent_delay_ms,
+    backoff_ms,
+    default_delay_ms,
+    racing_delay_ms,
+    rejoin_ms,
+)
+from paceline.replica.member.fencing.level_watch import question_timeout_ms
+from paceline.replica.member.fencing.run import FenceRun
+from paceline.replica.member.outlet import Outlet
+from paceline.replica.member.settings import SettingsReader
+
+
+class FenceTiming:
+    """When this member's fencings send their commands."""
+
+    def __init__(
+        self, identity: Identity, log: Log, outlet: Outlet, settings: SettingsReader
+    ) -> None:
+        """Begin without a view."""
+        self._identity, self._log, self._state = identity, log, log.state
+        self._outlet, self._settings = outlet, settings
+        self.token_ms = 0
+        """Corosync's token timeout; 0 if it is not known."""
+        self._had_no_quorum = False
+        self._awaited_until_ms: dict[NodeName, int] = {}
+        """The nodes that were still lost when quorum returned, and how long they have to follow."""
+
+    def view_established(self, view: View) -> None:
+        """Note who is missing when quorum returns: after an outage, nodes return one by one."""
+        until = self._awaited_until_ms
+        if view.is_quorate and self._had_no_quorum:
+            end_ms = self._outlet.now_ms + rejoin_ms(self.token_ms)
+            until = dict.fromkeys(self._state.nodes.keys(), end_ms)
+        self._awaited_until_ms = {name: at for name, at in until.items() if self._is_lost(name)}
+        self._had_no_quorum = not view.is_quorate
+
+    def begin(self, run: FenceRun, levels: Levels) -> tuple[Effect, ...]:
+        """Begin a run, or begin it again with other devices."""
+        action = run.flight.action
+        waited_ms = 0 if is_by_hand(action) else backoff_ms(run.incident.failures)
+        if action.task not in OFF_TASKS:
+            return run.begin(levels, delay_ms=waited_ms)
+        first = levels[0][0] if levels and levels[0] else None
+        usual_ms = max(0, action.fencing_delay_ms)
+        usual_ms += self.device_delay_ms(action, first) if first is not None else 0
+        if first is None or is_by_hand(action) or not self._is_lost(run.target):
+            return run.begin(levels, delay_ms=usual_ms + waited_ms)
+        race, rejoining_ms = self._find_race(action, levels), rejoin_ms(self.token_ms)
+        if race is not None and race.has_higher_id:
+            usual_ms += default_delay_ms(first)
+        usual_ms += max(0, self._awaited_until_ms.get(run.target, 0) - self._outlet.now_ms)
+        if not any(device.switches_power for level in levels for device in level):
+            return run.begin(levels, delay_ms=usual_ms + waited_ms)
+        usual_ms += agent_delay_ms(first)
+        delays = Delays(usual_ms=usual_ms, backoff_ms=waited_ms, rejoin_ms=rejoining_ms, race=race)
+        return run.begin_with_gate(levels, delays, self._answer_ms, lambda: self._outlet.now_ms)
+
+    def device_delay_ms(self, action: PlannedAction, device: FenceDevice) -> int:
+        """Return a device's own delay, which `stonith_admin --delay=-1` switches off."""
+        if is_by_hand(action) and action.fencing_delay_ms < 0:
+            return 0
+        return device.delay_ms(action.node, *self._rank())
+
+    def _rank(self) -> tuple[int, int]:
+        """Return this node's place among all by their ids, and how many there are."""
+        node_ids = sorted(row.node_id for row in self._state.nodes.values())
+        me = self._identity.node_id
+        return (node_ids.index(me) if me in node_ids else 0), len(node_ids)
+
+    def _is_lost(self, target: NodeName) -> bool:
+        """Say whether the target may be alive and only cut off."""
+        row = self._state.nodes.get(target)
+        return row is not None and row.presence is Presence.LOST
+
+    def _find_race(self, action: PlannedAction, levels: Levels) -> Race | None:
+        """Return the terms of the race, if the lost target is the only other node."""
+        (rank, ranks), me = self._rank(), self._identity.node
+        configuration, settings = self._settings.whole(), self._settings.read()
+        if ranks != 2 or configuration is None:
+            return None
+        attributes = self._state.attributes.get(me) or ()
+        theirs = levels_for(configuration, me, attributes, executor=action.node)
+        timeouts = (
+            question_timeout_ms(
+                each, self._answer_ms(each), each.timeout_ms(action.task, settings.fence_timeout_ms)
+            )
+            for level in theirs
+            for each in level
+        )
+        return Race(
+            own_ms=racing_delay_ms(levels, action.node, rank),
+            other_ms=racing_delay_ms(theirs, me, 1 - rank),
+            priority_ms=settings.priority_fencing_delay_ms,
+            has_priority_delay=action.fencing_delay_ms > 0,
+            has_higher_id=rank > 0,
+            question_ms=max(timeouts, default=0),
+        )
+
+    def _answer_ms(self, device: FenceDevice) -> int:
+        """Return the shortest time in which a device has passed its start or monitor, or 0."""
+        times = (
+            row.exec_ms
+            for table in self._state.history.values()
+            for row in table.values()
+            if row.agent_type == device.agent_type
+            and base_name(row.resource) == device.id
+            and (row.task == "start" or (row.task == "monitor" and row.interval_ms))
+            and (row.outcome, row.rc) == (OperationOutcome.DONE, 0)
+        )
+        return min(times, default=0)
+
+
+def is_by_hand(action: PlannedAction) -> bool:
+    """Say whether a person or a tool ordered it, not a plan."""
+    return any(name == "client" for name, _ in action.meta)
