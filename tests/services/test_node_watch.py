@@ -96,6 +96,17 @@ def test_errors_in_a_crowd_are_load_only_while_waiting_clients_get_answers(
     assert bool(still.seconds_until_marked(36)) is moves
 
 
+@pytest.mark.parametrize(("crowded_s", "moves"), [(7, True), (15, False)])
+def test_proxy_that_briefly_retries_a_dead_backend_gets_no_further_patience(
+    still, crowded_s, moves
+):
+    still.answer = lambda *_: Answer(outcome=Outcome.ERROR, text="HTTP status 503", status=503)
+    still.traffic = Traffic(reply_age_ms=10, working=30)
+    assert verdict(still.wait(crowded_s)).doubt is Condition.OVERLOADED
+    still.traffic = Traffic(reply_age_ms=10)
+    assert bool(still.seconds_until_marked(10)) is moves
+
+
 def test_clients_are_counted_at_the_port_to_which_the_site_redirects(still):
     still.answer = lambda *_: Answer(outcome=Outcome.NO_ANSWER, destination="https://a:8443")
     asked = [x.ports for _, x in still.wait(6).effects if isinstance(x, AskKernel)]

@@ -15,6 +15,8 @@ EXAMINED_MS = 6_000
 """When all nodes get their route back, one may report that this much later than another."""
 SETTLED_MS = 60_000
 """Load takes some time to follow an address. A move has helped once it has held for this long."""
+LASTING_MS = 8_000
+"""A shorter overload may be a proxy that retries a dead backend, until its own check notices."""
 AVOID_MS_MIN, AVOID_MS_MAX = 120_000, 1_920_000
 """How long a failed node is avoided if it cannot be asked. It doubles if a return there fails."""
 
@@ -36,6 +38,8 @@ class Stay:
     excused_ms: int = 0
     """Until then a failure was not the node's fault, as during a start or in maintenance."""
     overloaded_ms: int | None = None
+    long_overload_ms: int | None = None
+    """The same for an overload that had lasted for `LASTING_MS`."""
     recovered_ms: int | None = None
     """When a trouble last ended by itself."""
     had_route: bool = False
@@ -55,6 +59,8 @@ class Stay:
             if stay.has_served and stay.condition in TROUBLES and condition is Condition.SERVING:
                 stay = replace(stay, recovered_ms=now_ms)
             stay = replace(stay, condition=condition, condition_ms=now_ms)
+        if condition is Condition.OVERLOADED and now_ms - stay.condition_ms >= LASTING_MS:
+            stay = replace(stay, long_overload_ms=now_ms)
         is_excused = condition not in (*TROUBLES, Condition.UNCONFIRMED, Condition.SERVING)
         return replace(
             stay.follow_route(evidence.standing.routes, now_ms),

@@ -144,6 +144,8 @@ def _patience_ms(memory: Memory, finding: Finding, began_ms: int) -> int:
         return at_ms is not None and began_ms - at_ms < SETTLED_MS
 
     is_relapse = is_recent(memory.stay.recovered_ms)
+    has_errors = finding.condition is Condition.ERRORS
+    overloaded_ms = memory.stay.long_overload_ms if has_errors else memory.stay.overloaded_ms
     match finding.condition:
         case Condition.NO_CARRIER:
             return CARRIER_MS
@@ -157,7 +159,7 @@ def _patience_ms(memory: Memory, finding: Finding, began_ms: int) -> int:
             return LOAD_MS - REPLY_MS_MAX  # It has been silent for the rest of that time.
         case _ if finding.may_be_witness and memory.search is None:
             return LOAD_MS  # Any new client within this time clears the active node.
-        case _ if finding.may_be_load or is_recent(memory.stay.overloaded_ms):
+        case _ if finding.may_be_load or is_recent(overloaded_ms):
             return LOAD_MS
         case _:
             return DOUBT_MS if is_relapse else OUTAGE_MS  # It may be shedding load.
