@@ -145,6 +145,7 @@ nav:
           - internals/adr/0021-the-web-certificate.md
           - internals/adr/0022-one-decision-moves-a-service.md
           - internals/adr/0023-a-fencing-belongs-to-one-incident.md
+          - internals/adr/0024-temporary-changes-have-an-owner.md
           - internals/adr/0025-an-upgrade-in-place-is-planned-work.md
       - internals/recipes.md
       - internals/web-ui.md
