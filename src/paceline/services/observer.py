@@ -182,10 +182,11 @@ class Observer:
         lasts_ms = 0 if attention.alarm_ms is None else now_ms - attention.alarm_ms
         urgent_ms = [ms for until_ms, ms in PAUSES_MS if is_alarm and lasts_ms < until_ms]
         matters = bool(standing.holders) or standing.marks.get(self._node) in NETWORK_MARKS
-        # A check that passes shows that this node's network works.
+        # A check that passes shows that this node's network works, but not a gateway's return.
         is_shown = attention.is_checker and not (is_alarm or is_holder) and len(self._links) == 1
-        network_ms = ROUTINE_MS if is_shown else min([NETWORK_MS, *urgent_ms])
         for link in self._links.values():
+            is_rare = is_shown and not (link.hearing and link.hearing.gateway is False)
+            network_ms = ROUTINE_MS if is_rare else min([NETWORK_MS, *urgent_ms])
             if link.has_carrier and (is_alarm or (watched.may_move and matters)):
                 yield AskNetwork(resource=name, address=link.address), network_ms
         for check in watched.checks:
