@@ -296,6 +296,8 @@ def test_more_seeds_pass():
         pytest.param(71564, id="server freezes during a spike"),
         pytest.param(72878, id="gateway lost beside a warm standby that is not ready"),
         pytest.param(73316, id="node joins one that has an old mark and no API service"),
+        pytest.param(80223, id="gateway returns for the checking node alone"),
+        pytest.param(80298, id="port blocked on three warm nodes"),
     ],
 )
 def test_seed_that_found_a_wrong_decision_passes(seed):

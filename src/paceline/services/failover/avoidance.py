@@ -72,9 +72,7 @@ def forgive(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
             excused.add(node)
         else:
             is_drained = now_ms - failure.left_ms >= DRAINED_MS
-            # While the active node is blocked, its own requests prove nothing.
-            is_blocked = memory.stay.condition is Condition.BLOCKED
-            seen = own_sightings(evidence, node, with_holders=not is_blocked)
+            seen = own_sightings(evidence, node, with_holders=not _may_be_blocked(memory))
             if is_drained and any(is_telling(evidence, each) for each in seen):
                 excused.add(node)
             is_open = failure.is_open and (
@@ -89,6 +87,14 @@ def forgive(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
             )
     search = memory.search and replace(memory.search, tried=memory.search.tried - excused)
     return replace(memory, failures=failures, search=search)
+
+
+def _may_be_blocked(memory: Memory) -> bool:
+    """While the active node is blocked, its own requests prove nothing. A new one may be, too."""
+    condition = memory.stay.condition
+    if condition is Condition.UNCONFIRMED and memory.search:
+        condition = memory.search.trouble
+    return condition is Condition.BLOCKED
 
 
 def _is_over(failure: Failure, evidence: Evidence, node: str, now_ms: int) -> bool:
