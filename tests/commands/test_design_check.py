@@ -3,10 +3,13 @@
 import pytest
 from command_line import AGENTS, AgentsInMemory, CommandLine
 
+from paceline.cib.edit.temporary import add_location
 from paceline.cib.parse.document import read_configuration
+from paceline.cib.tree import parse_cib, serialize
 from paceline.commands.request.design import advice_of
 from paceline.foresight.design.check import check_design
 from paceline.foresight.design.software import NodeSoftware, needs_of
+from paceline.model.temporary_change import Owner, Purpose, TemporaryChange
 
 PARAMETERS = {
     "ocf:heartbeat:IPaddr2": "ip cidr_netmask nic",
@@ -266,6 +269,14 @@ def test_software_is_checked_only_where_the_resource_may_run(pcs):
     run(pcs, "constraint location web avoids worker2")
     run(pcs, "constraint location shop rule score=-INFINITY '#uname ne worker2'")
     assert [each.code for each in check(pcs, **nodes).mistakes] == ["no-failover"]
+
+
+def test_a_move_between_two_nodes_is_no_mistake(pcs):
+    run(pcs, VIP, WEB, "resource group add g vip web")
+    root = parse_cib(pcs.cib.document)
+    add_location(root, TemporaryChange(Purpose.MOVE, "g", Owner("n")), "g", "worker1", "-INFINITY")
+    pcs.cib.document = serialize(root)
+    assert check(pcs).mistakes == ()
 
 
 def test_a_program_on_a_mount_of_the_cluster_is_not_expected_on_every_node(pcs):

@@ -3,6 +3,8 @@
 from collections.abc import Mapping
 from types import MappingProxyType
 
+from msgspec.structs import replace
+
 from paceline.foresight.design.constraints import find_no_failover, find_order_cycle
 from paceline.foresight.design.dependencies import find_missing_constraints
 from paceline.foresight.design.members import members_of
@@ -16,6 +18,7 @@ from paceline.foresight.design.settings import (
 )
 from paceline.foresight.design.software import NodeSoftware, find_software_mistakes
 from paceline.model.configuration import Configuration
+from paceline.model.temporary_change import parse_temporary_id
 
 _ALWAYS_CHECKED = (
     "addresses",
@@ -37,7 +40,10 @@ def check_design(
     """Return the design mistakes of a configuration, the certain ones first.
 
     Timeouts are checked for the agents in `advice`, and software on the nodes in `nodes`.
+    The constraint of a running move or restart is no part of the design.
     """
+    lasting = (each for each in configuration.constraints if not parse_temporary_id(each.id))
+    configuration = replace(configuration, constraints=tuple(lasting))
     members = members_of(configuration)
     relations = Relations(configuration, members)
     mistakes = (
