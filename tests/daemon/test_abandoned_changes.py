@@ -1,5 +1,6 @@
 """When the owner of a temporary change counts as gone, and who may make such a change."""
 
+import asyncio
 import os
 import subprocess
 
@@ -7,9 +8,9 @@ import pytest
 
 from paceline.adapters.process.stamps import stamp_of_process
 from paceline.cib.edit.resources import find_resource
-from paceline.cib.edit.temporary import add_stop
+from paceline.cib.edit.temporary import add_stop, find_temporary
 from paceline.cib.tree import parse_cib, serialize
-from paceline.daemon.abandoned_changes import is_gone
+from paceline.daemon.abandoned_changes import AbandonedChanges, is_gone
 from paceline.daemon.permissions import find_refusal
 from paceline.model.status import ClusterStatus, NodeStatus
 from paceline.model.temporary_change import Owner, Purpose, TemporaryChange, parse_temporary_id
@@ -81,3 +82,50 @@ def test_user_may_stop_temporarily_only_what_they_may_disable():
     assert "no permission" in refusal(stopped("db"), RUNNING)
     other = stopped("web").replace(b'"target-role" value="Stopped"', b'"priority" value="1"')
     assert "no permission" in refusal(RUNNING, other)
+
+
+class Cluster:
+    """The driver, its replica and the answerer of a daemon on which only process 1 runs."""
+
+    def __init__(self):
+        self.replica, self.configuration, self.version = self, RUNNING, "1"
+        self.is_idle, self.has_news, self.has_changed = (asyncio.Event() for _ in range(3))
+
+    def stamp_of(self, pid):
+        return OWNER.stamp if pid == 1 else ""
+
+    def status_for_client(self, **_):
+        return ClusterStatus(now_ms=0, is_quorate=True, coordinator="n1", local_node=OWNER.node)
+
+    async def wait_for_whole(self):
+        pass
+
+    async def wait_until(self, is_reached, *, timeout_ms):
+        self.is_idle.set()
+        while not is_reached():
+            await self.has_news.wait()
+            self.has_news.clear()
+
+    async def answer(self, ask, peer):
+        self.configuration, self.version = ask.configuration.encode(), "3"
+        self.has_changed.set()
+        return b'{"ok": true}'
+
+
+def test_idle_daemon_wakes_for_a_change_and_ends_only_that_of_the_dead_command():
+    root, alive = parse_cib(RUNNING), OWNER._replace(pid=1)
+    for owner in (OWNER, alive):
+        add_stop(root, find_resource(root, "web"), TemporaryChange(Purpose.RESTART, "", owner))
+
+    async def run():
+        cluster = Cluster()
+        search = asyncio.ensure_future(AbandonedChanges(cluster, cluster, lambda *_: None).run())
+        await cluster.is_idle.wait()
+        cluster.configuration, cluster.version = serialize(root), "2"
+        cluster.has_news.set()
+        await cluster.has_changed.wait()
+        search.cancel()
+        return cluster.configuration
+
+    left = find_temporary(parse_cib(asyncio.run(asyncio.wait_for(run(), 20))))
+    assert [each.owner for _, each in left] == [alive]

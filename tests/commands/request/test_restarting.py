@@ -5,10 +5,14 @@ from tests.commands.command_line import CommandLine
 from tests.commands.tools.test_crm_resource import CIB
 from tests.commands.tools.tool_bench import Bench, FakeDaemon, FakeStore
 
-from paceline.cib.edit.temporary import end_changes
+from paceline.cib.edit.temporary import end_changes, find_temporary
+from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib, serialize
+from paceline.commands.request.restarting import temporary_stop
 from paceline.commands.tools.crm_resource.tool import crm_resource
 from paceline.model.errors import UnreachableError
+from paceline.model.resource_tree import own_meta, with_inner
+from paceline.model.temporary_change import Owner, Purpose
 from paceline.ports.cib_store import PushOutcome
 
 INSTANCE = b'<primitive id="C" class="ocf" provider="heartbeat" type="Dummy"'
@@ -82,3 +86,21 @@ def test_restart_of_an_instance_keeps_an_existing_ban_from_the_promoted_role() -
     pcs("resource restart C-clone n2")
     assert (pcs.cib.pushes, pcs.text.count("cli-ban-C-clone")) == (2, 1)
     assert ban in pcs.text
+
+
+def test_stop_overrides_the_target_role_of_a_resource_inside() -> None:
+    root = parse_cib(with_meta("target-role", "Started"))
+    temporary_stop("C-clone", "").begin(Owner("n1"), root)
+    roles = {x.id: own_meta(x) for x in with_inner(read_configuration(root).resources)}
+    assert roles["C-clone"] == roles["C"] == {"target-role": "Stopped"}
+
+
+def test_command_ends_neither_its_other_changes_nor_those_of_another_command() -> None:
+    root, stop = parse_cib(CIB), temporary_stop("A", "")
+    ours, theirs = Owner("n1", 1), Owner("n1", 2)
+    stop._replace(purpose=Purpose.DELETE).begin(ours, root)
+    for owner in (ours, theirs):
+        stop.begin(owner, root)
+    stop.end(ours, root)
+    left = [(each.purpose, each.owner) for _, each in find_temporary(root)]
+    assert left == [(Purpose.DELETE, ours), (Purpose.RESTART, theirs)]

@@ -44,6 +44,14 @@ def test_move_lifts_its_constraint_when_the_cluster_does_not_settle() -> None:
     assert "<rsc_location" not in pcs.text
 
 
+def test_move_removes_an_earlier_move_only_if_that_contradicts_it() -> None:
+    for target, stays in (("worker1", True), ("worker2", False), ("", False)):
+        pcs = CommandLine(RUNNING, settles=True)
+        pcs.ok("resource move-with-constraint A worker1")
+        err = pcs(f"resource move A {target} --force")[2]
+        assert ("cli-prefer-A" in pcs.text, "cli-prefer-A" in err) == (stays, not stays), target
+
+
 def test_move_with_a_lifetime_keeps_its_constraint_until_that_ends() -> None:
     pcs = CommandLine(RUNNING, settles=True)
     pcs.ok("resource move A worker1 lifetime=1h")
@@ -217,6 +225,8 @@ def test_delete_stops_a_resource_first_and_keeps_it_when_it_does_not_stop() -> N
     assert status == 1
     assert "Unable to stop: A" in err
     assert '<primitive id="A"' in pcs.text
+    assert 'name="target-role" value="Stopped"' in pcs.text
+    assert "paceline-temporary" not in pcs.text
     assert CommandLine(RUNNING, settles=True)("resource delete A")[0] == 0
 
 
