@@ -100,6 +100,7 @@ class AbandonedChanges:
         line = await self._answerer.answer(ask, Peer(uid=os.getuid(), pid=0, is_trusted=True))
         answer = msgspec.json.decode(line, type=dict[str, object])
         if answer["ok"]:
+            self._refusal = ""
             for each in gone:
                 text = f"ended a temporary change, because its command is gone: {each.describe()}"
                 self._say("notice", "temporary-change-ended", text)

@@ -196,9 +196,24 @@ def test_second_move_is_refused_and_only_a_contradicting_ban_is_removed() -> Non
     with site() as cluster:
         job = hold_in_place(cluster, "pcs resource move site")
         assert "site is being moved by" in cluster.run("pcs resource move site node1").err
+        (constraint,) = job.receipts.added
+        assert "kill that process" in cluster.run(f"pcs constraint delete {constraint}").err
         job.process.kill()
         cluster.wait(5)
         cluster.do("pcs resource ban site node1")
         assert "cli-ban-site-on-node3" in cluster.run("pcs resource move site node3").err
         assert cluster.nodes_of("web") == ["node3"]
         assert cluster.do("pcs constraint --full").count("cli-ban-") == 1
+
+
+def test_standby_of_a_fencing_test_is_apart_from_that_of_a_colleague() -> None:
+    with site() as cluster:
+        job = hold_in_place(cluster, "pcs stonith test node2 --yes --force")
+        cluster.do("pcs cluster cib /root/during.xml", "crm_standby -N node2 -v on")
+        job.process.kill()
+        cluster.wait(5)
+        assert cluster.nodes_of("cache") == ["node1", "node3"]
+        cluster.change("pcs node unstandby node2")
+        events = cluster.events("cache")
+        cluster.change("pcs cluster cib-push /root/during.xml scope=nodes")
+        assert (cluster.events("cache"), len(cluster.nodes_of("cache"))) == (events, 3)

@@ -1,8 +1,9 @@
 """Add, end and protect the elements of temporary changes (`model.temporary_change`).
 
-There are three kinds: a set of meta attributes that stops a resource, a location constraint, and
-an attribute of a node. No other edit sees the first two. So a `disable` during a restart is stored
-beside the restart's stop, and no copy of the configuration brings an ended change back.
+There are four kinds: a set of meta attributes that stops a resource, a location constraint, the
+standby of a fencing test, and a permission that an agent removes when it has used it. No other edit
+sees the first three. So a `disable` during a restart is stored beside the restart's stop, and no
+copy of the configuration brings an ended change back.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -14,7 +15,7 @@ from lxml import etree
 from paceline.cib.edit.constraints import LOCATION, add_constraint
 from paceline.cib.edit.resources import RESOURCE_TAGS
 from paceline.cib.nvsets import add_set, pairs_of, set_plain_attributes, set_values
-from paceline.cib.tree import Element, add_element, get_section, remove
+from paceline.cib.tree import Element, add_element, get_section, nodes, remove
 from paceline.model.temporary_change import PREFIX, Purpose, TemporaryChange, parse_temporary_id
 
 Result = TypeVar("Result")
@@ -24,6 +25,7 @@ _NAMED = f"[starts-with(@id, '{PREFIX}')]"
 _OF_RESOURCES = f"configuration/constraints/{LOCATION}{_NAMED} | "
 _OF_RESOURCES += f"configuration/resources//{META}{_NAMED}"
 _OF_NODES = f"configuration/nodes/node/instance_attributes/nvpair{_NAMED}"
+_STANDBYS = f"configuration/nodes/node/instance_attributes[rule]/nvpair{_NAMED}"
 
 
 def add_stop(root: Element, resource: Element, change: TemporaryChange) -> None:
@@ -92,7 +94,7 @@ def end_changes(root: Element, is_meant: Callable[[TemporaryChange], bool]) -> N
 
 
 def edit_around(root: Element, edit: Callable[[Element], Result]) -> Result:
-    """Make an edit that neither sees, removes nor brings temporary stops and constraints."""
+    """Make an edit that neither sees, removes nor brings what `hide_temporary` takes out."""
     hidden = hide_temporary(root)
     result = edit(root)
     hide_temporary(root)
@@ -101,30 +103,39 @@ def edit_around(root: Element, edit: Callable[[Element], Result]) -> Result:
 
 
 def keep_temporary(root: Element, running: Element) -> None:
-    """Give `root` the temporary stops and constraints of `running`, and no others."""
+    """Give `root` the temporary stops, constraints and standbys of `running`, and no others."""
     hide_temporary(root)
-    _put_back(root, [(_resource_of(x), deepcopy(x)) for x, _ in _find(running, _OF_RESOURCES)])
+    _put_back(root, [(subject, deepcopy(each)) for subject, each in _find_hidden(running)])
 
 
 def hide_temporary(root: Element) -> list[tuple[str, Element]]:
-    """Take out the temporary stops and constraints, and return each with its resource."""
-    found = [(_resource_of(element), element) for element, _ in _find(root, _OF_RESOURCES)]
+    """Take out the temporary stops, constraints and standbys. Return each with its subject."""
+    found = list(_find_hidden(root))
     for _, element in found:
         remove(element)
     return found
 
 
-def _resource_of(element: Element) -> str:
-    return element.get("rsc") or next(element.iterancestors()).get("id", "")
+def _find_hidden(root: Element) -> Iterator[tuple[str, Element]]:
+    """Yield the id of a resource or the name of a node, with each element that edits do not see."""
+    for element, _ in _find(root, _OF_RESOURCES):
+        yield element.get("rsc") or next(element.iterancestors()).get("id", ""), element
+    for pair, _ in _find(root, _STANDBYS):
+        nvset, node, *_outer = pair.iterancestors()
+        yield node.get("uname", ""), nvset
 
 
 def _put_back(root: Element, hidden: Iterable[tuple[str, Element]]) -> None:
-    """A change ends with its resource."""
-    for resource_id, element in hidden:
-        resources = get_section(root, "resources").iter(*RESOURCE_TAGS)
-        resource = next((each for each in resources if each.get("id") == resource_id), None)
-        if resource is not None:
-            (resource if element.tag == META else get_section(root, "constraints")).append(element)
+    """A change ends with its resource or node."""
+    for name, element in hidden:
+        if element.tag in (META, LOCATION):
+            resources = get_section(root, "resources").iter(*RESOURCE_TAGS)
+            subjects = (each for each in resources if each.get("id") == name)
+        else:
+            subjects = (each for each in nodes(root) if each.get("uname") == name)
+        if (subject := next(subjects, None)) is not None:
+            parent = get_section(root, "constraints") if element.tag == LOCATION else subject
+            parent.append(element)
 
 
 def is_plain_stop(element: Element) -> bool:

@@ -20,6 +20,7 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.edit import edit_cib
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
+from paceline.model.temporary_change import parse_temporary_id
 
 
 def remove_constraints(request: Request, ports: Ports) -> Outcome:
@@ -30,6 +31,10 @@ def remove_constraints(request: Request, ports: Ports) -> Outcome:
 
     def change(root: Element) -> str:
         missing = [wanted for wanted in request.arguments if not _remove(request, root, wanted)]
+        for temporary in filter(None, map(parse_temporary_id, missing)):
+            message = f"cannot delete a temporary constraint: {temporary.describe()}"
+            advice = "  It ends with that command. To end it now, interrupt or kill that process."
+            raise refusal("constraint-temporary", message, advice=advice)
         if missing:
             message = f"Unable to find constraints or constraint rules: {quoted_sorted(missing)}"
             raise refusal("constraint-unknown", message)

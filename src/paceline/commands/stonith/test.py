@@ -246,7 +246,7 @@ def _end_standby(request: Request, ports: Ports, name: str, *, problem: str) -> 
         return ""
 
     try:
-        edit_cib(request, ports, change)
+        edit_cib(request, ports, change, sees_temporary=True)
     except (InvalidRequestError, UnreachableError) as error:
         if not problem:
             raise
