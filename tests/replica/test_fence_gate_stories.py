@@ -4,10 +4,17 @@ import pytest
 from replica_plans import fence
 from test_fence_device_stories import NAMES, asked, device, fencing, reply
 
+from paceline.cib.fencing.devices import FenceDevice
 from paceline.model.operation import FenceResult
 from paceline.model.status import OperationOutcome
 from paceline.replica.events import FenceFinished
-from paceline.replica.member.fencing.delays import REJOIN_MS_MIN
+from paceline.replica.member.fencing.delays import (
+    LEAD_MS_MIN,
+    REJOIN_MS_MIN,
+    Delays,
+    Race,
+    racing_delay_ms,
+)
 
 SILENT, LACKS = OperationOutcome.TIMED_OUT, OperationOutcome.NOT_SUPPORTED
 
@@ -118,8 +125,8 @@ def rejoin(bus):
     bus.settle()
 
 
-def cut_off():
-    bus = fencing()
+def cut_off(*devices):
+    bus = fencing(*devices)
     bus.answer_question = lambda _: None
     bus.split(list(NAMES[:2]), [NAMES[2]])
     bus.plan(fence(1, "worker3"))
@@ -140,3 +147,131 @@ def test_command_that_was_sent_bars_the_target_and_is_never_called_cancelled():
     assert states(bus) == ["pending"] and bus.status().nodes[2].is_unclean
     reply(bus, 1)
     assert (asked(bus), states(bus)) == (["power reboot"], ["failed"])
+
+
+def cut_off_with_levels(devices, *levels):
+    """Like `cut_off`, with levels such as "ping,power"; every question is answered."""
+    rows = "".join(
+        f'<fencing-level id="l{index}" index="{index}" target="worker3" devices="{names}"/>'
+        for index, names in enumerate(levels, start=1)
+    )
+    topology = f"</resources><fencing-topology>{rows}</fencing-topology><resources>"
+    bus = fencing(*devices, topology.encode())
+    bus.split(list(NAMES[:2]), [NAMES[2]])
+    bus.plan(fence(1, "worker3"))
+    return bus
+
+
+def test_heuristic_that_has_passed_is_no_command():
+    devices = device("ping", "fence_heuristics_ping"), device(pcmk_delay_base="15s")
+    bus = cut_off_with_levels(devices, "ping,power")
+    reply(bus, 0)
+    rejoin(bus)
+    bus.tick(15_000)
+    assert (asked(bus), states(bus)) == (["ping off"], ["cancelled"])
+
+
+def test_node_that_an_earlier_attempt_has_cut_off_from_its_disk_is_fenced_after_its_return():
+    devices = device("disk", "fence_scsi"), device(pcmk_off_retries="1")
+    bus = cut_off_with_levels(devices, "disk,power")
+    reply(bus, 0)
+    reply(bus, 1)
+    bus.plan(fence(1, "worker3"))
+    rejoin(bus)
+    bus.tick(1000)
+    assert (asked(bus), states(bus)) == (
+        ["disk off", "power off", "disk off"],
+        ["failed", "pending"],
+    )
+
+
+KDUMP = device("kdump", "fence_kdump", priority="1")
+
+
+def test_target_that_returns_while_kdump_listens_is_not_a_failed_fencing():
+    bus = cut_off(KDUMP, device())
+    assert asked(bus) == ["kdump reboot"]
+    rejoin(bus)
+    reply(bus, 1)
+    assert (asked(bus), states(bus)) == (["kdump reboot"], ["cancelled"])
+
+
+def test_target_that_returns_while_a_device_lists_its_nodes_is_not_a_failed_fencing():
+    bus = cut_off(device(pcmk_host_check="dynamic-list"))
+    answer(bus, 0)
+    rejoin(bus)
+    reply(bus, 0)
+    assert (asked(bus), states(bus)) == (["power list"], ["cancelled"])
+
+
+@pytest.mark.parametrize(
+    ("before", "now", "expected"), [(0, SILENT, []), (SILENT, 2, ["second reboot"])]
+)
+def test_next_level_is_asked_again_after_a_command_has_failed(before, now, expected):
+    bus = losing(device("first", priority="1", pcmk_reboot_retries="1"), device("second"))
+    answer(bus, 0, index=0)
+    answer(bus, before, index=1)
+    bus.tick(60_000)
+    reply(bus, 1)
+    assert (asked(bus), states(bus)) == (["first reboot"], ["pending"])
+    answer(bus, now)
+    assert asked(bus)[1:] == expected
+
+
+@pytest.mark.parametrize(
+    ("first", "for_worker2", "expected_ms"),
+    [
+        ((), {}, 3000),
+        ((), {"pcmk_delay_base": "4s"}, 0),
+        ((), {"delay": "4"}, 0),
+        ((), {"pcmk_delay_max": "4s"}, 3000),
+        ((KDUMP,), {}, 3000),
+    ],
+)
+def test_default_delay_suits_the_bmc_and_never_shortens_a_configured_lead(
+    first, for_worker2, expected_ms
+):
+    bus = fencing(
+        *first,
+        device("bmc1", "fence_ipmilan", pcmk_host_list="worker1"),
+        device("bmc2", "fence_ipmilan", pcmk_host_list="worker2", **for_worker2),
+        names=NAMES[:2],
+    )
+    bus.lose("worker1")
+    bus.plan(fence(1, "worker1"))
+    waited_ms = 0
+    while not asked(bus, "worker2") and waited_ms < 10_000:
+        bus.tick(500)
+        waited_ms += 500
+    assert waited_ms == expected_ms
+
+
+def test_delay_of_a_device_behind_a_heuristic_counts_in_the_race():
+    ping, bmc = (
+        FenceDevice(id=agent, agent_type=agent, parameters=(), special=special)
+        for agent, special in (
+            ("fence_heuristics_ping", ()),
+            ("fence_ipmilan", (("pcmk_delay_base", "30s"),)),
+        )
+    )
+    assert racing_delay_ms(((ping, bmc),), "worker2", 0) == 30_000
+
+
+@pytest.mark.parametrize("priority_delays", [(False, False), (True, False), (True, True)])
+def test_two_nodes_never_wait_equally_long_after_an_outage(priority_delays):
+    """Both get the priority delay if the favoured node's resources stop during the outage."""
+    lower_ms, higher_ms = (
+        Delays(
+            usual_ms=0,
+            race=Race(
+                own_ms=0,
+                other_ms=0,
+                priority_ms=1000,
+                has_priority_delay=has_delay,
+                has_higher_id=has_higher_id,
+                question_ms=20_000,
+            ),
+        ).after_outage_ms(60_000)
+        for has_higher_id, has_delay in zip((False, True), priority_delays, strict=True)
+    )
+    assert abs(lower_ms - higher_ms) > 20_000 + LEAD_MS_MIN

@@ -108,6 +108,20 @@ def test_dlm_has_a_node_fenced_that_the_cluster_leaves_alone(status: ClusterStat
     assert (story.run(dlm_stonith), story.asked) == (Said(), [ORDER])
 
 
+def test_node_that_is_being_fenced_does_not_order_the_fencing_of_its_fencer() -> None:
+    local = replace(WELL, name=NodeName("n1"), node_id=NodeId(1), is_unclean=True)
+    story = Story(replace(seen(WELL), nodes=(local, WELL)))
+    assert (story.run(dlm_stonith).status, story.asked) == (124, [])
+
+
+@pytest.mark.parametrize(("local_id", "orders"), [(1, [ORDER]), (3, [])])
+def test_lower_node_orders_first_if_two_miss_each_other(local_id: int, orders: list[str]) -> None:
+    local = replace(WELL, name=NodeName("n1"), node_id=NodeId(local_id))
+    merged = replace(seen(WELL), nodes=(local, WELL))
+    story = Story(*[merged] * (HEAD_START_MS // POLL_MS + 3), seen(OFF, fencing("done", 12)))
+    assert (story.run(dlm_stonith), story.asked) == (Said(), orders)
+
+
 @pytest.mark.parametrize("words", ["-n 2", "-n 2 -t 0"])
 def test_without_a_time_of_failure_no_earlier_fencing_counts(words: str) -> None:
     story = Story(seen(WELL, fencing("done", -5)))

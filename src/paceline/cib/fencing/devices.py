@@ -38,9 +38,11 @@ RETRIES = 2
 """How often a device is tried in all, where the device does not say (pcmk_TASK_retries)."""
 RETRIES_MAX = 10
 HEURISTICS = "fence_heuristics_"
+"""Agents that only say whether others may fence: alone they switch nothing off."""
+KDUMP = "fence_kdump"
+"""It only listens for the message of a node that has crashed and is saving its memory."""
 SELF_FENCING_AGENTS = ("fence_sbd", "external/sbd", "fence_watchdog")
 """These rely on a service on the target, which a clean leave has stopped."""
-"""Agents that only say whether others may fence: alone they switch nothing off."""
 AT_ONCE = 1
 """How much a device is asked at once, where it does not say (pcmk_action_limit)."""
 _SPECIAL = re.compile(r"pcmk_\w+|priority|provides|stonith-timeout")
@@ -118,10 +120,15 @@ class FenceDevice(Struct, frozen=True, gc=False, kw_only=True):
         return old if task in ("reboot", "off") and old.lower() not in _NO_FENCING else task
 
     @property
+    def only_observes(self) -> bool:
+        """Say whether its `off` does nothing to the target."""
+        return self.agent_type == KDUMP or self.agent_type.startswith(HEURISTICS)
+
+    @property
     def switches_power(self) -> bool:
         """Say whether it is a device outside the nodes that knows and switches their power."""
-        is_other = self.agent_type in SELF_FENCING_AGENTS or self.agent_type.startswith(HEURISTICS)
-        return not self.is_unfencing and not is_other
+        is_self_fencing = self.agent_type in SELF_FENCING_AGENTS
+        return not (self.is_unfencing or is_self_fencing or self.only_observes)
 
     @property
     def leaves_off(self) -> bool:

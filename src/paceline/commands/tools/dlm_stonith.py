@@ -35,6 +35,9 @@ DLM_STONITH = Usage(
 POLL_MS = 500
 HEAD_START_MS = 10_000
 """How long the cluster has to begin a fencing by itself."""
+STAGGER_MS = 3000
+"""After a partition has healed, DLM asks on both sides. The node with the higher id waits so much
+longer, and then sees that it is being fenced."""
 NOTICE_MS_MAX = 120_000
 """How long after its fencing DLM may miss a node: Corosync's token and consensus pass first."""
 WAIT_MS_MAX = 600_000
@@ -54,10 +57,13 @@ def dlm_stonith(words: Sequence[str], ports: ToolPorts) -> Said:
         has_booted = node.is_online and node.boot_id != boot_id
         if has_booted or _was_off(node, fencings, failed_ms):
             return Said()
-        may_act = status.is_quorate and bool(status.coordinator)
+        local = next((each for each in status.nodes if each.name == status.local_node), None)
+        is_doomed = local is not None and local.is_unclean
+        is_higher = local is not None and local.node_id > node_id
+        may_act = status.is_quorate and bool(status.coordinator) and not is_doomed
         is_under_way = any(one.state == "pending" for one in fencings)
         idle_ms = idle_ms + POLL_MS if may_act and not is_under_way else 0
-        if idle_ms > HEAD_START_MS:
+        if idle_ms > HEAD_START_MS + (STAGGER_MS if is_higher else 0):
             _order_fencing(node, ports)
             return Said()
         ports.pause(POLL_MS)

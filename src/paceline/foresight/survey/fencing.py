@@ -7,6 +7,7 @@ from paceline.cib.parse.attributes import duration_ms_or
 from paceline.foresight.survey.faults import FaultKind, Faults, needs_power_of_target
 from paceline.foresight.survey.ring import Side
 from paceline.foresight.survey.steady import Steady, watchdog_ms
+from paceline.model.identifiers import NodeName
 from paceline.model.plan import PlannedAction
 from paceline.replica.member.fencing.delays import default_delay_ms
 
@@ -72,13 +73,17 @@ def _is_dead(device: FenceDevice, target: str, faults: Faults) -> bool:
 
 
 def _delay_ms(
-    steady: Steady, level: tuple[FenceDevice, ...], target: str, member: str, side: Side
+    steady: Steady, level: tuple[FenceDevice, ...], target: NodeName, member: NodeName, side: Side
 ) -> int:
     """Return the delays of the cluster and of the agents, and the wait of the second of two."""
     members = list(steady.ring.votes)
     rank = members.index(member)
-    is_second = len(members) == 2 and len(side) == 1 and rank > 0
-    return default_delay_ms(level[0]) * is_second + sum(
+    default_ms = 0
+    if len(members) == 2 and len(side) == 1 and rank > 0:
+        attributes = tuple(steady.attributes.get(member, {}).items())
+        theirs = levels_for(steady.snapshot.configuration, member, attributes, executor=target)
+        default_ms = default_delay_ms((level,), theirs, member)
+    return default_ms + sum(
         each.delay_ms(target, rank, len(members))
         + duration_ms_or(dict(each.parameters).get("delay"), 0)
         for each in level

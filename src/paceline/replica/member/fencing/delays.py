@@ -30,7 +30,8 @@ answer. The device is asked throughout the delay, and once more at its end (`gat
 
 `pcmk_delay_base`, `pcmk_delay_max`, an agent's own `delay` and the default delay follow from the
 configuration, so each node can compute the other's. `priority-fencing-delay` depends on the other
-node's plan, but at most one node gets it. After an outage that node waits longest.
+node's plan. After an outage the node that has it waits longest. Both have it if the favoured node's
+resources have stopped meanwhile; then the other delays decide.
 
 Each fencing level is asked on its own and all are asked at once, so the argument holds for the
 first level that answers. A level that answered all the time uses the usual delay, even if others
@@ -63,7 +64,8 @@ class Race(Struct, frozen=True, gc=False, kw_only=True):
     """What decides between two nodes that may be fencing each other.
 
     `own_ms` and `other_ms` are their delays without `priority-fencing-delay`, which is
-    `priority_ms`. `question_ms` is the timeout of the other node's questions.
+    `priority_ms`. `question_ms` is the timeout of the other node's questions. `default_ms` is the
+    part of `own_ms` that nobody has configured.
     """
 
     own_ms: int
@@ -72,6 +74,7 @@ class Race(Struct, frozen=True, gc=False, kw_only=True):
     has_priority_delay: bool
     has_higher_id: bool
     question_ms: int
+    default_ms: int = 0
 
 
 class Delays(Struct, frozen=True, gc=False, kw_only=True):
@@ -90,8 +93,9 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
         longest_ms = max(race.own_ms, race.other_ms) + race.priority_ms
         lead_ms = max(LEAD_MS_MIN, abs(race.own_ms - race.other_ms), race.priority_ms)
         is_second = (race.own_ms, race.has_higher_id) > (race.other_ms, not race.has_higher_id)
-        # The other node may take one turn too, and its gap may be twice as long as ours.
-        turns = 3 if race.has_priority_delay else int(is_second)
+        turns = 1 if is_second else 0
+        if race.has_priority_delay:
+            turns += 3  # The other node may take a turn, and its gap may be twice as long as ours.
         first_ms = max(self.rejoin_ms, longest_ms + lead_ms)
         return first_ms + turns * (_gap_ms(race, elapsed_ms) + lead_ms)
 
@@ -114,11 +118,25 @@ def backoff_ms(failures: int) -> int:
     return min(BACKOFF_MS_MAX, BACKOFF_MS << min(failures - 1, 10)) if failures else 0
 
 
-def default_delay_ms(device: FenceDevice) -> int:
-    """Return what the higher of two nodes waits before it uses a device that is tried first."""
-    if device.has_delay or agent_delay_ms(device):
+def default_delay_ms(higher: Levels, lower: Levels, higher_node: NodeName) -> int:
+    """Return what the higher of two nodes waits; `higher` and `lower` are the levels they use.
+
+    It does not wait if the administrator has chosen its delay, or has made the lower node wait:
+    that would use up the lead.
+    """
+    own = _up_to_first_acting(higher)
+    has_own_delay = any(each.has_delay or agent_delay_ms(each) for each in own)
+    if has_own_delay or racing_delay_ms((_up_to_first_acting(lower),), higher_node, 0):
         return 0
-    return TWO_NODE_BMC_DELAY_MS if device.agent_type in IPMI_AGENTS else TWO_NODE_DELAY_MS
+    is_bmc = any(each.agent_type in IPMI_AGENTS for each in own)
+    return TWO_NODE_BMC_DELAY_MS if is_bmc else TWO_NODE_DELAY_MS
+
+
+def _up_to_first_acting(levels: Levels) -> tuple[FenceDevice, ...]:
+    """Return the first device that acts on the target, after the observers that precede it."""
+    devices = tuple(device for level in levels for device in level)
+    first = next((i for i, each in enumerate(devices) if not each.only_observes), len(devices))
+    return devices[: first + 1]
 
 
 def agent_delay_ms(device: FenceDevice) -> int:
@@ -129,9 +147,6 @@ def agent_delay_ms(device: FenceDevice) -> int:
 
 
 def racing_delay_ms(levels: Levels, target: NodeName, rank: int) -> int:
-    """Return all that one of two nodes waits for its levels; `rank` is 1 for the higher id."""
-    firsts = [level[0] for level in levels if level]
-    default_ms = default_delay_ms(firsts[0]) if firsts and rank else 0
-    return default_ms + sum(
-        each.delay_ms(target, rank, 2) + agent_delay_ms(each) for each in firsts
-    )
+    """Return the configured delays of one of two nodes; `rank` is 1 for the higher id."""
+    devices = (device for level in levels for device in _up_to_first_acting((level,)))
+    return sum(each.delay_ms(target, rank, 2) + agent_delay_ms(each) for each in devices)

@@ -88,6 +88,11 @@ class Gate:
             if watch.has_news and not watch.is_asking:
                 watch.has_news, watch.is_due = False, True
 
+    def forget_answers(self) -> None:
+        """A level has failed, maybe after minutes. What the others said before that is outdated."""
+        for watch in self._watches:
+            watch.reach, watch.has_news, watch.is_due = None, False, not watch.is_asking
+
     def check(self, own_delay_ms: int) -> tuple[Verdict, tuple[Effect, ...]]:
         """Decide about the next level, whose first device has a delay that is not yet counted.
 
@@ -141,7 +146,8 @@ class Gate:
         watch.has_news, watch.was_disturbed, self._is_counting = False, False, True
         if incident.rest_ms is not None and (not is_new or incident.restarts >= RESTARTS_MAX):
             return incident.rest_ms - watch.took_ms
-        incident.restarts += incident.rest_ms is not None
+        if incident.rest_ms is not None:
+            incident.restarts += 1
         if watch.is_back:
             return self._delays.after_outage_ms(self._now_ms() - incident.began_ms)
         return self._unpaid_ms + own_delay_ms

@@ -16,6 +16,8 @@ class Incident:
     life: Life
     began_ms: int
     failures: int = 0
+    is_half_done: bool = False
+    """A device has switched the target or cut it off, so its return does not end the fencing."""
     troubled: set[str] = field(default_factory=set)
     """The devices that were unreachable, and have not got a command since."""
     without_status: set[str] = field(default_factory=set)

@@ -279,11 +279,14 @@ class FenceOrders:
     def _begin_or_abandon(self, run: FenceRun) -> tuple[Effect, ...]:
         """Begin what has waited its time; what became needless ends at once, delay or not."""
         why_moot = self._why_moot(run)
-        if not why_moot and not run.is_paused:
+        if why_moot:
+            return self._abandon(run, why_moot)
+        if not run.is_paused:
             return ()
-        if not why_moot:
-            unknown = self._find_unknown(run)
-            return run.go_on() if unknown is None else run.ask_for_metadata(unknown)
+        unknown = self._find_unknown(run)
+        return run.go_on() if unknown is None else run.ask_for_metadata(unknown)
+
+    def _abandon(self, run: FenceRun, why_moot: str) -> tuple[Effect, ...]:
         run.is_paused = False
         run.abandon(why_moot, is_needless=not run.is_committed)
         ended = "was not continued" if run.is_committed else "was cancelled"
@@ -314,8 +317,11 @@ class FenceOrders:
             run.learn(event.result)
             return run.begin(self._levels(run), delay_ms=0)
         elif isinstance(event, FenceFinished):
+            why_moot = self._why_moot(run)
+            if why_moot and run.is_for_loss and not run.is_committed:
+                return self._abandon(run, why_moot)
             why_not = "" if may_go else "quorum was lost, or the view that wanted it"
-            effects = run.finish(event.result, why_not=self._why_moot(run) or why_not)
+            effects = run.finish(event.result, why_not=why_moot or why_not)
             return (*effects, *self._returns.begin(run.owed if run.may_switch_on else ()))
         else:
             run.is_paused = True
@@ -364,7 +370,7 @@ class FenceOrders:
         if self._is_confirmed(run):
             return f"{run.target} is confirmed off by now"
         is_back = find_present(self._state, self._log.view, run.target) is not None
-        may_end = is_back and run.is_for_loss and not run.is_half_done
+        may_end = is_back and run.is_for_loss and not run.incident.is_half_done
         if may_end and may_stay(self._state, run.target, self._log.plans.limits):
             return f"{run.target} rejoined the cluster"
         return ""

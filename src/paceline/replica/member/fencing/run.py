@@ -181,11 +181,6 @@ class FenceRun:
         if self._gate is not None:
             self._gate.hold()
 
-    @property
-    def is_half_done(self) -> bool:
-        """Whether a device of the current level has acted, and the others are still to follow."""
-        return bool(self._used)
-
     def is_waiting_for(self, operation_id: str) -> bool:
         """Say whether this answer is the one awaited; late ones are passed over."""
         unanswered = (name for name, result in self._together.items() if result is None)
@@ -248,7 +243,7 @@ class FenceRun:
         self._said.append(answer_text(step.device.id, step.task, result))
         if is_ok or step.is_optional:
             if is_ok:
-                self._used.append(step.device.id)
+                self._note_success(step.device)
             self._steps.pop(0)
             self._tries = self._spent_ms = 0
             if self._steps and why_not and not self._steps[0].is_optional:
@@ -267,9 +262,14 @@ class FenceRun:
 
     # Steps
 
+    def _note_success(self, device: FenceDevice) -> None:
+        self._used.append(device.id)
+        self.incident.is_half_done |= not device.only_observes
+
     def _next_level(self) -> tuple[Effect, ...]:
         self._steps, self._used = [], []
         self._tries = self._spent_ms = 0
+        self._is_at_gate &= bool(self._levels)
         if not self._levels and self._reset_ms:
             return self.await_reset()
         if not self._levels:
@@ -284,13 +284,15 @@ class FenceRun:
 
     def _pass_gate(self, gate: Gate) -> tuple[Effect, ...]:
         """The gate also waits in place of the first device, so that its delay can be cancelled."""
+        if not self._is_at_gate:
+            gate.forget_answers()
         first, *others = self._levels[0]
         own_ms = (
             0 if first.id in self._has_waited else self._delay_of(first) + agent_delay_ms(first)
         )
         verdict, effects = gate.check(own_ms)
-        self._is_at_gate = verdict is Verdict.WAIT
-        if self._is_at_gate:
+        self._is_at_gate = verdict is not Verdict.GO
+        if verdict is Verdict.WAIT:
             self.is_waiting, self.is_delayed = not self.is_committed, self.is_committed
             self._current = OperationId("")
             return effects
@@ -367,7 +369,7 @@ class FenceRun:
                 self.is_delayed = True
                 self._current = self._next_id()
                 return (WaitFenceDelay(operation_id=self._current, delay_ms=delay_ms),)
-        self.is_committed = True
+        self.is_committed |= not device.only_observes
         return self._run(step, step.task)
 
     def _act_together(self, steps: Sequence[Step]) -> tuple[Effect, ...]:
@@ -390,7 +392,7 @@ class FenceRun:
         while len(answers) > 1 and is_success(answers[0][1]):
             step, confirmed = answers.pop(0)
             self._steps.remove(step)
-            self._used.append(step.device.id)
+            self._note_success(step.device)
             self._said.append(answer_text(step.device.id, step.task, confirmed))
         return self.finish(answers[0][1], why_not=why_not)
 

@@ -62,8 +62,8 @@ class FenceTiming:
         if first is None or is_by_hand(action) or not self._is_lost(run.target):
             return run.begin(levels, delay_ms=usual_ms + waited_ms)
         race, rejoining_ms = self._find_race(action, levels), rejoin_ms(self.token_ms)
-        if race is not None and race.has_higher_id:
-            usual_ms += default_delay_ms(first)
+        if race is not None:
+            usual_ms += race.default_ms
         usual_ms += max(0, self._awaited_until_ms.get(run.target, 0) - self._outlet.now_ms)
         if not any(device.switches_power for level in levels for device in level):
             return run.begin(levels, delay_ms=usual_ms + waited_ms)
@@ -103,9 +103,12 @@ class FenceTiming:
             for level in theirs
             for each in level
         )
+        own_default_ms = default_delay_ms(levels, theirs, me) if rank else 0
+        other_default_ms = 0 if rank else default_delay_ms(theirs, levels, action.node)
         return Race(
-            own_ms=racing_delay_ms(levels, action.node, rank),
-            other_ms=racing_delay_ms(theirs, me, 1 - rank),
+            own_ms=own_default_ms + racing_delay_ms(levels, action.node, rank),
+            other_ms=other_default_ms + racing_delay_ms(theirs, me, 1 - rank),
+            default_ms=own_default_ms,
             priority_ms=settings.priority_fencing_delay_ms,
             has_priority_delay=action.fencing_delay_ms > 0,
             has_higher_id=rank > 0,
