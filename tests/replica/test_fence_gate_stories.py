@@ -5,9 +5,14 @@ from replica_plans import fence
 from test_fence_device_stories import NAMES, asked, device, fencing, reply
 
 from paceline.cib.fencing.devices import FenceDevice
+from paceline.model.activation import Activation, ActiveRole
 from paceline.model.operation import FenceResult
+from paceline.model.plan import Agent
 from paceline.model.status import OperationOutcome
 from paceline.replica.events import FenceFinished
+from paceline.replica.log import apply_fencing
+from paceline.replica.log.entries import FEATURE_LEVEL
+from paceline.replica.log.interlock import Allowance, Limits
 from paceline.replica.member.fencing.delays import (
     LEAD_MS_MIN,
     REJOIN_MS_MIN,
@@ -15,6 +20,7 @@ from paceline.replica.member.fencing.delays import (
     Race,
     racing_delay_ms,
 )
+from paceline.replica.member.fencing.rejoin import may_stay
 
 SILENT, LACKS = OperationOutcome.TIMED_OUT, OperationOutcome.NOT_SUPPORTED
 
@@ -149,14 +155,15 @@ def test_command_that_was_sent_bars_the_target_and_is_never_called_cancelled():
     assert (asked(bus), states(bus)) == (["power reboot"], ["failed"])
 
 
-def cut_off_with_levels(devices, *levels):
-    """Like `cut_off`, with levels such as "ping,power"; every question is answered."""
+def cut_off_with_levels(devices, *levels, answer_question=lambda _: 0):
+    """Like `cut_off`, with levels such as "ping,power". Questions are answered by default."""
     rows = "".join(
         f'<fencing-level id="l{index}" index="{index}" target="worker3" devices="{names}"/>'
         for index, names in enumerate(levels, start=1)
     )
     topology = f"</resources><fencing-topology>{rows}</fencing-topology><resources>"
     bus = fencing(*devices, topology.encode())
+    bus.answer_question = answer_question
     bus.split(list(NAMES[:2]), [NAMES[2]])
     bus.plan(fence(1, "worker3"))
     return bus
@@ -275,3 +282,61 @@ def test_two_nodes_never_wait_equally_long_after_an_outage(priority_delays):
         for has_higher_id, has_delay in zip((False, True), priority_delays, strict=True)
     )
     assert abs(lower_ms - higher_ms) > 20_000 + LEAD_MS_MIN
+
+
+def test_node_that_alone_noticed_an_outage_lets_the_other_use_its_usual_delay():
+    race = Race(
+        own_ms=0,
+        other_ms=6000,
+        priority_ms=0,
+        has_priority_delay=False,
+        has_higher_id=False,
+        question_ms=20_000,
+    )
+    assert Delays(usual_ms=0, race=race).after_outage_ms(3000) == 12_000
+
+
+def test_level_with_two_power_supplies_gets_no_command_while_one_switch_is_silent():
+    bus = cut_off_with_levels((device("a"), device("b")), "a,b", answer_question=lambda _: None)
+    answer(bus, 0, index=0)
+    answer(bus, SILENT, 20_000, index=1)
+    assert (asked(bus), states(bus)) == ([], ["failed"])
+
+
+def test_answer_from_a_time_without_quorum_is_not_used():
+    bus = cut_off()
+    bus.split(*([name] for name in NAMES))
+    answer(bus, 0)
+    bus.split(list(NAMES[:2]), [NAMES[2]])
+    assert (asked(bus), len(bus["worker1"].questions)) == ([], 2)
+
+
+def test_node_that_is_lost_again_in_the_same_boot_is_a_new_incident():
+    bus = cut_off()
+    answer(bus, SILENT, 20_000)
+    rejoin(bus)
+    bus.split(list(NAMES[:2]), [NAMES[2]])
+    bus.plan(fence(1, "worker3"))
+    answer(bus, 0)
+    assert asked(bus) == ["power reboot"]
+
+
+def test_cancelled_fencing_leaves_no_record_below_its_feature_level(monkeypatch):
+    monkeypatch.setattr(apply_fencing, "WITH_CANCELLED_FENCING", FEATURE_LEVEL + 1)
+    bus = cut_off()
+    rejoin(bus)
+    assert (asked(bus), states(bus)) == ([], [])
+
+
+@pytest.mark.parametrize(
+    ("role", "expected"), [(ActiveRole.STARTED, True), (ActiveRole.PROMOTED, False)]
+)
+def test_node_may_not_stay_if_both_sides_have_promoted(role, expected):
+    state = fencing().replica("worker1")._state
+    agent = Agent(agent_class="ocf", provider="pacemaker", agent_type="Stateful")
+    records = (
+        Activation(resource="R", agent=agent, node="worker1", role=ActiveRole.PROMOTED),
+        Activation(resource="R", agent=agent, node="worker3", role=role),
+    )
+    state.activations.put("R", records)
+    assert may_stay(state, "worker3", Limits(default=Allowance(copies=None))) is expected
