@@ -151,3 +151,33 @@ def test_power_loss_during_the_adoption_loses_nothing(victim):
         cluster.wait(90)
         assert len(cluster.nodes_of("Later")) == 1
         assert set_aside(cluster) == []
+
+
+def test_change_forced_in_a_partition_loses_also_while_another_node_is_unseen():
+    with calm_cluster(nodes=5, is_empty=True) as cluster:
+        unplug(cluster, "node5")
+        for machine in cluster.world.machines[:4]:
+            machine.power_off("a power cut")
+            machine.power_on()
+        cluster.world.devices.trouble = "fail"
+        cluster.wait(60)
+        cluster.world.engine.cut([frozenset({1, 2, 3, 5}), frozenset({4})])
+        cluster.wait(15)
+        daemon = cluster.machine("node4").daemon
+        root = parse_cib(daemon.replica.configuration)
+        options, values = root.find("configuration/crm_config"), [("no-quorum-policy", "freeze")]
+        add_set(root, options, "cluster_property_set", values, set_id="forced")
+        request = Configure(
+            based_on=daemon.replica.version,
+            configuration=serialize(root),
+            origin=ChangeOrigin(),
+            is_forced=True,
+        )
+        cluster.world.judge.saw_question(request.configuration)
+        daemon.submit(RequestId("forced"), request, lambda answer: None)
+        cluster.wait(2)
+        assert b'"forced"' in daemon.replica.configuration
+        cluster.world.engine.heal()
+        cluster.wait(20)
+        assert b'"forced"' not in cluster.machine("node1").daemon.replica.configuration
+        assert set_aside(cluster) == ["node4"]

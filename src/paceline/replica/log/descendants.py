@@ -18,7 +18,9 @@ has either the result, which outranks both copies, or its old copy, and then the
 
 from collections.abc import Sequence
 
-from paceline.replica.log.ancestry import is_ancestor, is_blank
+from msgspec.structs import replace
+
+from paceline.replica.log.ancestry import is_ancestor, is_blank, read_version
 from paceline.replica.log.entries import Hello, Unedited
 from paceline.replica.log.tables import Presence, State
 from paceline.replica.log.views import Proposal, votes_of
@@ -42,9 +44,17 @@ def find_descendant(hellos: Sequence[Hello], base: Hello) -> Hello | None:
         if hello.content not in (since.version, base.content)
         and is_ancestor(since.version, hello.ancestry)
         and not is_ancestor(hello.content, base.ancestry)
+        and not _has_forced_in_partition(hello, since)
         and (is_edited(hello) or not since.has_node_changes)
     ]
     return max(descendants, key=lambda h: (is_edited(h), h.lineage, -h.node_id), default=None)
+
+
+def _has_forced_in_partition(hello: Hello, since: Unedited) -> bool:
+    """Say whether a member was lost from this cluster, and has only changes that must lose."""
+    began, lineage = read_version(since.version), hello.lineage
+    is_only_forced = began is not None and lineage.forced > 0 and lineage.number <= began.number
+    return is_only_forced and hello.node_id in since.seen
 
 
 def follow_view(state: State, proposal: Proposal) -> None:
@@ -60,11 +70,13 @@ def follow_view(state: State, proposal: Proposal) -> None:
     )
     if may_be_outdated and not is_blank(core.version, state.ancestry.value):
         state.unedited.value = state.unedited.value or Unedited(version=core.version)
+    if (since := state.unedited.value) is not None:
+        seen = {*since.seen, *(hello.node_id for hello in proposal.hellos)}
+        state.unedited.value = replace(since, seen=tuple(sorted(seen)))
 
 
 def follow_change(state: State, *, is_nodes_only: bool) -> None:
     """Note a client's change. Only one that keeps to the nodes leaves the copy unedited."""
     since = state.unedited.value
     if since is not None:
-        kept = Unedited(version=since.version, has_node_changes=True)
-        state.unedited.value = kept if is_nodes_only else None
+        state.unedited.value = replace(since, has_node_changes=True) if is_nodes_only else None

@@ -63,6 +63,8 @@ class Unedited(Struct, frozen=True, gc=False, kw_only=True):
     version: str
     has_node_changes: bool = False
     """Node attributes were changed since. Agents do that, so it is no edit."""
+    seen: tuple[NodeId, ...] = ()
+    """The nodes that have been members since."""
 
 
 class Flight(Struct, frozen=True, gc=False, kw_only=True):

@@ -14,7 +14,6 @@ from msgspec.structs import replace
 from paceline.cib.tree import get_configuration, get_section, parse_cib, serialize
 from paceline.model.errors import InvalidRequestError
 from paceline.replica.log.ancestry import combine, descend, say_version
-from paceline.replica.log.entries import Unedited
 from paceline.replica.log.tables import ANSWERS_MAX, Photograph
 from paceline.replica.member.cib_root import counted_from, stamp, with_nodes_of
 
@@ -54,6 +53,6 @@ def adopt_configuration(base: Photograph, other: Photograph, view: str, wall_ms:
         core=replace(base.core, lineage=lineage, version=version, last_change=origin),
         configuration=stamp(configuration, base.configuration, origin, wall_ms),
         ancestry=descend(ancestry, base.core.version, version, is_by_client=True),
-        unedited=Unedited(version=other.core.version, has_node_changes=has_node_changes),
+        unedited=base.unedited and replace(base.unedited, version=other.core.version),
         answers=(*base.answers, *answers)[-ANSWERS_MAX:],
     )
