@@ -6,6 +6,7 @@ import msgspec
 import pytest
 from calm_cluster import CalmCluster, calm_cluster
 from test_daemon_restarts import PROMOTABLE, SERVICE, nothing_happens, restart
+from test_planned_restarts import health, looks
 
 from paceline.sim.agents import Trouble
 from paceline.sim.wiring import Wiring
@@ -186,3 +187,29 @@ def test_judge_notices_a_forgotten_failure() -> None:
         restart(cluster, node1=1)
         cluster.wait(20)
         assert [each.rule for each in cluster.world.judge.violations] == ["N3"]
+
+
+def test_primary_whose_monitor_has_recovered_still_serves_after_a_restart() -> None:
+    with calm_cluster(nodes=2, is_empty=True) as cluster:
+        options = PROMOTABLE.replace("role=Promoted", "role=Promoted on-fail=block")
+        cluster.change(f"pcs resource create R {options}")
+        cluster.wait(20)
+        [primary] = cluster.nodes_of("R", is_promoted=True)
+        cluster.machine(primary).agents.troubles["R", "monitor"] = Trouble("refuse", 1)
+        cluster.wait(30)
+        restart(cluster, **{primary: 1})
+        own = (each for each in looks(cluster, 5) if each.view.local_node == primary)
+        assert {health(each)[1] for each in own} == {("R", "R-clone")}
+
+
+def test_node_that_was_confirmed_off_without_a_reboot_is_probed() -> None:
+    with calm_cluster(nodes=2, is_empty=True) as cluster:
+        dies("restart")(cluster)
+        cluster.wait(10)
+        cluster.world.devices.trouble = "fail"
+        restart(cluster, node1=60)
+        cluster.wait(40)
+        cluster.world.services.stop("R", "node1")
+        cluster.do("pcs stonith confirm node1 --force", on="node2")
+        cluster.wait(40)
+        assert (cluster.nodes_of("R"), failures(cluster)) == (["node1"], [])

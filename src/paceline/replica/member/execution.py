@@ -97,7 +97,7 @@ class Execution:
         self._inherited = inherited
         self._numbers = inherited.last_call_id
         self._corrected: set[ResourceId] = set()
-        """The resources whose inherited rows are on their way to the log."""
+        """The resources whose inherited rows are being corrected in the log."""
         self._waiting: dict[str, Flight] = {}
         self._starts_from: int | None = 0
         """Only plans based on this position or a later one may start anything; None: no plan."""
@@ -382,6 +382,7 @@ class Execution:
         self.links.follow_log()
         corrections = self._inherited.find_corrections(happening)
         self._corrected.update(row.resource for each in corrections for row in each.rows)
+        self._corrected.update(resource for each in corrections for resource, _ in each.forgets)
         self._report_inherited(corrections)
         self._batches.send_again()
         self._outlet.want(Turn.RESULTS)

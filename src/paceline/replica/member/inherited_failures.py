@@ -1,8 +1,9 @@
 """Keep failures for the next daemon, and take over those of the previous one (`log.kept_failures`).
 
 This node's come from /run, and this daemon's first Hello reports them. Members that stayed up know
-better in two cases: they have cleaned a failure up meanwhile, or the previous daemon was of a
-release that kept none. Then the first view is followed by a correction.
+better in three cases: they have cleaned a failure up meanwhile, this node was fenced or confirmed
+off without a reboot, or the previous daemon was of a release that kept none. Then the first view is
+followed by a correction.
 
 The log doubts a remote node's history when its holder goes. So every member remembers its failures,
 and the next holder reports them again, if the remote node confirms that nothing has happened since.
@@ -70,6 +71,8 @@ class InheritedFailures:
         row, node = happening.own_row_before, self._identity.node
         if not is_first or row is None or row.boot_id != self._identity.boot_id:
             return []
+        if row.presence is Presence.OFF:  # Somebody may have stopped what ran here.
+            return _forget(node, self._inherited or ())
         if row.presence not in (Presence.PRESENT, Presence.MISSING, Presence.FAILED):
             return []
         if is_unheard(row):  # The others have restarted too.
@@ -79,9 +82,7 @@ class InheritedFailures:
             self._last_call_ids[node] = _last_call_id(adopted)
             return [_again(node, rows) for rows in rows_by_resource(adopted).values()]
         failed = {each.resource for each in happening.own_history_before if is_failure_row(each)}
-        cleaned = ((x.resource, x.entry_id) for x in self._inherited if x.resource not in failed)
-        forgets = tuple(cleaned)
-        return [Reported(node=node, forgets=forgets, is_expected=False)] if forgets else []
+        return _forget(node, (each for each in self._inherited if each.resource not in failed))
 
     def find_on_remote(self, taken: HoldChange) -> Iterator[Reported]:
         """Yield what to report of a remote node, after the report that it was taken."""
@@ -124,6 +125,12 @@ class InheritedFailures:
 def _again(node: NodeName, rows: Sequence[HistoryEntry]) -> Reported:
     """Return the report of old rows: it counts no failure, and calls for a new plan."""
     return Reported(node=node, rows=tuple(rows), is_expected=False)
+
+
+def _forget(node: NodeName, rows: Iterable[HistoryEntry]) -> list[Reported]:
+    """Return the report that these rows are void, so that their resources are probed."""
+    forgets = tuple((row.resource, row.entry_id) for row in rows)
+    return [Reported(node=node, forgets=forgets, is_expected=False)] if forgets else []
 
 
 def _last_call_id(rows: Iterable[HistoryEntry]) -> int:
