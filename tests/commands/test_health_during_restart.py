@@ -61,15 +61,15 @@ def promoted(folder: Path, corosync: str) -> list[str]:
     return json.loads("".join(out))["promoted"]
 
 
+def store_state(folder: Path, cib: str = CIB, age_s: int = 0) -> None:
+    status = msgspec.to_builtins(STATUS) | {"now_ms": int((time.time() - age_s) * 1000)}
+    state = {"ok": True, "version": "1", "configuration": cib, "status": status}
+    RestartFile(str(folder)).write(state)
+
+
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    state = {
-        "ok": True,
-        "version": "1",
-        "configuration": CIB,
-        "status": msgspec.to_builtins(STATUS),
-    }
-    RestartFile(str(tmp_path)).write(state)
+    store_state(tmp_path)
     return tmp_path
 
 
@@ -78,6 +78,13 @@ def test_primary_stays_promoted_while_corosync_keeps_its_members_and_quorum(fold
     assert promoted(folder, quorum_text("Quorate", 1)) == []
     assert promoted(folder, quorum_text("", 1, 2)) == []
     assert promoted(folder, "Cannot initialize CMAP service") == []
+
+
+def test_last_state_ends_with_a_short_grace_time(folder: Path) -> None:
+    grace = """<crm_config><cluster_property_set id="o">
+    <nvpair id="g" name="daemon-grace" value="10s"/></cluster_property_set></crm_config>"""
+    store_state(folder, CIB.replace("<crm_config/>", grace), age_s=11)
+    assert promoted(folder, quorum_text("Quorate", 1, 2)) == []
 
 
 def test_overdue_restart_counts_for_nothing(folder: Path) -> None:

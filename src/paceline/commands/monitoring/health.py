@@ -47,11 +47,13 @@ def _find_health(ports: Ports) -> Health:
     """A load balancer cannot wait for a daemon that restarts, so it gets the last state.
 
     That stays true while Corosync's membership and quorum do: no agent runs here, and the others
-    take nothing over from a member before they have fenced it.
+    take nothing over from a member before `daemon-grace` is over or they have fenced it.
     """
     last = ports.read_during_restart()
     known = gather(ports, last or ports.cib.read(), Depth.HEALTH)
     status = known.snapshot.status
+    if last is not None and ports.now_ms() - status.now_ms >= known.view.settings.daemon_grace_ms:
+        return Health(problem=NO_DAEMON)
     if last is not None and not _is_membership_intact(ports, status):
         return Health(problem=CHANGED_MEANWHILE)
     databases = read_databases(known.snapshot.configuration, status)
