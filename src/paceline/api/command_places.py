@@ -67,10 +67,6 @@ class CommandPlaces:
         """Keep that a command has begun."""
         self._commands[process] = _Command(user=user, slot=slot)
 
-    def processes(self) -> tuple[int, ...]:
-        """Return the processes of the commands that run."""
-        return tuple(self._commands)
-
     def end(self, process: int) -> None:
         """Give its place back."""
         self._commands.pop(process, None)

@@ -35,7 +35,6 @@ from paceline.adapters.clients.command_socket import (
     PING,
     PONG,
     TOO_LONG,
-    UNDO_S_MAX,
     WORDS_MAX,
 )
 from paceline.adapters.process.interrupts import SignalInterrupts
@@ -218,17 +217,6 @@ class CommandServer:
         """Serve the connections that have already come. Raises PartFailedError."""
         while select.select([self._listener], [], [], 0)[0]:
             self._attend([self._listener])
-
-    def end_commands(self) -> None:
-        """End the commands that run, and give them time to undo their temporary changes."""
-        for process in self._places.processes():
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(process, signal.SIGTERM)
-        until_s = time.monotonic() + UNDO_S_MAX
-        while self._places.processes() and time.monotonic() < until_s:
-            time.sleep(LOOK_S)
-            for process in _ended():
-                self._places.end(process)
 
     def _attend(self, ready: Collection[socket.socket]) -> None:
         """Let in who has a place, and send away who has waited too long."""

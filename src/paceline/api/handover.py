@@ -91,9 +91,11 @@ class Predecessor:
         self.port = [each for each in given if each.family != socket.AF_UNIX]
         self.tasks = next((each for each in given if each.family == socket.AF_UNIX), None)
         """pcsd's socket, unless a real pcsd has it."""
+        self.is_serving = bool(self.port)
 
     def dismiss(self) -> None:
         """Tell it to finish its requests, and to end."""
+        self.is_serving = False
         with self._link, contextlib.suppress(OSError):
             self._link.send(DISMISSED)
 

@@ -21,6 +21,7 @@ from paceline.api.command_server import CommandServer
 from paceline.api.handover import Handover, Predecessor, is_being_restarted
 from paceline.api.listeners import is_served, listen_tcp, listen_unix
 from paceline.api.parts import Lifeline, Part, PartFailedError
+from paceline.api.unit_processes import end_other_processes
 from paceline.api.watched_work import WatchedWork
 from paceline.model.text.plain_text import as_plain_text
 from paceline.ports.peers import PORT
@@ -73,13 +74,17 @@ def main() -> int:
     environment = dict(os.environ)
     paths, files = node_paths(environment), InstalledFiles()
     stop, predecessor = _StopSignal(), Predecessor(paths.runtime)
+    if not predecessor.is_serving:
+        end_other_processes()  # A crash may have left some.
     try:
         port = predecessor.port or listen_tcp((), PORT)
     except OSError as error:
         LOG.error("cannot listen on port %d: %s", PORT, error.strerror or error)
         return 1
     # The predecessor runs the commands, also those of health checks, until this service is ready.
-    command_socket = paths.command_socket.with_suffix(".next" if predecessor.port else ".sock")
+    command_socket = paths.command_socket.with_suffix(
+        ".next" if predecessor.is_serving else ".sock"
+    )
     try:
         for opened in LocalNodeFiles(paths).close_secrets():
             LOG.warning(
@@ -113,7 +118,9 @@ def main() -> int:
         status = 1
     for part in parts:
         part.stop()
-    server.end_commands()
+    server.retire()
+    if not predecessor.is_serving:
+        end_other_processes()
     return status
 
 
