@@ -201,7 +201,8 @@ class HistoryBuilder:
         if before is None:
             node = status.local_node
             is_upgraded = any(each.name == node and each.is_restarting for each in status.nodes)
-            text = f"{node} joined the cluster" + causes.AFTER_UPGRADE * is_upgraded
+            when = causes.AFTER_UPGRADE if is_upgraded else ""
+            text = f"{node} joined the cluster{when}"
             self._tell_cause(HistoryEvent(time_ms=self._now_ms, kind="began", text=text, node=node))
             return
         known = frozenset(before.fencing)

@@ -90,7 +90,8 @@ def _node_news(
     elif (
         new.is_online and not new.is_silent and (is_new_life or old.is_silent or not old.is_online)
     ):
-        yield "node-joined", f"{name} joined" + AFTER_UPGRADE * old.is_restarting
+        when = AFTER_UPGRADE if old.is_restarting else ""
+        yield "node-joined", f"{name} joined{when}"
     elif old.is_online and not new.is_online:
         yield "node-left", f"{name} left"
     elif new.is_online or new.kind is not NodeKind.MEMBER:
