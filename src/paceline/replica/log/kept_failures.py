@@ -76,10 +76,10 @@ def _stay_true(rows: Sequence[HistoryEntry], failure: HistoryEntry, task_in_flig
 
 def _without_monitors(rows: Sequence[HistoryEntry], failure: HistoryEntry) -> list[HistoryEntry]:
     kept = [row for row in rows if not row.interval_ms or row is failure]
-    newest = max(rows, key=lambda row: (row.call_id, row.last_rc_change_ms))
     # The failure has the same call id as its monitor, so only `newest` tells the state.
-    is_same_monitor = (newest.task, newest.interval_ms) == (failure.task, failure.interval_ms)
-    if newest in kept or not is_same_monitor or is_stopped([newest]):
+    own = (x for x in rows if (x.task, x.interval_ms) == (failure.task, failure.interval_ms))
+    newest = max((*kept, *own), key=lambda row: (row.call_id, row.last_rc_change_ms))
+    if newest in kept or is_stopped([newest]):
         return kept
     # The monitor that failed has succeeded since, which ended the failure. A start says the same.
     last_id = f"{failure.resource}_last_0"

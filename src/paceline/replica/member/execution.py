@@ -96,7 +96,7 @@ class Execution:
         self.activations = OwnActivations(identity.node, log.state, started)
         self._inherited = inherited
         self._numbers = inherited.last_call_id
-        self._corrected: set[ResourceId] = set()
+        self._corrected: set[str] = set()
         """The resources whose inherited rows are being corrected in the log."""
         self._waiting: dict[str, Flight] = {}
         self._starts_from: int | None = 0
