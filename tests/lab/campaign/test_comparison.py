@@ -92,6 +92,21 @@ def test_fencing_of_another_node_is_harm():
     assert differences([ours], [theirs]) == [(0, "fenced: worker1")]
 
 
+def test_second_fencing_of_a_node_is_harm():
+    ours, theirs = Effect(fenced=("worker1",) * 2), Effect(fenced=("worker1",))
+    assert differences([ours], [theirs]) == [(0, "fenced: worker1")]
+
+
+def test_configuration_that_only_we_cannot_show_is_reported():
+    (found,) = find_differences([Effect(changes=None)], [Effect()])
+    assert found.harm is Harm.CONFIGURED
+
+
+def test_second_copy_of_a_constraint_is_a_change():
+    ban = '<rsc_location rsc="g" node="worker3" score="-INFINITY"/>'
+    assert len(find_changes(configuration(ban), configuration(ban * 2))) == 1
+
+
 def test_earlier_harm_of_the_other_product_excuses_nothing():
     harm = Effect(ended=("Alone",), fenced=("worker1",))
     assert differences([Effect(), harm], [harm, Effect()]) == [

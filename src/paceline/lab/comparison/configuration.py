@@ -4,6 +4,7 @@ The products choose different ids, and each keeps some properties for itself. So
 reduced to facts, and only the facts that commands have added or removed are compared.
 """
 
+from collections import Counter
 from collections.abc import Iterator
 
 from lxml import etree
@@ -17,14 +18,15 @@ _PRODUCTS_OWN = ("dc-version", "have-watchdog", "last-lrm-refresh", "paceline-")
 
 def find_changes(first_xml: str, now_xml: str) -> tuple[str, ...]:
     """Return "+FACT" for each fact that only `now_xml` has, and "-FACT" for each that it lacks."""
-    first, now = (set(_facts(etree.fromstring(xml.encode()), "")) for xml in (first_xml, now_xml))
-    return (*(f"+{x}" for x in sorted(now - first)), *(f"-{x}" for x in sorted(first - now)))
+    first, now = (Counter(_facts(etree.fromstring(x.encode()), "")) for x in (first_xml, now_xml))
+    added, removed = sorted((now - first).elements()), sorted((first - now).elements())
+    return (*(f"+{fact}" for fact in added), *(f"-{fact}" for fact in removed))
 
 
 def _facts(parent: Element, place: str) -> Iterator[str]:
     """Yield a fact for each element below `parent` that says something. An empty set does not."""
-    members = [each.get("id", "") for each in parent.iterfind("primitive")]
-    if parent.tag == "group":
+    if parent.tag in ("group", "resource_set"):
+        members = [each.get("id", "") for each in parent.iterchildren("primitive", "resource_ref")]
         yield f"{place} in the order {', '.join(members)}"
     for child in parent.iterchildren("*"):
         if child.tag == "nvpair" and child.get("name", "").startswith(_PRODUCTS_OWN):

@@ -133,7 +133,7 @@ def _compare_events(our: Effect, their: Effect, *, ignored: set[str]) -> dict[Ha
     }
     return {
         Harm.TWICE: {*our.twice},
-        Harm.FENCED: {*our.fenced} - {*their.fenced},
+        Harm.FENCED: {*(Counter(our.fenced) - Counter(their.fenced))},
         Harm.STOPPED: {*(Counter(our.ended) - Counter(their.ended))} - ignored,
         Harm.SLOW: slower - ignored,
         Harm.REFUSED: {our.error} if our.error and not their.error else set(),
@@ -151,8 +151,10 @@ def _compare_states(our: Effect, their: Effect, *, ignored: set[str]) -> dict[Ha
     only_theirs = Counter(name for name, _ in their_copies - our_copies)
     changes: set[str] = set()
     if our.changes is not None and their.changes is not None:
-        changes = {*our.changes} - {*their.changes}
-        changes |= {f"not {change}" for change in their.changes if change not in our.changes}
+        ours, theirs = Counter(our.changes), Counter(their.changes)
+        changes = {*(ours - theirs), *(f"not {change}" for change in theirs - ours)}
+    elif their.changes is not None:
+        changes = {"no node with quorum shows the configuration"}
     return {
         Harm.DOWN: {*(only_theirs - only_ours)},
         Harm.EXTRA: {*(only_ours - only_theirs)},

@@ -25,6 +25,12 @@ KNOWN = (
         subjects=frozenset({"Store"}),
         reason="Pacemaker can forget to restart a demoted instance, which keeps its old parameters",
     ),
+    Known(
+        step="kill the controlling daemon",
+        harm=Harm.ELSEWHERE,
+        subjects=frozenset({"promoted Store", "Data", "Database"}),
+        reason="Pacemaker forgets that node's promotion score, and moves the promoted role",
+    ),
 )
 
 

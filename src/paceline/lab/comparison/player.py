@@ -186,7 +186,7 @@ class Player:
     def _observe(self, since_ms: int) -> Effect:
         fencings = read_fencings(self._lab)
         copies = find_copies(read_all_marks(self._lab), [*fencings, *self._hands.power_losses])
-        fenced = sorted({each.node for each in fencings if each.begun_ms >= since_ms})
+        fenced = sorted(each.node for each in fencings if each.begun_ms >= since_ms)
         return replace(observe(copies, since_ms=since_ms), fenced=tuple(fenced))
 
     def _find_changes(self) -> tuple[str, ...] | None:
