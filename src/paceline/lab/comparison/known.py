@@ -29,7 +29,7 @@ KNOWN = (
         step="kill the controlling daemon",
         harm=Harm.ELSEWHERE,
         subjects=frozenset({"promoted Store", "Data", "Database"}),
-        reason="Pacemaker forgets that node's promotion score, and moves the promoted role",
+        reason="Pacemaker moves the promoted role away from a node whose controller restarts",
     ),
 )
 
