@@ -298,6 +298,7 @@ def test_more_seeds_pass():
         pytest.param(73316, id="node joins one that has an old mark and no API service"),
         pytest.param(80223, id="gateway returns for the checking node alone"),
         pytest.param(80298, id="port blocked on three warm nodes"),
+        pytest.param(83466, id="port rejected just after one slow answer"),
     ],
 )
 def test_seed_that_found_a_wrong_decision_passes(seed):

@@ -144,8 +144,9 @@ def _patience_ms(memory: Memory, finding: Finding, began_ms: int) -> int:
         return at_ms is not None and began_ms - at_ms < SETTLED_MS
 
     is_relapse = is_recent(memory.stay.recovered_ms)
-    has_errors = finding.condition is Condition.ERRORS
-    overloaded_ms = memory.stay.long_overload_ms if has_errors else memory.stay.overloaded_ms
+    # One slow answer makes only a later hang doubtful, not errors or a closed port.
+    is_hung = finding.condition is Condition.HUNG
+    overloaded_ms = memory.stay.overloaded_ms if is_hung else memory.stay.long_overload_ms
     match finding.condition:
         case Condition.NO_CARRIER:
             return CARRIER_MS
