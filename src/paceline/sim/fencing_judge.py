@@ -46,6 +46,8 @@ class FencingJudge:
         """When an administrator last asked to fence each node."""
         self._began: dict[NodeName, tuple[int, object]] = {}
         """When each node last began a fencing that has sent no command, and in which ring."""
+        self._attempts_us: list[int] = []
+        """When all fencings began, also those that failed without asking a device."""
         devices.on_off = self._check_survivor
 
     def saw_event(self, machine: Machine, event: Event, effects: tuple[Effect, ...]) -> None:
@@ -55,6 +57,7 @@ class FencingJudge:
         for effect in effects:
             if isinstance(effect, Note) and effect.code == "fencing-began":
                 self._began[machine.name] = (self._clock.now_us, self._ring_of(machine))
+                self._attempts_us.append(self._clock.now_us)
             elif isinstance(effect, ExecuteFence) and effect.operation.task in OFF_TASKS:
                 self._check_command(machine, effect.operation)
 
@@ -67,7 +70,7 @@ class FencingJudge:
             self._judge.accuse("N6", target.name, f"fenced by {executor.name} after it rejoined")
         is_undisturbed = ring is self._ring_of(executor) and self._harm.is_sound(executor)
         waited_ms = (self._clock.now_us - began_us) // MS
-        if is_undisturbed and waited_ms > COMMAND_MS_MAX and self._has_only_old_failures():
+        if is_undisturbed and waited_ms > COMMAND_MS_MAX and self._has_only_old_failures(began_us):
             what = f"waited {waited_ms} ms to fence {target.name} with a device that works"
             self._judge.accuse("N7", executor.name, what)
 
@@ -88,10 +91,14 @@ class FencingJudge:
         is_back = self._engine.together_us(executor.node_id, target.node_id) > REJOINED_MS * MS
         return is_back and waits_for_fencing and self._harm.is_sound(target)
 
-    def _has_only_old_failures(self) -> bool:
-        """Say whether a device has had trouble, but not since the cluster was last at rest."""
+    def _has_only_old_failures(self, began_us: int) -> bool:
+        """Say whether a device has had trouble, and the cluster has been at rest since.
+
+        It must also have been since the attempt before this one, whose failure earns a backoff.
+        """
         troubles = [each.said_us for each in self._devices.ledger if each.has_had_trouble]
-        return bool(troubles) and self._harm.has_rested_since(max(troubles))
+        earlier = [each for each in self._attempts_us if each < began_us]
+        return bool(troubles) and self._harm.has_rested_since(max(troubles + earlier))
 
     def _check_survivor(self, command: LedgerEntry) -> None:
         """N5: a command takes effect after its target has switched its sender off.
