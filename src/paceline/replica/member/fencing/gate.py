@@ -18,7 +18,7 @@ from paceline.replica.effects import Effect, WaitFenceDelay
 from paceline.replica.events import FenceDelayOver, FenceFinished
 from paceline.replica.member.fencing.delays import Delays
 from paceline.replica.member.fencing.incident import Incident
-from paceline.replica.member.fencing.level_watch import LevelWatch, Reach
+from paceline.replica.member.fencing.level_watch import LevelWatch, Response
 
 RACE_PAUSE_MS = 2000
 """The pause between questions while the target may be fencing this node. It is long enough for the
@@ -91,7 +91,7 @@ class Gate:
     def forget_answers(self) -> None:
         """A level has failed, maybe after minutes. What the others said before that is outdated."""
         for watch in self._watches:
-            watch.reach, watch.has_news, watch.is_due = None, False, not watch.is_asking
+            watch.response, watch.has_news, watch.is_due = None, False, not watch.is_asking
 
     def check(self, own_delay_ms: int) -> tuple[Verdict, tuple[Effect, ...]]:
         """Decide about the next level, whose first device has a delay that is not yet counted.
@@ -115,13 +115,15 @@ class Gate:
     def _judge(self, watch: LevelWatch, own_delay_ms: int, effects: list[Effect]) -> Verdict:
         if any(each.is_back for each in self._watches):
             self._backoff = OperationId("")
-        if self._backoff or watch.reach is None:
+        if self._backoff or watch.response is None:
             return Verdict.WAIT
-        if watch.reach is Reach.SILENT or (watch.reach is Reach.REFUSES and not self._may_guess()):
+        if watch.response is Response.SILENT or (
+            watch.response is Response.REFUSES and not self._may_guess()
+        ):
             return Verdict.SKIP
         if watch.is_asking or (self._is_counting and not watch.has_news):
             return Verdict.WAIT
-        if watch.reach is Reach.REPORTS_OFF:
+        if watch.response is Response.REPORTS_OFF:
             return Verdict.GO
         rest_ms = self._count_down(watch, own_delay_ms)
         if rest_ms <= 0:

@@ -26,7 +26,7 @@ FAILURES_BEFORE_MONITOR = 4
 some agents answer it without asking their device."""
 
 
-class Reach(IntEnum):
+class Response(IntEnum):
     """What came of a question. A level is as good as its worst device."""
 
     SILENT = 0
@@ -54,7 +54,7 @@ class LevelWatch:
     ) -> None:
         """`question` makes an operation, and `usual_ms` says how long a device's monitor takes."""
         self.devices = [device for device in level if device.switches_power]
-        self.reach: Reach | None = None
+        self.response: Response | None = None
         """The result of the last round."""
         self.took_ms = 0
         self.has_news = False
@@ -68,7 +68,7 @@ class LevelWatch:
         """What each device said that did not answer in the last round, as text for the record."""
         self._incident, self._question, self._usual_ms = incident, question, usual_ms
         self._asked: dict[OperationId, tuple[FenceDevice, str]] = {}
-        self._answers: list[tuple[Reach, int]] = []
+        self._answers: list[tuple[Response, int]] = []
         self._failures: dict[str, str] = {}
 
     @property
@@ -80,7 +80,7 @@ class LevelWatch:
     def is_back(self) -> bool:
         """Whether the level answers after an outage."""
         was_troubled = any(device.id in self._incident.troubled for device in self.devices)
-        return was_troubled and self.reach is not None and self.reach >= Reach.ANSWERS
+        return was_troubled and self.response is not None and self.response >= Response.ANSWERS
 
     def ask_if_due(self) -> list[Effect]:
         """Begin the next round, if its time has come."""
@@ -100,21 +100,23 @@ class LevelWatch:
         device, task = self._asked.pop(result.operation_id)
         incident = self._incident
         is_late = result.exec_ms > PROMPT_MS + self._usual_ms(device) * 3 // 2
-        reach = _reach_of(task, result, is_late=is_late)
-        if reach < Reach.ANSWERS:
+        response = _response_of(task, result, is_late=is_late)
+        if response < Response.ANSWERS:
             if result.outcome is not OperationOutcome.NOT_SUPPORTED:
                 self._failures.setdefault(device.id, answer_text(device.id, task, result))
-            may_fall_back = reach is Reach.REFUSES or incident.failures >= FAILURES_BEFORE_MONITOR
+            may_fall_back = (
+                response is Response.REFUSES or incident.failures >= FAILURES_BEFORE_MONITOR
+            )
             if task == "status" and may_fall_back:
                 return (self._ask(device, "monitor"),)
             incident.without_status.discard(device.id)
         elif task == "monitor":
             incident.without_status.add(device.id)
             self._failures.pop(device.id, None)
-        if reach < Reach.ANSWERS or is_late:
+        if response < Response.ANSWERS or is_late:
             incident.troubled.add(device.id)
         self.was_disturbed |= is_late
-        self._answers.append((reach, result.exec_ms))
+        self._answers.append((response, result.exec_ms))
         if not self._asked:
             self._end_round()
         return ()
@@ -130,16 +132,16 @@ class LevelWatch:
         return ExecuteFence(operation=operation)
 
     def _end_round(self) -> None:
-        reach = min((each for each, _ in self._answers), default=Reach.ANSWERS)
-        self.was_disturbed |= reach is not self.reach
-        self.reach, self.has_news, self.failures = reach, True, self._failures
+        response = min((each for each, _ in self._answers), default=Response.ANSWERS)
+        self.was_disturbed |= response is not self.response
+        self.response, self.has_news, self.failures = response, True, self._failures
         self.took_ms = max((took_ms for _, took_ms in self._answers), default=0)
 
 
-def _reach_of(task: str, result: FenceResult, *, is_late: bool) -> Reach:
+def _response_of(task: str, result: FenceResult, *, is_late: bool) -> Response:
     if is_success(result):
-        return Reach.ANSWERS
+        return Response.ANSWERS
     if task == "status" and result.outcome is OperationOutcome.DONE and result.rc == STATUS_OFF:
-        return Reach.REPORTS_OFF
+        return Response.REPORTS_OFF
     is_silent = is_late or result.outcome is OperationOutcome.TIMED_OUT
-    return Reach.SILENT if is_silent else Reach.REFUSES
+    return Response.SILENT if is_silent else Response.REFUSES
