@@ -699,6 +699,8 @@ def ports_of(network: MemoryNetwork, local: str) -> Ports:
     others = {port.name: _Unexpected() for port in fields(Ports) if port.name not in known}
     del others["open_history"]  # by default none is kept
     del others["monotonic_ms"], others["pause"]  # the real clock
+    del others["check_not_overtaken"]  # nobody else changes the configuration
+    del others["read_during_restart"]  # no daemon restarts
     return Ports(**known, **others)
 
 
