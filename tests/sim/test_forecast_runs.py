@@ -3,6 +3,7 @@
 from collections import Counter
 
 import pytest
+from sampled import sampled
 
 from paceline.sim.cli import main, read_seed
 from paceline.sim.forecasts.reading import read_dry_run
@@ -36,7 +37,7 @@ def test_forecasts_hold_and_nearly_all_are_compared() -> None:
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", REGRESSIONS)
+@pytest.mark.parametrize("seed", sampled(REGRESSIONS, one_in=4, mark=pytest.mark.long))
 def test_seed_that_found_a_wrong_forecast_passes(seed: int) -> None:
     assert not violations(str(seed))
 

@@ -52,7 +52,7 @@ def run(seed: int, plant: Plant, wiring: Wiring) -> RunResult:
     return run_seed(seed, options)
 
 
-@pytest.mark.parametrize("name", sampled(sorted(FOUND_BY), one_in=4, mark=pytest.mark.long))
+@pytest.mark.parametrize("name", sampled(sorted(FOUND_BY), one_in=12, mark=pytest.mark.long))
 def test_plant_is_found_when_its_rule_is_taken_out(name: str) -> None:
     rule, seed = FOUND_BY[name]
     plant = PLANTS[name]

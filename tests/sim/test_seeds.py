@@ -41,7 +41,7 @@ def found_seeds() -> list[tuple[int, RunOptions]]:
 
 @pytest.mark.seeds
 @pytest.mark.parametrize(
-    ("seed", "options"), sampled(found_seeds()[::-1], one_in=3, mark=pytest.mark.long)
+    ("seed", "options"), sampled(found_seeds()[::-1], one_in=9, mark=pytest.mark.long)
 )
 def test_no_bug_comes_back_when_a_seed_found_it_once(seed: int, options: RunOptions) -> None:
     check_held(seed, options)
