@@ -49,7 +49,7 @@ SAME_TIMERS = """\
 ### With the same timers on both sides
 
 Timers below 1000 + 1200 were chosen by `paceline tune`. With fencing, Pacemaker's `fence_ipmilan`
-devices are set to what Paceline does by default: `power_wait=0`, and a delay of 1 s for one node.
+devices have `power_wait=0`, as Paceline's do by default. Both delay one node's fencing by 1 s.
 Most of Pacemaker's cold start is its `dc-deadtime`, which is left at the default.
 """
 DEFAULTS = """\

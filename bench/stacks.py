@@ -47,8 +47,8 @@ class Paceline:
         lab.nodes[0].shell("paceline tune --apply --watch 15 --force --without-fencing").check()
 
     def fence_options(self, victim: str, timers: str) -> str:
-        """Return further options for a node's fence device: none, the defaults apply."""
-        return ""
+        """Return further options for a node's fence device: only the delay that Pacemaker gets."""
+        return "pcmk_delay_base=1s" if victim == "worker1" and timers != "default" else ""
 
     def prepare(self, node: Member) -> None:
         """Do nothing: a node boots with Paceline's programs."""
@@ -97,8 +97,8 @@ class Pacemaker:
     def fence_options(self, victim: str, timers: str) -> str:
         """Return further options for a node's fence device.
 
-        For the same timers, Pacemaker gets what Paceline does by default: the agent does not pause
-        after a power command, and the second node waits a second before it fences the first.
+        For the same timers, the agent does not pause after a power command, as with Paceline. On
+        both sides, the second node then waits a second before it fences the first.
         """
         if timers == "default":
             return ""
