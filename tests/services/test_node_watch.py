@@ -7,10 +7,11 @@ from tests.services.still_cluster import StillCluster
 
 from paceline.adapters.storage.passed_checks import NAME, read_passes, write_passes
 from paceline.model.configuration import Configuration
-from paceline.model.service.decision import Condition
+from paceline.model.service.decision import AVOID_PREFIX, Condition
 from paceline.model.service.observation import Answer, Hearing, Outcome, Passes, Traffic
 from paceline.model.snapshot import Snapshot
 from paceline.services.checks.results import verdict_of
+from paceline.services.observer import Interfaces
 from paceline.services.questions import AskKernel, AskServer, Publish, SavePasses
 
 
@@ -128,3 +129,15 @@ def test_attributes_are_removed_with_the_check(still):
     assert still.seconds_until_marked()
     still.snapshot = Snapshot(configuration=Configuration(), status=still.snapshot.status)
     assert not any(still.wait(1).attributes.values())
+
+
+@pytest.mark.parametrize("had_lost_it", [True, False])
+def test_node_that_failed_without_its_own_address_is_eligible_when_that_is_back(
+    website, had_lost_it
+):
+    still, own = StillCluster(website), Interfaces(addresses=("192.0.2.2/24",))
+    still.attributes["node2"][f"{AVOID_PREFIX}website"] = "failed"
+    still.watches["node2"].follow_interfaces(Interfaces() if had_lost_it else own, still.now_ms)
+    assert still.wait(4).mark("node2") == "failed"
+    still.watches["node2"].follow_interfaces(own, still.now_ms)
+    assert still.wait(4).mark("node2") == ("" if had_lost_it else "failed")

@@ -64,11 +64,14 @@ def forgive(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
     excused = {node for node in evidence.standbys if evidence.lost_addresses(node)}
     for node, failure in memory.failures.items():
         mark, is_ready = evidence.standing.marks.get(node), node not in evidence.standing.not_ready
+        own = evidence.observations.get(node)
         if node == evidence.holder:
             failures[node] = replace(failure, is_open=False, was_marked=False)
         elif mark is None or (failure.was_marked and not mark and memory.move is None):
             excused.add(node)  # It has left the cluster, or an administrator has cleaned up.
         elif failure.was_not_ready and is_ready and not evidence.watched.is_warm:
+            excused.add(node)
+        elif failure.lacked_address and own is not None and own.address:
             excused.add(node)
         else:
             is_drained = now_ms - failure.left_ms >= DRAINED_MS
@@ -84,6 +87,7 @@ def forgive(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
                 is_cleared=not is_open and memory.move is None,
                 was_marked=is_open and mark in FAILED_MARKS and memory.move is None,
                 was_not_ready=is_open and is_drained and not is_ready,
+                lacked_address=is_open and own is not None and not own.address,
             )
     search = memory.search and replace(memory.search, tried=memory.search.tried - excused)
     return replace(memory, failures=failures, search=search)

@@ -125,6 +125,8 @@ class Failure:
     """It became eligible again by itself, before the service was sent there."""
     was_marked: bool = False
     was_not_ready: bool = False
+    lacked_address: bool = False
+    """The node had lost its own address, which explains the failure."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
