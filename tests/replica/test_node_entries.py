@@ -352,11 +352,12 @@ def test_fencing_counts_only_when_its_executor_reports_it_and_only_for_the_life_
     assert (ledger.presence("n2"), ledger.wants_plan) == ("present", True)
 
 
-def test_needless_fencing_leaves_no_record():
+def test_needless_fencing_of_a_member_is_recorded_as_cancelled():
     ledger = Ledger()
     ledger.plan(fence(1, "n2"), action(2, "start", "A", "n1", after=(1,)))
     ledger.fenced("n2", is_done=False, is_needless=True)
-    assert (ledger.state.fencing.value, ledger.told(FencingEnded), ledger.flying()) == ((), [], [])
+    assert [record.state for record in ledger.state.fencing.value] == ["cancelled"]
+    assert (ledger.told(FencingEnded), ledger.flying()) == ([], [])
     assert ledger.wants_plan
 
 
