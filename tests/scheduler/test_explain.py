@@ -185,8 +185,15 @@ def _left_running() -> Snapshot:
     return replace(snapshot, status=replace(snapshot.status, nodes=nodes))
 
 
+def _restarting() -> Snapshot:
+    """Only a running cluster knows that a daemon has announced its restart."""
+    snapshot = _snapshot("silent-daemon-is-left-alone")
+    nodes = tuple(replace(each, is_restarting=each.is_silent) for each in snapshot.status.nodes)
+    return replace(snapshot, status=replace(snapshot.status, nodes=nodes))
+
+
 def _codes() -> Iterator[str]:
-    for resource in explain_all(_left_running()):
+    for resource in (*explain_all(_left_running()), *explain_all(_restarting())):
         assert why_text(resource, resource.resource)
         yield from (cause.code for cause in resource.causes)
     for folder in CASES.iterdir():
