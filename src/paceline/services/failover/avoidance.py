@@ -69,9 +69,7 @@ def forgive(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
             failures[node] = replace(failure, is_open=False, was_marked=False)
         elif mark is None or (failure.was_marked and not mark and memory.move is None):
             excused.add(node)  # It has left the cluster, or an administrator has cleaned up.
-        elif failure.was_not_ready and is_ready and not evidence.watched.is_warm:
-            excused.add(node)
-        elif failure.lacked_address and own is not None and own.address:
+        elif _is_repaired(failure, evidence, node):
             excused.add(node)
         else:
             is_drained = now_ms - failure.left_ms >= DRAINED_MS
@@ -91,6 +89,15 @@ def forgive(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
             )
     search = memory.search and replace(memory.search, tried=memory.search.tried - excused)
     return replace(memory, failures=failures, search=search)
+
+
+def _is_repaired(failure: Failure, evidence: Evidence, node: str) -> bool:
+    """Say whether a fault that explained the failure has been seen to end."""
+    own = evidence.observations.get(node)
+    if failure.lacked_address and own is not None and own.address:
+        return True
+    is_ready = node not in evidence.standing.not_ready
+    return failure.was_not_ready and is_ready and not evidence.watched.is_warm
 
 
 def _may_be_blocked(memory: Memory) -> bool:
