@@ -20,7 +20,13 @@ def test_state_for_a_remote_node_is_masked() -> None:
         NodeStatus(name=NodeName("n1"), attributes=(("password", "CANARY"),)),
     )
     status = ClusterStatus(now_ms=0, is_quorate=True, nodes=nodes)
-    replica = SimpleNamespace(configuration=CIB, version="1", status=lambda: status, internals=dict)
+    replica = SimpleNamespace(
+        configuration=CIB,
+        version="1",
+        status=lambda: status,
+        status_for_client=lambda **_: status,
+        internals=dict,
+    )
     answerer = Answerer(
         Mock(replica=replica, wait_for_whole=AsyncMock()),
         identity=Mock(node="n1"),

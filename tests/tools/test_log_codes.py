@@ -34,7 +34,9 @@ def daemon_codes() -> dict[str, set[str]]:
     found: dict[str, set[str]] = {}
     for call in calls("daemon", "replica", "scheduler"):
         match call:
-            case ast.Call(func=ast.Attribute(attr="say" | "_say" | "note"), args=[level, code, _, *_]):
+            case ast.Call(
+                func=ast.Attribute(attr="say" | "_say" | "note"), args=[level, code, _, *_]
+            ):
                 pass
             case ast.Call(func=ast.Name(id="Note")):
                 named = {keyword.arg: keyword.value for keyword in call.keywords}

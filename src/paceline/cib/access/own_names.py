@@ -25,6 +25,7 @@ from paceline.cib.parse.option_names import FENCE_TESTS, HOLD
 from paceline.model.health.node_report import REPORT_ATTRIBUTE, NodeReport
 from paceline.model.postgresql import attributes as postgresql
 from paceline.model.postgresql.report import Report
+from paceline.model.restart import RESTART_ATTRIBUTE
 from paceline.model.service.check_result import RESULT_PREFIX, CheckResult
 from paceline.model.service.check_settings import parse_host_name, parse_target
 from paceline.model.service.databases import REPORT_PREFIX
@@ -188,6 +189,12 @@ FEATURES = (
             ),
             OwnName(Place.NODE, f"{REPORT_PREFIX}*", RECORD, partial(parse_stored, kind=Report)),
         ),
+    ),
+    Feature(
+        write="change the node attribute `paceline-restart`",
+        effect="shows a daemon that is not responding as being upgraded",
+        need=Need.EVERYTHING,
+        names=(OwnName(Place.NODE, RESTART_ATTRIBUTE, WORD),),
     ),
     Feature(
         write="change the node attribute `paceline-avoid-NAME`",
