@@ -39,8 +39,8 @@ class Announcement:
     def tell_clients(self) -> None:
         """Store the state. It stays true only if no agent runs between now and the exit."""
         with suppress(UnreachableError, OSError):
-            request = {"do": "state", "parts": ["configuration", "status"]}
-            self.file.write(self._daemon.ask(request, timeout_ms=ANSWER_MS_MAX))
+            state = self._daemon.state("configuration", "status", timeout_ms=ANSWER_MS_MAX)
+            self.file.write(state.record)
 
 
 def make_announcement() -> Announcement:
