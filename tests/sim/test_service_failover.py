@@ -299,6 +299,7 @@ def test_more_seeds_pass():
         pytest.param(80223, id="gateway returns for the checking node alone"),
         pytest.param(80298, id="port blocked on three warm nodes"),
         pytest.param(83466, id="port rejected just after one slow answer"),
+        pytest.param(84854, id="lost route beside a standby whose port is rejected"),
     ],
 )
 def test_seed_that_found_a_wrong_decision_passes(seed):

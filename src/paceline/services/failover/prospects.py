@@ -1,6 +1,6 @@
 """Say whether a standby would serve the clients better than the active node does."""
 
-from paceline.model.service.decision import NETWORK_TROUBLES, Condition, Prospect
+from paceline.model.service.decision import Condition, Prospect
 from paceline.model.service.observation import Outcome, Sighting, Streak
 from paceline.model.service.readiness import (
     BAD_ADDRESS,
@@ -128,7 +128,9 @@ def _ask_check(
     if now_ms - own.streak.ended_ms > ANSWER_MS_MAX or not overlap(own.streak, trouble):
         return Prospect.UNASKED
     remote = _from_holder(evidence, check, node)
-    if remote is None or remote.outcome.passes or finding.condition in NETWORK_TROUBLES:
+    # A holder that has only lost its default route still reaches the standby.
+    is_holder_cut_off = finding.condition in (Condition.NO_CARRIER, Condition.CUT_OFF)
+    if remote is None or remote.outcome.passes or is_holder_cut_off:
         return Prospect.ANSWERS
     # The firewall that blocks the active node's clients may block its own requests too.
     is_certain = remote.has_passed and finding.condition is not Condition.BLOCKED
