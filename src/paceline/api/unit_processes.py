@@ -8,6 +8,7 @@ found by their control group.
 
 import contextlib
 import os
+import select
 import signal
 import time
 from pathlib import Path
@@ -16,7 +17,7 @@ from paceline.adapters.clients.command_socket import UNDO_S_MAX
 from paceline.adapters.process.stamps import stamp_of_process
 from paceline.api.handover import UNIT
 
-KILL_S_MAX, LOOK_S = 5.0, 0.05
+KILL_S_MAX = 5.0
 
 
 def end_other_processes() -> None:
@@ -24,13 +25,19 @@ def end_other_processes() -> None:
 
     Does nothing unless systemd runs this process as that unit.
     """
-    for number, wait_s in ((signal.SIGTERM, UNDO_S_MAX), (signal.SIGKILL, KILL_S_MAX)):
-        for pid in _find_others():
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, number)
-        until_s = time.monotonic() + wait_s
-        while _find_others() and time.monotonic() < until_s:
-            time.sleep(LOOK_S)
+    # A process that looks dead in /proc may still hold the port. Its pidfd knows when that is over.
+    with contextlib.ExitStack() as opened:
+        living: list[int] = []
+        for number, wait_s in ((signal.SIGTERM, UNDO_S_MAX), (signal.SIGKILL, KILL_S_MAX)):
+            for pid in _find_others():
+                with contextlib.suppress(ProcessLookupError):
+                    living.append(os.pidfd_open(pid))
+                    opened.callback(os.close, living[-1])
+                    signal.pidfd_send_signal(living[-1], number)
+            until_s = time.monotonic() + wait_s
+            while living and (left_s := until_s - time.monotonic()) > 0:
+                ended = select.select(living, [], [], left_s)[0]
+                living = [each for each in living if each not in ended]
 
 
 def _find_others() -> list[int]:
