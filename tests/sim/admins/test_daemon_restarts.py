@@ -203,3 +203,13 @@ def test_remote_node_is_left_alone_when_all_daemons_restart(is_enabled):
             cluster.change("pcs resource disable remote1")
         with nothing_happens(cluster):
             restart(cluster, node1=1, node2=3)
+
+
+def test_remote_node_is_not_fenced_because_all_its_possible_holders_are_in_maintenance():
+    with calm_cluster(nodes=2, is_empty=True, remotes=1) as cluster:
+        create(cluster, "remote1")
+        cluster.change("pcs node maintenance node1 node2")
+        with nothing_happens(cluster):
+            restart(cluster, node1=1, node2=1)
+            cluster.wait(30)
+            cluster.change("pcs node unmaintenance node1 node2")

@@ -36,6 +36,9 @@ def settle_remote_node(work: Work, node: Node) -> None:
     container = rsc.container
     is_active = bool(rsc.running_on) and rsc.role > Role.STOPPED
     node.is_online = is_active
+    if is_lost(node) and not (rsc.running_on or rsc.failed) and _is_all_in_maintenance(work):
+        # Its holder's daemon has restarted, and nobody may connect: as in `maintenance-mode`.
+        rsc.is_managed = False
     if wants_shutdown(node):
         # It leaves when its connection is closed, after all on it was stopped.
         node.is_shutting_down = True
@@ -72,6 +75,11 @@ def settle_remote_node(work: Work, node: Node) -> None:
     elif is_guest_to_dial(node):
         node.is_online = True
     read_wishes(node)
+
+
+def _is_all_in_maintenance(work: Work) -> bool:
+    members = [node for node in work.nodes if node.is_online and not node.is_remote]
+    return bool(members) and all(node.in_maintenance for node in members)
 
 
 def is_lost(node: Node) -> bool:
