@@ -1,6 +1,7 @@
 """The command for a lost node waits until its devices answer, and its return can cancel that."""
 
 import pytest
+from msgspec.structs import replace
 from replica_plans import fence
 from test_fence_device_stories import NAMES, asked, device, fencing, reply
 
@@ -68,14 +69,59 @@ def test_agent_without_a_working_status_still_fences(status, monitor):
     assert asked(bus) == ["power reboot"]
 
 
-def test_one_of_two_nodes_sends_a_command_without_an_answer_only_in_its_first_attempt():
+def test_one_of_two_nodes_sends_a_command_without_an_answer_first_and_as_a_last_resort():
     bus = losing(device(pcmk_reboot_retries="1"), names=NAMES[:2])
     bus.answer_question = lambda _: 1
     answer(bus, 1)
     reply(bus, 1)
-    bus.plan(fence(1, "worker2"))
-    bus.tick(5000)
-    assert (asked(bus), states(bus)) == (["power reboot"], ["failed", "failed"])
+    commands = []
+    for _ in range(4):
+        bus.plan(fence(1, "worker2"))
+        bus.tick(10_000)
+        commands.append(len(asked(bus)))
+    assert commands == [1, 1, 1, 2]
+
+
+def seconds_until_command(delay_s, late, *, target="worker2"):
+    """Fence with `priority-fencing-delay`; `late` maps a question's number to its time in ms.
+
+    The result counts the pauses and the time that the late answers report.
+    """
+    bus = fencing(
+        device("bmc", "fence_ipmilan", pcmk_host_list="worker1 worker2"),
+        names=NAMES[:2],
+        priority_fencing_delay=f"{delay_s}s",
+    )
+    bus.answer_question = lambda _: None
+    bus.lose(target)
+    bus.plan(replace(fence(1, target), fencing_delay_ms=delay_s * 1000))
+    answered = waited_ms = 0
+    while not asked(bus) and waited_ms < 300_000:
+        if len(bus["worker1"].questions) > answered:
+            answer(bus, 0, late.get(answered, 0))
+            waited_ms += late.get(answered, 0)
+            answered += 1
+        else:
+            bus.tick(500)
+            waited_ms += 500
+    return waited_ms / 1000
+
+
+@pytest.mark.parametrize(
+    ("late", "expected_s"),
+    [({}, 15), ({0: 2000}, 19), ({5: 2000}, 19), ({1: 2000, 6: 4000}, 27)],
+    ids=str,
+)
+def test_late_answers_lengthen_a_long_delay_by_twice_their_time(late, expected_s):
+    assert seconds_until_command(15, late) == expected_s
+
+
+def test_late_answers_beyond_the_grace_are_an_outage():
+    assert seconds_until_command(15, {1: 4000, 3: 4000}) > 60
+
+
+def test_short_priority_delay_keeps_a_lead_over_the_default_delay_of_the_other_node():
+    assert seconds_until_command(3, {}) == 6
 
 
 def test_monitor_stands_in_for_a_status_that_always_hangs():
@@ -284,7 +330,7 @@ def test_two_nodes_never_wait_equally_long_after_an_outage(priority_delays):
     assert abs(lower_ms - higher_ms) > 20_000 + LEAD_MS_MIN
 
 
-def test_node_that_alone_noticed_an_outage_lets_the_other_use_its_usual_delay():
+def test_node_that_alone_noticed_an_outage_lets_the_other_use_its_usual_delay_and_grace():
     race = Race(
         own_ms=0,
         other_ms=6000,
@@ -293,7 +339,9 @@ def test_node_that_alone_noticed_an_outage_lets_the_other_use_its_usual_delay():
         has_higher_id=False,
         question_ms=20_000,
     )
-    assert Delays(usual_ms=0, race=race).after_outage_ms(3000) == 12_000
+    other = Delays(usual_ms=6000, race=replace(race, own_ms=6000, other_ms=0, has_higher_id=True))
+    latest_ms = other.usual_ms + other.grace_ms()
+    assert (latest_ms, Delays(usual_ms=0, race=race).after_outage_ms(3000)) == (12_000, 18_000)
 
 
 def test_level_with_two_power_supplies_gets_no_command_while_one_switch_is_silent():

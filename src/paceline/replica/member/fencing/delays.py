@@ -27,6 +27,9 @@ answer. The device is asked throughout the delay, and once more at its end (`gat
    until the other's usual delay and the lead have passed, so by then it has been fenced, or the
    other is not going to do that.
 6. A second outage starts the wait again, so the cases above apply to the last one.
+7. An answer is only late, as after a lost packet. The node that certainly has the longer delay
+   adds twice that answer's time to its wait, which covers a retry of the other's command. If that
+   would exceed its `grace_ms`, it is an outage. In case 5 the other node waits for that grace too.
 
 `pcmk_delay_base`, `pcmk_delay_max`, an agent's own `delay` and the default delay follow from the
 configuration, so each node can compute the other's. `priority-fencing-delay` depends on the other
@@ -54,6 +57,8 @@ LEAD_MS_MIN = 5000
 """The least lead after an outage of the devices, when a few more seconds matter little."""
 REJOIN_MS_MIN = 5000
 """Corosync merges partitions within two tokens of a repair. Switch ports also return one by one."""
+PROMPT_MS = 1500
+"""An answer that takes this much longer than usual was retried: ipmitool does that after 2 s."""
 SKEW_MS = 4000
 """Two nodes notice a loss up to 2 s apart, and pause for 2 s between two questions."""
 BACKOFF_MS = 1000
@@ -65,7 +70,7 @@ class Race(Struct, frozen=True, gc=False, kw_only=True):
 
     `own_ms` and `other_ms` are their delays without `priority-fencing-delay`, which is
     `priority_ms`. `question_ms` is the timeout of the other node's questions. `default_ms` is the
-    part of `own_ms` that nobody has configured.
+    part of this node's delays that nobody has configured.
     """
 
     own_ms: int
@@ -85,6 +90,16 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
     rejoin_ms: int = REJOIN_MS_MIN
     race: Race | None = None
 
+    def grace_ms(self) -> int:
+        """Return by how much late answers may lengthen the usual wait before they are an outage."""
+        race = self.race
+        if not self._covers_rejoin(self.usual_ms):
+            return 0
+        if race is None:
+            return self.usual_ms
+        priority_ms = race.priority_ms if race.has_priority_delay else -race.priority_ms
+        return max(0, race.own_ms - race.other_ms + priority_ms)
+
     def after_outage_ms(self, elapsed_ms: int) -> int:
         """Return the wait from a device's return, `elapsed_ms` after the target was lost."""
         race = self.race
@@ -96,8 +111,14 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
         turns = 1 if is_second else 0
         if race.has_priority_delay:
             turns += 3  # The other node may take a turn, and its gap may be twice as long as ours.
+        if self._covers_rejoin(longest_ms):
+            longest_ms += abs(race.own_ms - race.other_ms) + race.priority_ms  # The longest grace.
         first_ms = max(self.rejoin_ms, longest_ms + lead_ms)
         return first_ms + turns * (_gap_ms(race, elapsed_ms) + lead_ms)
+
+    def _covers_rejoin(self, wait_ms: int) -> bool:
+        """Say whether a target that is alive rejoins within this wait after a late answer."""
+        return wait_ms + PROMPT_MS >= self.rejoin_ms
 
 
 def _gap_ms(race: Race, elapsed_ms: int) -> int:
@@ -130,6 +151,11 @@ def default_delay_ms(higher: Levels, lower: Levels, higher_node: NodeName) -> in
         return 0
     is_bmc = any(each.agent_type in IPMI_AGENTS for each in own)
     return TWO_NODE_BMC_DELAY_MS if is_bmc else TWO_NODE_DELAY_MS
+
+
+def priority_delay_ms(configured_ms: int, default_ms: int) -> int:
+    """Return `priority-fencing-delay`, raised so that the default delay does not use it up."""
+    return max(configured_ms, 2 * default_ms) if configured_ms > 0 else 0
 
 
 def _up_to_first_acting(levels: Levels) -> tuple[FenceDevice, ...]:

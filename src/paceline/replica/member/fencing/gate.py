@@ -4,7 +4,8 @@ For the level whose turn it is:
 
     asking --it answers--> waiting --the last question is answered promptly--> go
     asking, waiting --it reports the target as off--> go
-    asking, waiting --it does not answer--> skip;   waiting --it answers late--> waiting anew
+    asking, waiting --it does not answer--> skip
+    waiting --it answers late--> waiting longer, or from the start if that was an outage
 
 `delays` explains why that leaves a survivor. Until "go", no device has received anything that
 could switch the target, so the fencing can still be cancelled.
@@ -18,7 +19,11 @@ from paceline.replica.effects import Effect, WaitFenceDelay
 from paceline.replica.events import FenceDelayOver, FenceFinished
 from paceline.replica.member.fencing.delays import Delays
 from paceline.replica.member.fencing.incident import Incident
-from paceline.replica.member.fencing.level_watch import LevelWatch, Response
+from paceline.replica.member.fencing.level_watch import (
+    FAILURES_BEFORE_GUESSING,
+    LevelWatch,
+    Response,
+)
 
 RACE_PAUSE_MS = 2000
 """The pause between questions while the target may be fencing this node. It is long enough for the
@@ -136,10 +141,11 @@ class Gate:
     def _may_guess(self) -> bool:
         """Say whether to send the command although both questions have failed at once.
 
-        The agent may be able to do nothing but fence, and it does not retry inside. In a race only
-        the first attempt does so, because the backoffs of later ones would undo the lead.
+        The agent may be able to do nothing but fence, and it does not retry inside. In a race the
+        backoffs undo the lead, so after the first attempt that is the last resort.
         """
-        return self._delays.race is None or not self._incident.failures
+        failures = self._incident.failures
+        return self._delays.race is None or not 0 < failures < FAILURES_BEFORE_GUESSING
 
     def _count_down(self, watch: LevelWatch, own_delay_ms: int) -> int:
         """Return what is left of the wait after a round of questions."""
@@ -147,12 +153,12 @@ class Gate:
         is_new = watch.was_disturbed or not self._is_counting
         watch.has_news, watch.was_disturbed, self._is_counting = False, False, True
         if incident.rest_ms is not None and (not is_new or incident.restarts >= RESTARTS_MAX):
-            return incident.rest_ms - watch.took_ms
+            return incident.rest_ms + (watch.took_ms if watch.was_late else -watch.took_ms)
         if incident.rest_ms is not None:
             incident.restarts += 1
         if watch.is_back:
             return self._delays.after_outage_ms(self._now_ms() - incident.began_ms)
-        return self._unpaid_ms + own_delay_ms
+        return self._unpaid_ms + own_delay_ms + (watch.took_ms if watch.was_late else 0)
 
     def _pause(self, watch: LevelWatch, pause_ms: int) -> Effect:
         watch.pause = self._next_id()

@@ -16,12 +16,11 @@ from paceline.model.operation import FenceOperation, FenceResult
 from paceline.model.status import OperationOutcome
 from paceline.model.values.agent_name import is_fence_plugin
 from paceline.replica.effects import Effect, ExecuteFence
+from paceline.replica.member.fencing.delays import PROMPT_MS
 from paceline.replica.member.fencing.incident import Incident
 from paceline.replica.member.fencing.summary import STATUS_OFF, answer_text, is_success
 
-PROMPT_MS = 1500
-"""An answer that takes this much longer than usual was retried: ipmitool does that after 2 s."""
-FAILURES_BEFORE_MONITOR = 4
+FAILURES_BEFORE_GUESSING = 4
 """After so many attempts, `monitor` also stands in for a `status` that hangs. Not earlier, because
 some agents answer it without asking their device."""
 
@@ -51,12 +50,18 @@ class LevelWatch:
         incident: Incident,
         question: Callable[[FenceDevice, str], FenceOperation],
         usual_ms: Callable[[FenceDevice], int],
+        grace_ms: int,
     ) -> None:
-        """`question` makes an operation, and `usual_ms` says how long a device's monitor takes."""
+        """`question` makes an operation, and `usual_ms` says how long a device's monitor takes.
+
+        Late answers are no outage while twice their time adds up to at most `grace_ms`.
+        """
         self.devices = [device for device in level if device.switches_power]
         self.response: Response | None = None
         """The result of the last round."""
         self.took_ms = 0
+        self.was_late = False
+        """The last round had a late answer that is within the grace."""
         self.has_news = False
         """A round has ended since the gate last looked."""
         self.was_disturbed = False
@@ -67,6 +72,7 @@ class LevelWatch:
         self.failures: dict[str, str] = {}
         """What each device said that did not answer in the last round, as text for the record."""
         self._incident, self._question, self._usual_ms = incident, question, usual_ms
+        self._grace_ms = 0 if incident.failures else grace_ms
         self._asked: dict[OperationId, tuple[FenceDevice, str]] = {}
         self._answers: list[tuple[Response, int]] = []
         self._failures: dict[str, str] = {}
@@ -87,6 +93,7 @@ class LevelWatch:
         if not self.is_due or self._asked:
             return []
         self.is_due, self.pause, self._answers, self._failures = False, OperationId(""), [], {}
+        self.was_late = False
         if not self.devices:
             self._end_round()
         return [self._ask(device, self._first_question(device)) for device in self.devices]
@@ -105,7 +112,7 @@ class LevelWatch:
             if result.outcome is not OperationOutcome.NOT_SUPPORTED:
                 self._failures.setdefault(device.id, answer_text(device.id, task, result))
             may_fall_back = (
-                response is Response.REFUSES or incident.failures >= FAILURES_BEFORE_MONITOR
+                response is Response.REFUSES or incident.failures >= FAILURES_BEFORE_GUESSING
             )
             if task == "status" and may_fall_back:
                 return (self._ask(device, "monitor"),)
@@ -113,6 +120,9 @@ class LevelWatch:
         elif task == "monitor":
             incident.without_status.add(device.id)
             self._failures.pop(device.id, None)
+        if is_late and response >= Response.ANSWERS and 2 * result.exec_ms <= self._grace_ms:
+            self._grace_ms -= 2 * result.exec_ms
+            self.was_late, is_late = True, False
         if response < Response.ANSWERS or is_late:
             incident.troubled.add(device.id)
         self.was_disturbed |= is_late

@@ -93,7 +93,7 @@ class FenceRun:
         self.is_committed = False
         """An agent was started with a command, so a device may have received that."""
         self.is_waiting = True
-        """It can still begin anew: no device was asked for more than whether it answers."""
+        """It can still begin again: no device was asked for more than whether it answers."""
         self.is_delayed = False
         """A later device waits for its own delay; none is being asked."""
         self.is_paused = False
@@ -134,7 +134,7 @@ class FenceRun:
     def begin(self, levels: Levels, *, delay_ms: int) -> tuple[Effect, ...]:
         """Wait for the delay, if there is one, and then for `go_on`; it holds the first device's.
 
-        While it waits it can begin anew, with other devices and another delay.
+        While it waits it can begin again, with other devices and another delay.
         """
         self.levels, self.learning = levels, ""
         self._gate, self._is_at_gate = None, False
@@ -166,7 +166,10 @@ class FenceRun:
 
         self.begin(levels, delay_ms=0)
         self._is_at_gate = True
-        watches = [LevelWatch(level, self.incident, question, usual_ms) for level in self._levels]
+        watches = [
+            LevelWatch(level, self.incident, question, usual_ms, delays.grace_ms())
+            for level in self._levels
+        ]
         self._gate = Gate(watches, delays, self.incident, next_id=self._next_id, now_ms=now_ms)
         return self._gate.open()
 

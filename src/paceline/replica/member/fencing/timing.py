@@ -17,6 +17,7 @@ from paceline.replica.member.fencing.delays import (
     agent_delay_ms,
     backoff_ms,
     default_delay_ms,
+    priority_delay_ms,
     racing_delay_ms,
     rejoin_ms,
 )
@@ -105,12 +106,15 @@ class FenceTiming:
         )
         own_default_ms = default_delay_ms(levels, theirs, me) if rank else 0
         other_default_ms = 0 if rank else default_delay_ms(theirs, levels, action.node)
+        configured_ms = settings.priority_fencing_delay_ms
+        priority_ms = priority_delay_ms(configured_ms, own_default_ms + other_default_ms)
+        has_priority_delay = action.fencing_delay_ms > 0
         return Race(
             own_ms=own_default_ms + racing_delay_ms(levels, action.node, rank),
             other_ms=other_default_ms + racing_delay_ms(theirs, me, 1 - rank),
-            default_ms=own_default_ms,
-            priority_ms=settings.priority_fencing_delay_ms,
-            has_priority_delay=action.fencing_delay_ms > 0,
+            default_ms=own_default_ms + (priority_ms - configured_ms if has_priority_delay else 0),
+            priority_ms=priority_ms,
+            has_priority_delay=has_priority_delay,
             has_higher_id=rank > 0,
             question_ms=max(timeouts, default=0),
         )
