@@ -16,7 +16,6 @@ PACELINE = Path(sys.executable).with_name("paceline")
 NAME = f"help-{os.getpid()}"
 EXAMPLES = {each.line.split()[1]: shlex.split(each.line)[2:] for each in read_examples(("lab",))}
 REFUSED = {
-    "hang": "Error: hang requires a separate kernel, which worker2 does not have",
     "panic": "Error: panic requires a separate kernel, which worker2 does not have",
     "break": f"Error: there is no imported lab '{NAME}'",
 }

@@ -50,6 +50,7 @@ class Keeper:
         self._paths = paths
         self._members: dict[str, Chassis] = {}
         self._faults = Faults()
+        self._silent: set[str] = set()
         self._relays: dict[str, int] = {}
         self._power = PowerSwitch(
             self._members, paths.ledger, self._boot, self._later, delay_ms=spec.bmcs.delay_ms
@@ -147,6 +148,7 @@ class Keeper:
             ends = "\n".join(member.console_tail() for member in members)
             raise ChassisError(f"{error}\n{ends}") from error
         for name in names:
+            self._silence(name, is_silent=False)
             if name in self._relays:
                 self._start_relay(name)
         await asyncio.gather(
@@ -292,11 +294,16 @@ class Keeper:
                 case "thaw", PowerState.ON:
                     pass
                 case "thaw", PowerState.FROZEN | PowerState.HUNG:
+                    self._silence(member.name, is_silent=False)
                     await member.thaw()
                 case "freeze", PowerState.ON | PowerState.FROZEN:
                     await member.freeze()
+                case "hang", PowerState.ON | PowerState.FROZEN if isinstance(member, Machine):
+                    await member.hang()
                 case "hang", PowerState.ON | PowerState.FROZEN:
-                    await self._machine(member.name, verb).hang()
+                    # A plain node has the host's kernel, which would go on answering ARP and ping.
+                    self._silence(member.name, is_silent=True)
+                    await member.freeze()
                 case "panic", PowerState.ON | PowerState.FROZEN:
                     await self._machine(member.name, verb).panic()
                 case _:
@@ -352,9 +359,16 @@ class Keeper:
             self._power.set_broken(plug, is_broken=False)
         self._set_faults(reduce(Faults.healed, self._spec.on_network_of(name), self._faults))
 
+    def _silence(self, name: str, *, is_silent: bool) -> None:
+        """Drop all packets of a plain node that hangs, or stop that. `heal` does not end it."""
+        if is_silent != (name in self._silent):
+            self._silent ^= {name}
+            self._set_faults(self._faults)
+
     def _set_faults(self, faults: Faults) -> None:
         before, self._faults = self._faults, faults
-        nft(network.filter_rules(faults))
+        silences = (Cut(first=name) for name in sorted(self._silent))
+        nft(network.filter_rules(reduce(Faults.with_cut, silences, faults)))
         for name in self._members:
             if before.held_ms(name) != faults.held_ms(name):
                 self._stop_relay(name)

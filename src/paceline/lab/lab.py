@@ -268,11 +268,11 @@ class Lab:
         self._ask("freeze", name)
 
     def thaw(self, name: str) -> None:
-        """Let a frozen node, or a machine that hangs, go on."""
+        """Let a node that is frozen or hangs go on."""
         self._ask("thaw", name)
 
     def hang(self, name: str) -> None:
-        """Stop a machine's kernel; its power stays on, and its watchdog counts on."""
+        """Make a node do and answer nothing; its power stays on, and its watchdog counts on."""
         self._ask("hang", name)
 
     def panic(self, name: str) -> None:

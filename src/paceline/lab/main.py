@@ -366,8 +366,11 @@ _VERBS: Mapping[str, tuple[Callable[[Words], int], str]] = {
     "cut": (_cut, "drop a node's packets, or those between two nodes; the links stay up"),
     "heal": (_heal, "undo cut, spoil, fill and break, for one node or for all"),
     "freeze": (_to_node(Lab.freeze), "suspend all processes of a node; its links stay up"),
-    "hang": (_to_node(Lab.hang), "hang a machine's kernel; its watchdog keeps running"),
-    "thaw": (_to_node(Lab.thaw), "resume a frozen node or a hung machine"),
+    "hang": (
+        _to_node(Lab.hang),
+        "hang a node: it answers no packet, and its watchdog keeps running",
+    ),
+    "thaw": (_to_node(Lab.thaw), "resume a frozen or hung node"),
     "panic": (_to_node(Lab.panic), "cause a kernel panic on a machine; its power stays on"),
     "console": (_console, "show a machine's console output"),
     "spoil": (_spoil, "add packet loss and delay to a node's network"),
