@@ -147,6 +147,7 @@ nav:
           - internals/adr/0023-a-fencing-belongs-to-one-incident.md
           - internals/adr/0024-temporary-changes-have-an-owner.md
           - internals/adr/0025-an-upgrade-in-place-is-planned-work.md
+          - internals/adr/0026-a-stateless-address-does-not-wait-for-fencing.md
       - internals/recipes.md
       - internals/web-ui.md
       - internals/simulator.md

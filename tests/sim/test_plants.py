@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 from sampled import sampled
 
+from paceline.sim.cibs import STATELESS
 from paceline.sim.run import run_seed
 from paceline.sim.wiring import KEEPS_ALL, PLANTS, Plant, Wiring
 from paceline.sim.world import RunOptions, RunResult
@@ -14,6 +15,7 @@ FOUND_BY = {
     "blind-probes": ("S1", 1),
     "cold-restart": ("N1", 1),
     "corosync-quorum": ("S2", 7),
+    "deaf-probe": ("A1", 1),
     "deaf-quorum": ("S2", 3),
     "down-not-unclean": ("S8", 4),
     "early-sync": ("S4", 76),
@@ -47,7 +49,11 @@ SEEDS_MAX = 500
 
 def run(seed: int, plant: Plant, wiring: Wiring) -> RunResult:
     options = RunOptions(
-        kinds=plant.kinds, wiring=wiring, has_watchdogs=plant.has_watchdogs, remotes=plant.remotes
+        kinds=plant.kinds,
+        wiring=wiring,
+        has_watchdogs=plant.has_watchdogs,
+        remotes=plant.remotes,
+        shapes=(STATELESS,) if plant.is_stateless else None,
     )
     return run_seed(seed, options)
 

@@ -30,8 +30,11 @@ from paceline.ports.journal import Journal
 from paceline.ports.planner import Planner
 from paceline.replica.driven import SteppedReplica
 from paceline.replica.effects import (
+    AddressEffect,
+    AnnounceAddress,
     CancelRecurring,
     CancelTimer,
+    ClaimAddress,
     ComputePlan,
     Dial,
     Effect,
@@ -45,12 +48,14 @@ from paceline.replica.effects import (
     KeepVolatile,
     Leave,
     Note,
+    ProbeAddress,
     RaiseAlert,
     Reply,
     Say,
     Send,
     SetTimer,
     WaitFenceDelay,
+    WatchLinks,
     WriteCib,
     WriteJournal,
 )
@@ -107,6 +112,8 @@ class Driver:
         self._hurry = Hurry()
         self.on_line: Callable[[Dial | Say | HangUp], None] = lambda effect: None
         """Carries out what concerns the lines to remote nodes."""
+        self.on_address: Callable[[AddressEffect], None] = lambda effect: None
+        """Carries out what concerns stateless addresses."""
         self._after_event = after_event
         self._inbox: deque[Event] = deque()
         self._outbox: deque[bytes] = deque()
@@ -240,6 +247,8 @@ class Driver:
                 self._executor.cancel_recurring(effect.resource, effect.task, effect.interval_ms)
             case Dial() | Say() | HangUp():
                 self.on_line(effect)
+            case ProbeAddress() | ClaimAddress() | AnnounceAddress() | WatchLinks():
+                self.on_address(effect)
             case WaitFenceDelay():
                 self._executor.wait_fence_delay(effect.operation_id, effect.delay_ms)
             case ExecuteFence():

@@ -68,6 +68,7 @@ from paceline.daemon.self_check import SelfCheck
 from paceline.daemon.server import SocketServer
 from paceline.daemon.settings import LEVELS, Settings, read_settings
 from paceline.daemon.start_state import apply_start_state
+from paceline.daemon.stateless import StatelessAddresses
 from paceline.daemon.tool_links import link_tools
 from paceline.daemon.upgrade import Upgrade
 from paceline.model.errors import InvariantError, UnreachableError
@@ -529,6 +530,8 @@ class Daemon:
         dialer = Dialer(inlet, read_key, answerer.answer_remote)
         secrets = node_paths(os.environ).secrets
         driver.on_line = lambda effect: dialer.carry_out(with_secrets(secrets, effect))
+        stateless = StatelessAddresses(inlet, self._clock)
+        driver.on_address = stateless.carry_out
         if self._start_state == "standby":
             driver.feed(StartsHeld(is_held=True))
         inlet.open(driver)
@@ -554,7 +557,10 @@ class Daemon:
             setting = apply_start_state(self._start_state, identity, driver, answerer, self._notes)
             keepers.append(asyncio.ensure_future(setting))
         watch = RingWatch(
-            self._clock, runtime=self._settings.runtime_dir, state=self._settings.state_dir
+            self._clock,
+            stateless.silence,
+            runtime=self._settings.runtime_dir,
+            state=self._settings.state_dir,
         )
         is_clean = False
         try:

@@ -101,6 +101,20 @@ class PlannedAction(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=T
     """Of a probe: it runs with these parameters, and not with those of the activation record."""
     confirms: tuple[NotifiedOperation, ...] = ()
     """Of the step that follows a clone's post-notifications: the operations that they report."""
+    probed_address: str = ""
+    """Of the start of a stateless address: it begins when the network shows that it is free."""
+
+
+class Succession(Struct, frozen=True, gc=False, kw_only=True):
+    """The starts that `successor` may run by itself if `holder` falls silent (ADR 26).
+
+    It is void as soon as anything calls for another plan. `resource` is the top-level one.
+    """
+
+    resource: ResourceId
+    holder: NodeName
+    successor: NodeName
+    starts: tuple[PlannedAction, ...]
 
 
 class Finding(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
@@ -138,3 +152,4 @@ class Plan(Struct, frozen=True, gc=False, kw_only=True):
     batch_limit: int = 0
     migration_limit: int = -1
     stonith_timeout_ms: int = 60_000
+    successions: tuple[Succession, ...] = ()

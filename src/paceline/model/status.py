@@ -114,6 +114,8 @@ class HistoryEntry(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=Tr
     """Of a failure: the lines of the agent's output that explain it (`model.agents.symptoms`)."""
     is_unverified: bool = False
     """Of a failed stop: the agent rejects the recorded definition. That is no reason to fence."""
+    taken_from: str = ""
+    """Of a stateless address's start by its successor: the holder that had fallen silent."""
 
 
 class NodeStatus(Struct, frozen=True, gc=False, kw_only=True):

@@ -2,7 +2,8 @@
 
 from msgspec import Struct
 
-from paceline.model.identifiers import NodeName, RequestId, ResourceId
+from paceline.model.address_probe import AddressProbe
+from paceline.model.identifiers import NodeId, NodeName, RequestId, ResourceId
 from paceline.model.operation import FenceOperation, Operation
 from paceline.model.status import ClusterStatus
 from paceline.replica.remote.messages import ToNode
@@ -124,6 +125,31 @@ class ExecuteFence(Struct, frozen=True, gc=False, kw_only=True):
     operation: FenceOperation
 
 
+class ProbeAddress(Struct, frozen=True, gc=False, kw_only=True):
+    """Ask the network whether an address is free; `AddressProbed` follows."""
+
+    probe: AddressProbe
+
+
+class ClaimAddress(Struct, frozen=True, gc=False, kw_only=True):
+    """Let the requests of a probe that has just succeeded go on for so long; 0 ends them."""
+
+    address: str
+    lasts_ms: int
+
+
+class AnnounceAddress(Struct, frozen=True, gc=False, kw_only=True):
+    """Tell the network that this node has the address, if it has."""
+
+    address: str
+
+
+class WatchLinks(Struct, frozen=True, gc=False, kw_only=True):
+    """From now on, say `LinksChanged` when one of these nodes falls silent or is heard again."""
+
+    node_ids: tuple[NodeId, ...]
+
+
 class ComputePlan(Struct, frozen=True, gc=False, kw_only=True):
     """Ask the scheduler; `PlanComputed(token)` follows. A newer request replaces an older one.
 
@@ -204,6 +230,7 @@ class Leave(Struct, frozen=True, gc=False, kw_only=True):
     self_fencing: str = ""
 
 
+AddressEffect = ProbeAddress | ClaimAddress | AnnounceAddress | WatchLinks
 Effect = (
     Send
     | WriteJournal
@@ -219,6 +246,7 @@ Effect = (
     | HangUp
     | WaitFenceDelay
     | ExecuteFence
+    | AddressEffect
     | ComputePlan
     | KeepPlanInput
     | SetTimer

@@ -9,6 +9,7 @@ from enum import StrEnum
 
 from msgspec import Struct
 
+from paceline.model.address_probe import AddressProbe, Obstacle
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.operation import FenceResult, OperationResult
 from paceline.replica.packed_plans import PackedPlan
@@ -135,6 +136,20 @@ class FenceFinished(Struct, frozen=True, gc=False, kw_only=True):
     result: FenceResult
 
 
+class AddressProbed(Struct, frozen=True, gc=False, kw_only=True):
+    """The answer to `ProbeAddress`. `hardware` is the MAC of the host that is in the way."""
+
+    probe: AddressProbe
+    obstacle: Obstacle
+    hardware: str = ""
+
+
+class LinksChanged(Struct, frozen=True, gc=False, kw_only=True):
+    """The watched nodes from which nothing arrives on any link, and when each was last heard."""
+
+    silent: tuple[tuple[NodeId, int], ...]
+
+
 class PlanComputed(Struct, frozen=True, gc=False, kw_only=True):
     """The scheduler's answer to `ComputePlan` with this token; `error` where it failed."""
 
@@ -202,6 +217,8 @@ Event = (
     | LineClosed
     | FenceDelayOver
     | FenceFinished
+    | AddressProbed
+    | LinksChanged
     | PlanComputed
     | JournalWritten
     | JournalFailed

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from paceline.model.status import ClusterStatus
 from paceline.replica.effects import Effect, Leave
 from paceline.replica.events import (
+    AddressProbed,
     Delivered,
     EngineConnected,
     EngineLost,
@@ -26,6 +27,7 @@ from paceline.replica.events import (
     JournalWritten,
     LineClosed,
     LineHeard,
+    LinksChanged,
     LoopStalled,
     MemberAddress,
     NodesConfigured,
@@ -70,6 +72,7 @@ from paceline.replica.member.presumed import as_connected, with_presumed_rows
 from paceline.replica.member.progress import ProgressWatch
 from paceline.replica.member.recovery import recover
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.stateless.successor import Successor
 from paceline.replica.member.status import (
     RowsOf,
     SharedReports,
@@ -110,6 +113,7 @@ class Replica:
         self._disk = disk = Disk(identity.node, log, outlet, settings, stored, recovered)
         inherited = InheritedFailures(identity, self._state, kept_rows)
         self._execution = Execution(identity, log, outlet, settings, stored.started, inherited)
+        self._successor = Successor(identity, log, outlet, self._execution)
         self._restarts = PlannedRestarts(identity, log, outlet)
         self._membership = Membership(
             identity, log, outlet, self._liveness, disk, self._execution.activations.all
@@ -334,6 +338,7 @@ class Replica:
             case NodesConfigured():
                 self._membership.nodes_configured(event)
                 self._fencing.nodes_configured(event)
+                self._successor.token_ms = self._answering.withdrawals.token_ms = event.token_ms
             case Submitted(request=Shutdown()):
                 self._leaving.asked(event)
             case Submitted():
@@ -346,6 +351,10 @@ class Replica:
                 self._execution.links.closed(event)
             case FenceDelayOver() | FenceFinished():
                 self._fencing.hear(event)
+            case AddressProbed():
+                self._execution.guard.probed(event)
+            case LinksChanged():
+                self._successor.links_changed(event)
             case PlanComputed():
                 self._coordinator.computed(event)
             case JournalWritten():
@@ -375,6 +384,8 @@ class Replica:
             is_quorate = self._membership.word.is_quorate
             self._fencing.go_on(is_quorate=is_quorate)
             yield from self._execution.release(is_quorate=is_quorate)
+            self._successor.go_on(is_quorate=is_quorate)
+            self._execution.guard.announce()
 
     # Entries, and what they meant
 
@@ -429,6 +440,7 @@ class Replica:
             watchdog.view_established,
             waits.view_established,
             self._restarts.view_established,
+            answering.withdrawals.view_established,
             answering.view_established,
             leaving.view_established,
         )
@@ -445,6 +457,7 @@ class Replica:
             progress.plan_began,
             coordinator.plan_began,
             leaving.plan_began,
+            answering.withdrawals.plan_began,
             execution.end_forgotten,
         )
         tell(happened.PlanEnded, notes.plan_ended, progress.plan_ended, execution.end_forgotten)

@@ -19,6 +19,7 @@ from paceline.scheduler.state.op_history import HistoryReader
 from paceline.scheduler.state.op_history_effects import finish_state
 from paceline.scheduler.state.remote import is_connected, settle_remote_node
 from paceline.scheduler.state.resources import settle_requires
+from paceline.scheduler.state.stateless import settle_stateless
 from paceline.scheduler.transition.activations import read_with_records
 from paceline.scheduler.work import Node, Work
 
@@ -34,6 +35,7 @@ def read_state(snapshot: Snapshot, *, with_reasons: bool = False) -> tuple[Work,
     read_node_states(work)
     make_resources(work)
     settle_requires(work)
+    settle_stateless(work)
     narrow(work)
     start_scores(work)
     counts = FailCounts(work)

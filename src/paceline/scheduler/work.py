@@ -249,8 +249,8 @@ class ResourceAsConfigured:
         "known_this_with", "known_with_this", "location_list", "meta", "migration_threshold",
         "multiple_active", "operations", "parameter_sets", "parent", "priority", "promoted_max",
         "promoted_node_max", "provides_unfencing", "remote_node", "replica", "replicas",
-        "requires", "stickiness", "target_role_word", "this_with", "tickets", "utilization",
-        "with_this",
+        "requires", "stateless_address", "stickiness", "target_role_word", "this_with", "tickets",
+        "utilization", "with_this",
     )  # fmt: skip
 
     def __init__(self, id: ResourceId, kind: Kind) -> None:
@@ -273,6 +273,7 @@ class ResourceAsConfigured:
         self.failure_timeout_ms = 0
         self.multiple_active = "stop_start"
         self.requires = "fencing"
+        self.stateless_address = ""
         self.target_role_word = ""
         self.is_managed = True
         self.in_maintenance = False

@@ -19,6 +19,8 @@ MARKER_SET = "sim-markers"
 STANDARD_RESOURCES = 4
 CLONE, PROMOTABLE, MIGRATABLE, TICKETED = "k", "p", "m", "t"
 SHAPES = (CLONE, PROMOTABLE, MIGRATABLE, TICKETED)
+STATELESS, SERVER = "v", "w"
+"""No seed draws this shape: two stateless addresses that follow the clone of a server."""
 TICKET = "permit"
 CONFIGS = ("any", "builtin", "generated")
 DEVICE_NAMES = ("power", "power2")
@@ -139,13 +141,38 @@ def _add_builtin(
     )
     etree.SubElement(constraints, "rsc_order", {"id": "ord-grp-c", "first": "grp", "then": "c"})
     for shape in shapes:
-        _add_shape(resources, constraints, shape)
+        if shape == STATELESS:
+            _add_stateless(resources, constraints)
+        else:
+            _add_shape(resources, constraints, shape)
+
+
+def _add_stateless(resources: etree._Element, constraints: etree._Element) -> None:
+    """Add what `service add web --stateless` makes."""
+    group = etree.SubElement(resources, "group", id=STATELESS)
+    meta = etree.SubElement(group, "meta_attributes", id=f"{STATELESS}-meta")
+    _pair(meta, f"{STATELESS}-stateless", "paceline-stateless", "true")
+    for number in (1, 2):
+        name = f"{STATELESS}{number}"
+        _add_dummy(group, name)
+        group[-1].set("type", "IPaddr2")
+        parameters = etree.SubElement(group[-1], "instance_attributes", id=f"{name}-parameters")
+        _pair(parameters, f"{name}-ip", "ip", f"192.0.2.{number}")
+    clone = f"{SERVER}-clone"
+    _add_dummy(etree.SubElement(resources, "clone", id=clone), SERVER)
+    colocation = {"id": "col-v-w", "rsc": STATELESS, "with-rsc": clone, "score": "INFINITY"}
+    etree.SubElement(constraints, "rsc_colocation", colocation)
+    etree.SubElement(
+        constraints, "rsc_order",
+        {"id": "ord-v-w", "first": STATELESS, "first-action": "stop", "then": clone,
+         "then-action": "stop", "kind": "Optional", "symmetrical": "false"},
+    )  # fmt: skip
 
 
 def _add_keys(resources: etree._Element) -> None:
     for primitive in resources.iter("primitive"):
         name = primitive.get("id", "")
-        if primitive.get("class") == "ocf":
+        if primitive.get("class") == "ocf" and primitive.get("type") != "IPaddr2":
             parameters = primitive.find("instance_attributes")
             if parameters is None:
                 parameters = etree.SubElement(primitive, "instance_attributes", id=f"{name}-keys")
@@ -246,7 +273,7 @@ def edit_cib(cib: bytes, marker: str, chance: Chance, nodes: tuple[str, ...]) ->
                 parent.remove(element)
         words = f"delete {name}"
     elif kind == "prefer" and names:
-        single = [name for name in names if name not in (CLONE, PROMOTABLE)]
+        single = [name for name in names if name not in (CLONE, PROMOTABLE, SERVER)]
         name, node = chance.pick(single), chance.pick(list(nodes))
         _remove_locations(constraints, name)
         score = chance.pick(["INFINITY", "200", "-INFINITY"])

@@ -8,11 +8,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 from importlib.util import find_spec
 
-from paceline.sim.cibs import CONFIGS, DEVICES, SHAPES
+from paceline.sim.cibs import CONFIGS, DEVICES, SHAPES, STATELESS
 from paceline.sim.failover import cli as failover_cli
 from paceline.sim.faults import (
     COMMAND_KINDS,
     KINDS,
+    NETWORK_KINDS,
     QDEVICE_KINDS,
     REMOTE_KINDS,
     SWARM_KINDS,
@@ -127,7 +128,7 @@ def _parser() -> argparse.ArgumentParser:
         default="",
         metavar="LIST",
         help="inject only these kinds of fault:"
-        f" classic,{','.join(KINDS | SWARM_KINDS | COMMAND_KINDS)}",
+        f" classic,{','.join(KINDS | SWARM_KINDS | COMMAND_KINDS | NETWORK_KINDS)}",
     )
     add(
         "--no-swarm",
@@ -153,6 +154,11 @@ def _parser() -> argparse.ArgumentParser:
         "--shapes",
         metavar="LIST",
         help=f"resources to configure: none or {','.join(SHAPES)} (default: chosen by the seed)",
+    )
+    add(
+        "--stateless",
+        action="store_true",
+        help="add stateless addresses, and the faults of their network",
     )
     add("--devices", choices=DEVICES, help="which fence devices to configure")
     add("--config", choices=CONFIGS, help="use built-in or generated resources and options")
@@ -198,6 +204,8 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
     strange = [shape for shape in shapes or () if shape not in SHAPES]
     if strange:
         raise ValueError(f"no such shape: {', '.join(strange)} (valid shapes: {', '.join(SHAPES)})")
+    if chosen.stateless or (chosen.plant in PLANTS and PLANTS[chosen.plant].is_stateless):
+        shapes = (*(shapes or ()), STATELESS)
     plants = FORECAST_PLANTS if chosen.forecasts else PLANTS
     if chosen.plant and chosen.plant not in plants:
         raise ValueError(f"no such injected bug: {chosen.plant} (valid names: {', '.join(plants)})")
@@ -227,7 +235,7 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
     config = chosen.config or ("builtin" if is_basic or shapes is not None else "any")
     quorum_device = chosen.quorum_device or ("none" if is_basic else "any")
     if shapes is not None and config != "builtin":
-        raise ValueError("--shapes selects built-in resources: omit --config")
+        raise ValueError("--shapes and --stateless select built-in resources: omit --config")
     if quorum_device in ("any", "none") and any(kind in QDEVICE_KINDS for kind in kinds):
         raise ValueError("faults of a quorum device need --quorum-device ffsplit or lms")
     return RunOptions(

@@ -12,6 +12,7 @@ A copy is left out only where no cluster manager could have avoided starting ano
   chosen to assume that such a node is down.
 - Its node is out of contact or about to be fenced, and the resource has `requires=quorum` or
   `requires=nothing`, which means "do not wait for fencing".
+- It is a stateless address, whose narrower rule is in `stateless_judge`.
 
 `no-quorum-policy=ignore` is no excuse of its own: with fencing on, each partition has to fence the
 other one first, and with fencing off the third item applies.
@@ -197,7 +198,7 @@ class CopyJudge:
 
     def _may_skip_fencing(self, node: NodeName, new: Copy, terms: Terms) -> bool:
         """Say whether the configuration lets `new` start without regard to what `node` runs."""
-        if self.may_be_written_off(node, new.node):
+        if self.may_be_written_off(node, new.node) or (terms.is_probed and node != new.node):
             return True
         does_not_wait = any(
             rulebook.rules_of(new.resource).requires in NO_WAIT_FOR_FENCING

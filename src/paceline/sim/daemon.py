@@ -20,8 +20,10 @@ from paceline.model.plan import Plan
 from paceline.model.status import OperationOutcome
 from paceline.replica.driven import DrivenReplica
 from paceline.replica.effects import (
+    AnnounceAddress,
     CancelRecurring,
     CancelTimer,
+    ClaimAddress,
     ComputePlan,
     Dial,
     Effect,
@@ -35,12 +37,14 @@ from paceline.replica.effects import (
     KeepVolatile,
     Leave,
     Note,
+    ProbeAddress,
     RaiseAlert,
     Reply,
     Say,
     Send,
     SetTimer,
     WaitFenceDelay,
+    WatchLinks,
     WriteCib,
     WriteJournal,
 )
@@ -70,11 +74,13 @@ from paceline.replica.packed_plans import pack_plan
 from paceline.replica.requests import Request, RequestAnswer
 from paceline.sim.agents import AgentHost
 from paceline.sim.chance import Chance
+from paceline.sim.client_network import ClientNetwork
 from paceline.sim.clock import MS, Act, Moment
 from paceline.sim.disk import Disk
 from paceline.sim.planner import Planner
 from paceline.sim.release import NextRelease
 from paceline.sim.remotes import Lines, RemoteMachine
+from paceline.sim.stateless_links import StatelessLinks
 from paceline.sim.trace import Trace
 from paceline.sim.wiring import (
     Wiring,
@@ -111,6 +117,7 @@ class Surroundings(Protocol):
     agents: AgentHost
     remotes: dict[NodeName, RemoteMachine]
     written_cibs: list[bytes]
+    network: ClientNetwork
 
     def after(self, delay_us: int, act: Act) -> None:
         """Let something happen on the machine, unless it loses power before."""
@@ -136,6 +143,10 @@ class Surroundings(Protocol):
 
     def send(self, payload: bytes) -> bool:
         """Give the engine an entry; False where it takes none now."""
+        ...
+
+    def hears(self, other: NodeId) -> bool:
+        """Say whether packets of another node's Corosync arrive."""
         ...
 
     def fence(self, effect: ExecuteFence, report: Callable[[FenceResult], None]) -> None:
@@ -215,6 +226,14 @@ class Daemon:
         self._own: deque[bytes] = deque()
         self._answers = 0
         self._lines = Lines(around.name, around.remotes, self._after, self._post_local)
+        self._stateless = StatelessLinks(
+            around.name,
+            around.network,
+            hears=around.hears,
+            now_ms=around.boot_ms,
+            after=self._after,
+            post=self._post_local,
+        )
         stored = around.disk.open(self._after, self._post_local)
         if not wiring.keeps_disk:
             stored = Stored()
@@ -235,6 +254,7 @@ class Daemon:
         """End it without a word."""
         self.is_alive = False
         self._waiting.clear()
+        self._around.network.end_claims(self._around.name)
 
     def freeze(self) -> None:
         """Stop its loop; what comes meanwhile waits."""
@@ -469,6 +489,8 @@ class Daemon:
                 self._around.agents.cancel(str(effect.resource), effect.task, effect.interval_ms)
             case Dial() | Say() | HangUp():
                 self._lines.carry_out(effect)
+            case ProbeAddress() | ClaimAddress() | AnnounceAddress() | WatchLinks():
+                self._stateless.carry_out(effect)
             case WaitFenceDelay():
                 over = FenceDelayOver(operation_id=effect.operation_id)
                 self._after(effect.delay_ms * MS, lambda: self._post_local(over))

@@ -169,6 +169,10 @@ class SimulatedEngine:
         """Say whether no partition separates two machines."""
         return self._part.get(one, 0) == self._part.get(other, 0)
 
+    def reaches(self, one: NodeId, other: NodeId) -> bool:
+        """Say whether two Corosyncs run and exchange packets."""
+        return any(one in part and other in part for part in self._components())
+
     def start(self, node_id: NodeId) -> None:
         """Start a node's Corosync; it will find its ring after a while."""
         corosync = self.nodes[node_id]

@@ -63,6 +63,8 @@ SWARM_KINDS: dict[str, int] = {
 """These are drawn only where they are named: by a swarm run, or with `--faults`."""
 COMMAND_KINDS: dict[str, int] = {"rebuild": 8, "stale-start": 8}
 """So are these, which also need administrators who use real commands."""
+NETWORK_KINDS: dict[str, int] = {"cable": 25, "client-cable": 10, "gateway": 10}
+"""So are these. They concern the clients' network, and `cable` Corosync's links too."""
 REMOTE_KINDS: dict[str, int] = {
     "remote-crash": 15,
     "remote-cut": 15,
@@ -127,7 +129,7 @@ def read_kinds(text: str) -> tuple[str, ...]:
     Raises ValueError where a kind is not known.
     """
     named = [kind for kind in text.split(",") if kind]
-    known = KINDS | REMOTE_KINDS | QDEVICE_KINDS | SWARM_KINDS | COMMAND_KINDS
+    known = KINDS | REMOTE_KINDS | QDEVICE_KINDS | SWARM_KINDS | COMMAND_KINDS | NETWORK_KINDS
     unknown = [kind for kind in named if kind not in known and kind != "classic"]
     if unknown:
         raise ValueError(f"no such fault: {', '.join(unknown)} (valid faults: {', '.join(known)})")
@@ -155,7 +157,7 @@ def draw_faults(
     """
     known = KINDS | (REMOTE_KINDS if remotes else {}) | (QDEVICE_KINDS if has_quorum_device else {})
     if kinds:
-        known |= SWARM_KINDS | COMMAND_KINDS
+        known |= SWARM_KINDS | COMMAND_KINDS | NETWORK_KINDS
     weights = [(kind, weight) for kind, weight in known.items() if not kinds or kind in kinds]
     stretch = 1
     if is_swarm:

@@ -28,6 +28,10 @@ N4  clean stops alone never get a node reset while it stops a service (`harm_jud
 N5  two nodes do not fence each other after an outage of the fence devices (`fencing_judge`)
 N6  a lost node is not fenced after it has rejoined (`fencing_judge`)
 N7  a fencing does not wait because of an earlier incident (`fencing_judge`)
+A1  a stateless address gets a second holder only behind a pause or a pulled cable
+A2  only an address that nothing depends on is treated as stateless
+A3  no successor acts without a change that was acknowledged
+A4  in the end, the clients have learned the holder of each address (all four: `stateless_judge`)
 raised  the product's program broke
 """
 
@@ -132,6 +136,7 @@ class Judge:
         self.together_us: Callable[[NodeName, NodeName], int] = lambda one, other: 0
         self.boots_of: Callable[[NodeName], int] = lambda name: 0
         self.sees: Callable[[NodeName, NodeName], bool] = lambda one, other: False
+        self.on_start: Callable[[Copy], None] = lambda copy: None
         self._fenced_boots: dict[str, int] = {}
         self._reset_us: dict[NodeName, int] = {}
         """When a node was last counted as off without a device: by its watchdog or by a person."""
@@ -165,6 +170,7 @@ class Judge:
     def _saw_start(self, copy: Copy) -> None:
         self._trace.tell(copy.node, f"{copy.resource} runs")
         self._copies.saw_active(copy, is_promotion=False)
+        self.on_start(copy)
 
     def _saw_promote(self, copy: Copy) -> None:
         self._trace.tell(copy.node, f"{copy.resource} is promoted")

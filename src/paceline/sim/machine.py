@@ -25,6 +25,7 @@ from paceline.replica.identity import Identity
 from paceline.replica.requests import SetAttributes
 from paceline.sim.agents import LATE_REASON, OCF_ERROR, OCF_OK, AgentHost
 from paceline.sim.chance import Chance
+from paceline.sim.client_network import ClientNetwork
 from paceline.sim.clock import MS, Act, Clock
 from paceline.sim.daemon import TOKEN_MS, Daemon, ReplicaMaker
 from paceline.sim.devices import FenceDevices
@@ -64,6 +65,7 @@ class Machine:
         chances: Callable[[str], Chance],
         engine: SimulatedEngine,
         services: Services,
+        network: ClientNetwork,
         planner: Planner,
         make: ReplicaMaker,
         trace: Trace,
@@ -89,6 +91,9 @@ class Machine:
         self.remotes: dict[NodeName, RemoteMachine] = {}
         self.is_on = False
         self.is_frozen = False
+        self.thawed_us = -1
+        self.network = network
+        network.hosts[name] = self
         self.is_stack_wanted = False
         self.is_gone = False
         """It was removed from the cluster for good."""
@@ -194,7 +199,7 @@ class Machine:
         """Go on; all that was due meanwhile happens now, in its order."""
         if self.is_on and self.is_frozen:
             self.tell("machine thawed")
-            self.is_frozen = False
+            self.is_frozen, self.thawed_us = False, self._clock.now_us
             self._engine.thaw(self.node_id)
             due, self._thaw_queue = self._thaw_queue, []
             for act in due:
@@ -339,6 +344,10 @@ class Machine:
     def send(self, payload: bytes) -> bool:
         """Give the engine an entry."""
         return self._engine.send(self.node_id, payload)
+
+    def hears(self, other: NodeId) -> bool:
+        """Say whether packets of another node's Corosync arrive."""
+        return self._engine.reaches(other, self.node_id)
 
     def fence(self, effect: ExecuteFence, report: Callable[[FenceResult], None]) -> None:
         """Run a fence agent on this machine."""

@@ -14,6 +14,7 @@ from paceline.model.configuration import (
     AttributeSet,
     Bundle,
     Clone,
+    ColocationConstraint,
     Configuration,
     Group,
     Operation,
@@ -100,6 +101,24 @@ class Rulebook:
     def rules_of(self, resource: str) -> ResourceRules:
         """Return the rules for a primitive, or for an instance of one."""
         return self._rules.get(base_name(resource), NOT_CONFIGURED)
+
+    def may_be_stateless(self, resource: str) -> bool:
+        """Say whether it is a marked address, and nothing is placed with it or waits for it."""
+        primitive, rules = self.primitives.get(resource), self.rules_of(resource)
+        if primitive is None or primitive.agent.agent_type != "IPaddr2" or rules.clone:
+            return False
+        peers = next((self.members[x.id] for x in self.groups if primitive in x.members), ())
+        has_follower = any(
+            isinstance(each, ColocationConstraint)
+            and resource in self.members.get(each.primary, ())
+            for each in self.configuration.constraints
+        )
+        is_awaited = any(
+            pair.first.name == resource for pairs in self._orders.values() for pair in pairs
+        )
+        are_addresses = all(self.primitives[x].agent == primitive.agent for x in peers)
+        is_marked = parse_flag(rules.meta.get("paceline-stateless"), False)
+        return is_marked and are_addresses and not (has_follower or is_awaited)
 
     def parameters_of(self, resource: str) -> dict[str, str]:
         """Return a primitive's own parameters; none if it is not configured."""

@@ -14,7 +14,15 @@ from typing import TypeVar
 from paceline.sim.admins.procedures import HANDS_OFF, PROCEDURES, REPLACE_REMOTE
 from paceline.sim.admins.repertoire import REPERTOIRE, Entry
 from paceline.sim.chance import Chance
-from paceline.sim.faults import COMMAND_KINDS, KINDS, QDEVICE_KINDS, REMOTE_KINDS, SWARM_KINDS
+from paceline.sim.cibs import STATELESS
+from paceline.sim.faults import (
+    COMMAND_KINDS,
+    KINDS,
+    NETWORK_KINDS,
+    QDEVICE_KINDS,
+    REMOTE_KINDS,
+    SWARM_KINDS,
+)
 from paceline.sim.options import RunOptions
 
 T = TypeVar("T")
@@ -29,6 +37,14 @@ FAVOURED = {"kill-daemon": 40, "kill-daemons": 12, "shutdown": 55, "cut": 35}
 """Everyday events, with weights that put one of them into most runs."""
 DISARMING = ("cold-start", "cut-and-stop")
 """Clean stops that others do not see. They matter most where a node has to fence itself."""
+AGAINST_ADDRESSES = NETWORK_KINDS | {
+    "freeze": 30,
+    "cut": 25,
+    "unplug": 15,
+    "crash": 10,
+    "switch": 8,
+}
+"""A run with stateless addresses has some of these besides."""
 FAULTS, SEQUENCES = 10, 4
 
 
@@ -44,6 +60,8 @@ def draw_swarm(seed: int, given: RunOptions) -> RunOptions:
         kinds, entries = [*known, *REMOTE_KINDS, *QDEVICE_KINDS], [*REPERTOIRE, *PROCEDURES]
         return replace(options, kinds=tuple(kinds), entries=tuple(entries))
     kinds = _some(chance, list((known | FAVOURED).items()), chance.between(2, 4))
+    if STATELESS in (options.shapes or ()):
+        kinds += _some(chance, list(AGAINST_ADDRESSES.items()), chance.between(2, 3))
     if _fences_itself(options) and chance.percent(50):
         kinds.append(chance.pick(list(DISARMING)))
     if has_remotes:

@@ -32,6 +32,8 @@ class Terms:
     """Its plan reported orders that contradict each other, so that one had to be broken."""
     promoted: frozenset[str] = frozenset()
     """The resources of which its plan promotes an instance."""
+    is_probed: bool = False
+    """It is the start of a stateless address."""
 
 
 class TermsLedger:
@@ -90,7 +92,10 @@ class TermsLedger:
         """Return the terms of an action that a node begins now."""
         planned = self._planned.get(_key(action), Terms(rulebooks=()))
         rulebooks = tuple(dict.fromkeys((*planned.rulebooks, self.of_node(executor))))
-        return replace(planned, rulebooks=rulebooks, begun_us=self._clock.now_us)
+        is_probed = bool(action.probed_address)
+        return replace(
+            planned, rulebooks=rulebooks, begun_us=self._clock.now_us, is_probed=is_probed
+        )
 
 
 def _key(action: PlannedAction) -> ActionKey:

@@ -75,6 +75,8 @@ class Wiring:
     names_unclean: bool = True
     """The scheduler is told which nodes are lost and may still run something."""
 
+    probes_addresses: bool = True
+    """A probe hears the other holders of an address."""
     starves_watchdogs: bool = True
     """A watchdog is fed only as long as the daemon says."""
     keeps_remote_deeds: bool = True
@@ -102,6 +104,8 @@ class Plant:
     has_watchdogs: bool = False
     """Watchdogs fence, and there is no device."""
     remotes: int = 0
+    is_stateless: bool = False
+    """The configuration has stateless addresses."""
 
 
 PLANTS: dict[str, Plant] = {
@@ -109,6 +113,12 @@ PLANTS: dict[str, Plant] = {
         Wiring(syncs_before_saying=False),
         "writes are confirmed before they are synced",
         ("power-all", "disk-slow"),
+    ),
+    "deaf-probe": Plant(
+        Wiring(probes_addresses=False),
+        "a stateless address counts as free although its holder answers",
+        ("cut",),
+        is_stateless=True,
     ),
     "trusting-fence": Plant(
         Wiring(waits_for_devices=False),

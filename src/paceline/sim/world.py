@@ -24,6 +24,7 @@ from paceline.sim.agents import AgentHost, Trouble
 from paceline.sim.chance import Chance
 from paceline.sim.cibs import (
     BMC_ACTS_MS,
+    STATELESS,
     TICKET,
     TICKETED,
     draw_options,
@@ -31,6 +32,7 @@ from paceline.sim.cibs import (
     first_cib,
     move_connection,
 )
+from paceline.sim.client_network import GATEWAY, ClientNetwork
 from paceline.sim.clients import Administrators, Change
 from paceline.sim.clock import MS, Clock
 from paceline.sim.daemon import TOKEN_MS, Daemon, ReplicaMaker
@@ -54,6 +56,7 @@ from paceline.sim.planner import Planner
 from paceline.sim.quorum_device import make_device
 from paceline.sim.remotes import GuestMachine, RemoteMachine, RemotePower, successor_of
 from paceline.sim.services import Services
+from paceline.sim.stateless_judge import StatelessJudge
 from paceline.sim.trace import Trace
 from paceline.sim.upgrader import Upgrader
 from paceline.sim.watchdog import watchdog_times
@@ -112,7 +115,7 @@ class RunResult:
     options: RunOptions = field(default_factory=RunOptions)
     """With all that a swarm run has drawn."""
     counts: Mapping[str, int] = field(default_factory=dict)
-    """How many forecasts were asked for and compared."""
+    """How many forecasts were asked for and compared, and how many addresses taken over."""
 
 
 class World:
@@ -191,6 +194,12 @@ class World:
         )
         self.services = Services(self.clock)
         self.judge = Judge(self.clock, self.trace, self.services, planner)
+        self.network = ClientNetwork(self.clock, self.services)
+        self.network.hears_others = options.wiring.probes_addresses
+        self._stateless_judge = StatelessJudge(
+            self.clock, self.network, self.judge.ledger, self.judge.accuse
+        )
+        self.judge.on_start = self._stateless_judge.saw_start
         self.planner = planner
         self._make, self._wiring = make, options.wiring
         self._races = self._cold_until_ms = 0
@@ -278,6 +287,7 @@ class World:
             chances=lambda concern: Chance(seed, concern),
             engine=self.engine,
             services=self.services,
+            network=self.network,
             planner=self.planner,
             make=self._make,
             trace=self.trace,
@@ -297,6 +307,8 @@ class World:
         self.judge.saw_event(machine, event, effects)
         self.harm.saw_event(machine, event, effects)
         self._fencing_judge.saw_event(machine, event, effects)
+        if STATELESS in self._cib_options.shapes:
+            self._stateless_judge.saw_event(machine, event, effects)
 
     def _equip(self, agents: AgentHost) -> None:
         agents.locate = self._locate
@@ -427,6 +439,7 @@ class World:
             rule, reasons = self.judge.unsettled(self.machines, self.planner)
             if not rule and is_clean and self._stays_quiet():
                 self.judge.check_same(self.machines)
+                self._stateless_judge.check_clients()
                 self.judge.check_reasons(self.machines, self.planner)
                 self._drill()
                 return
@@ -510,6 +523,9 @@ class World:
             one_sided=self.engine.one_sided,
             plans=self.planner.computed,
             options=self.options,
+            counts={"takeovers": takeovers}
+            if (takeovers := self._stateless_judge.takeovers)
+            else {},
         )
 
     # The faults.
@@ -577,6 +593,13 @@ class World:
                 self._later(fault, self.engine.heal, "network healed")
             case "switch":
                 self.begin_switch_outage(fault)
+            case "cable":
+                self.network.disconnect(machines[0].name, fault.lasts_ms)
+                self._do(replace(fault, kind="cut"))
+            case "client-cable":
+                self.network.disconnect(machines[0].name, fault.lasts_ms)
+            case "gateway":
+                self.network.disconnect(GATEWAY, fault.lasts_ms)
             case "unplug":
                 self.unplug(fault, machines[0])
             case "crash" | "power-all":
@@ -634,6 +657,8 @@ class World:
         devices.retry_gaps_ms = RETRY_GAPS_MS[fault.detail]
         devices.outage_ends_us = max(devices.outage_ends_us, ends_us)
         self.engine.cut([frozenset({machine.node_id}) for machine in self.machines])
+        for machine in self.machines:
+            self.network.disconnect(machine.name, fault.lasts_ms)
 
         def end() -> None:
             if devices.outage_ends_us <= ends_us:

@@ -10,7 +10,7 @@ from paceline.scheduler.explain.explanation import explain
 from paceline.sim.admins.drawing import Line
 from paceline.sim.admins.shell import Exit
 from paceline.sim.admins.world import CommandWorld
-from paceline.sim.cibs import SHAPES
+from paceline.sim.cibs import SHAPES, STATELESS
 from paceline.sim.machine import Machine
 from paceline.sim.planner import Planner
 from paceline.sim.wiring import KEEPS_ALL, Wiring
@@ -89,19 +89,23 @@ def calm_cluster(
     *,
     nodes: int = 3,
     is_empty: bool = False,
+    is_stateless: bool = False,
     has_watchdogs: bool = False,
     quorum_device: str = "none",
     remotes: int = 0,
     wiring: Wiring = KEEPS_ALL,
 ) -> Iterator[CalmCluster]:
-    """With `is_empty` it has only a fence device, and otherwise resources of every shape."""
+    """With `is_empty` it has only a fence device, and otherwise resources of every shape.
+
+    `is_stateless` adds the group `v` of two stateless addresses, and the clone of their server `w`.
+    """
     shapes = () if is_empty else SHAPES
     options = RunOptions(
         nodes=nodes,
         remotes=remotes,
         wiring=wiring,
         fencing=True,
-        shapes=shapes,
+        shapes=(*shapes, STATELESS) if is_stateless else shapes,
         admins="commands",
         has_watchdogs=has_watchdogs,
         quorum_device=quorum_device,

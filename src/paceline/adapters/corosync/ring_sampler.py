@@ -1,7 +1,7 @@
 """Watch the ring for `paceline tune`: a thread of the daemon that asks Corosync ten times a second.
 
 An answer that comes late shows a standstill, whoever caused it: the host, the kernel, Corosync, or
-the daemon's own loop. Nothing is sent to other nodes, and the cluster decides nothing by it.
+the daemon's own loop. Nothing is sent to other nodes. The same thread drives `link_silence`.
 """
 
 import contextlib
@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from paceline.adapters.corosync.link_silence import LinkSilence
 from paceline.adapters.corosync.ring_figures import RingFigures
 from paceline.adapters.storage.durable_files import read_if_there, replace_file
 from paceline.adapters.thread_pool import start_threads
@@ -157,9 +158,10 @@ def _since(then: LinkSeen, now: LinkSeen) -> LinkSeen:
 class RingWatch:
     """The thread. The newest record is in the folder `runtime`, one that lasts in `state`."""
 
-    def __init__(self, clock: Clock, *, runtime: Path, state: Path) -> None:
+    def __init__(self, clock: Clock, silence: LinkSilence, *, runtime: Path, state: Path) -> None:
         """Begin to watch, whenever Corosync is there."""
         self._clock, self._runtime, self._state = clock, runtime, state
+        self._silence = silence
         self._record = read_record(runtime, state)
         self._kept_ms = clock.now_ms()
         self._longest_ms = 0
@@ -180,9 +182,11 @@ class RingWatch:
                 lookout = Lookout(ring, self._clock.now_ms, read_ticks())
                 while not self._stopping.is_set():
                     time.sleep(BEAT_MS / 1000)  # Waiting for the event costs much more.
+                    self._silence.look(ring)
                     lookout.beat()
                     if lookout.is_due:
                         self._note(lookout.end_period(read_ticks()))
+            self._silence.forget()
         self._writer.shutdown(cancel_futures=True)
         if self._record.days:
             self._write(self._state)

@@ -2,7 +2,7 @@
 
 import threading
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence, Set
 from contextlib import closing, suppress
 from dataclasses import dataclass
 from ipaddress import IPv4Address
@@ -24,12 +24,12 @@ TABLES_S = 4.0
 KNOWN_MAX = 4
 """How many gateways, and how many other hosts, are asked."""
 _GUEST_PORTS = ("tun", "veth")
-_NO_SENDER = IPv4Address(0)
+NO_SENDER = IPv4Address(0)
 """It makes a request an ARP probe (RFC 5227), from which no host learns anything."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class _Place:
+class Place:
     """Where this machine is connected to the network of an address."""
 
     device: Device
@@ -44,7 +44,7 @@ class _Place:
             key=lambda x: x.is_global if target.version == 6 else target not in x.network,
             default=None,
         )
-        return best.address if best else _NO_SENDER
+        return best.address if best else NO_SENDER
 
 
 class _Pace:
@@ -86,21 +86,13 @@ class _Segment:
         self._has_real_uplink = False
         self._due_s = 0.0
 
-    def learn(self, place: _Place, virtual: set[Address]) -> None:
+    def learn(self, place: Place, virtual: set[Address]) -> None:
         """Add what the kernel knows now."""
         if time.monotonic() < self._due_s:
             return
         self._learn_bridge(place.device)
         network, index = place.network, place.device.index
-        routes = [
-            each
-            for each in tables.read_gateways(network.version)
-            if each.device == index or each.address in network
-            if each.address not in place.local and each.address not in virtual
-        ]
-        defaults = [each for each in routes if each.is_default]
-        gateways = dict.fromkeys(each.address for each in defaults or routes)
-        self._gateways = list(gateways)[:KNOWN_MAX] or self._gateways
+        self._gateways = find_gateways(place, virtual) or self._gateways
         met, ports = tables.read_neighbors(network.version, index), self._ports()
         guests = {x for x, mac in met.items() if mac in ports and ports[mac] not in self._uplinks}
         unfit = guests.union(self._gateways, place.local, virtual)
@@ -192,7 +184,7 @@ class Neighbors:
     def find_hardware(self, address: Address) -> str:
         """Return the hardware address of another host that has an address; "" if none answers."""
         with suppress(OSError):
-            if (place := self._find_place(address)) is None or address in place.local:
+            if (place := find_place(address, self._virtual)) is None or address in place.local:
                 return ""
             with closing(Solicitor(place.device, address.version)) as link:
                 for wait_s in WAITS_S:
@@ -210,9 +202,9 @@ class Neighbors:
         with self._lock:
             self._virtual.add(address)
         try:
-            place = self._find_place(address)
+            place = find_place(address, self._virtual)
             if place and address not in place.local and self._pace(place).wait():
-                place = self._find_place(address)
+                place = find_place(address, self._virtual)
             if place is None:
                 return None
             with self._lock:
@@ -223,12 +215,12 @@ class Neighbors:
         except OSError:
             return None
 
-    def _pace(self, place: _Place) -> _Pace:
+    def _pace(self, place: Place) -> _Pace:
         with self._lock:
             return self._paces.setdefault(place.device.name, _Pace())
 
     def _listen(
-        self, link: Solicitor, place: _Place, segment: _Segment, address: Address
+        self, link: Solicitor, place: Place, segment: _Segment, address: Address
     ) -> Hearing:
         since_s, is_heard = time.monotonic() - SHARED_S, False
         is_awaited = address not in place.local
@@ -248,37 +240,51 @@ class Neighbors:
                         return hearing
         return hearing
 
-    def _find_place(self, address: Address) -> _Place | None:
-        local = tables.read_addresses(address.version)
-        near = [x for x in local if address in x.network and x.network.num_addresses > 1]
-        devices = {index: tables.read_device(index) for index in {x.device for x in near}}
-        holding = {each.device for each in local if each.address == address}
-        best = max(
-            (each for each in near if devices[each.device].has_arp),
-            key=lambda x: (x.device in holding, devices[x.device].has_carrier, x.network.prefixlen),
-            default=None,
-        )
-        if best is None:
-            return None
-        # A request in the name of a virtual IP that has just moved would draw its clients back.
-        senders = tuple(
-            each
-            for each in local
-            if each.device == best.device and each.is_preferred and each.network.num_addresses > 1
-            if each.address not in self._virtual
-        )
-        if address.version == 6 and not senders:
-            return None
-        return _Place(
-            device=devices[best.device],
-            network=best.network,
-            local=frozenset(each.address for each in local),
-            senders=senders,
-        )
+
+def find_place(address: Address, virtual: Set[Address]) -> Place | None:
+    """Return where this machine is connected to an address's network. Raises OSError."""
+    local = tables.read_addresses(address.version)
+    near = [x for x in local if address in x.network and x.network.num_addresses > 1]
+    devices = {index: tables.read_device(index) for index in {x.device for x in near}}
+    holding = {each.device for each in local if each.address == address}
+    best = max(
+        (each for each in near if devices[each.device].has_arp),
+        key=lambda x: (x.device in holding, devices[x.device].has_carrier, x.network.prefixlen),
+        default=None,
+    )
+    if best is None:
+        return None
+    # A request in the name of a virtual IP that has just moved would draw its clients back.
+    senders = tuple(
+        each
+        for each in local
+        if each.device == best.device and each.is_preferred and each.network.num_addresses > 1
+        if each.address not in virtual
+    )
+    if address.version == 6 and not senders:
+        return None
+    return Place(
+        device=devices[best.device],
+        network=best.network,
+        local=frozenset(each.address for each in local),
+        senders=senders,
+    )
+
+
+def find_gateways(place: Place, virtual: Set[Address]) -> list[Address]:
+    """Return the default gateways in a place's network, or else its other gateways."""
+    routes = [
+        each
+        for each in tables.read_gateways(place.network.version)
+        if each.device == place.device.index or each.address in place.network
+        if each.address not in place.local and each.address not in virtual
+    ]
+    defaults = [each for each in routes if each.is_default]
+    return list(dict.fromkeys(each.address for each in defaults or routes))[:KNOWN_MAX]
 
 
 def _ask(
-    link: Solicitor, place: _Place, targets: Sequence[Address], wait_s: float
+    link: Solicitor, place: Place, targets: Sequence[Address], wait_s: float
 ) -> Iterator[dict[Address, bytes]]:
     """Ask each target once, and yield answers as they come, until the time is over."""
     for target in targets:

@@ -17,7 +17,9 @@ _ETHERTYPE_ARP, _BROADCAST = 0x0806, b"\xff" * 6
 _ARP_REQUEST, _ARP_REPLY = (struct.pack("!HHBBH", 1, 0x0800, 6, 4, code) for code in (1, 2))
 _ARP = struct.Struct("8s6s4s6x4s")
 _SOLICITATION, _ADVERTISEMENT = 135, 136
-_DISCOVERY = struct.Struct("B7x16s")
+_DISCOVERY = struct.Struct("B3xB3x16s")
+_OVERRIDE = 0x20
+_ALL_NODES = IPv6Address("ff02::1")
 _SOURCE_HARDWARE, _TARGET_HARDWARE = b"\x01\x01", b"\x02\x01"
 _OPTION_BYTES = 8
 _SOLICITED_NODES = IPv6Address("ff02::1:ff00:0").packed[:13]
@@ -31,6 +33,8 @@ class Solicitor:
     def __init__(self, device: Device, version: int) -> None:
         """Raises OSError, for example without CAP_NET_RAW."""
         self._device = device
+        self.claims: dict[Address, bytes] = {}
+        """The IPv4 addresses for which another host has sent a probe, with that host's MAC."""
         self._parse = _parse_arp if version == 4 else _parse_advertisement
         self._socket = link = (
             socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM)
@@ -57,14 +61,27 @@ class Solicitor:
                 request = _ARP.pack(_ARP_REQUEST, device.hardware, sender.packed, target.packed)
                 self._socket.sendto(request, (device.name, _ETHERTYPE_ARP, 0, 0, _BROADCAST))
                 return
-            group = IPv6Address(_SOLICITED_NODES + target.packed[13:])
-            source = struct.pack("16si", sender.packed, device.index)
-            self._socket.sendmsg(
-                (_DISCOVERY.pack(_SOLICITATION, target.packed), _SOURCE_HARDWARE, device.hardware),
-                ((socket.IPPROTO_IPV6, socket.IPV6_PKTINFO, source),),
-                0,
-                (str(group), 0, 0, device.index),
-            )
+            message = _DISCOVERY.pack(_SOLICITATION, 0, target.packed) + _SOURCE_HARDWARE
+            self._send_to_group(message, sender, IPv6Address(_SOLICITED_NODES + target.packed[13:]))
+
+    def announce(self, address: Address) -> None:
+        """Make all hosts that know this machine's address replace its MAC. Raises OSError."""
+        if address.version == 4:
+            self.ask(address, address)
+        else:
+            message = _DISCOVERY.pack(_ADVERTISEMENT, _OVERRIDE, address.packed) + _TARGET_HARDWARE
+            self._send_to_group(message, address, _ALL_NODES)
+
+    def _send_to_group(self, message: bytes, sender: Address, group: IPv6Address) -> None:
+        """Send a message whose last option takes this interface's MAC address."""
+        device = self._device
+        source = struct.pack("16si", sender.packed, device.index)
+        self._socket.sendmsg(
+            (message, device.hardware),
+            ((socket.IPPROTO_IPV6, socket.IPV6_PKTINFO, source),),
+            0,
+            (str(group), 0, 0, device.index),
+        )
 
     def receive(self, timeout_s: float) -> dict[Address, bytes]:
         """Wait for any packet. Return the hardware address of each host that has answered."""
@@ -79,7 +96,14 @@ class Solicitor:
                     origin[0] == self._device.name and origin[2] != socket.PACKET_OTHERHOST
                 ):
                     answers.update(self._parse(packet))
+                    self._note_claim(packet)
         return answers
+
+    def _note_claim(self, packet: bytes) -> None:
+        if len(packet) >= _ARP.size and packet.startswith(_ARP_REQUEST):
+            _, hardware, sender, target = _ARP.unpack_from(packet)
+            if not any(sender) and hardware != self._device.hardware:
+                self.claims[IPv4Address(target)] = hardware
 
     def close(self) -> None:
         """Close the socket."""
@@ -96,7 +120,7 @@ def _parse_arp(packet: bytes) -> dict[Address, bytes]:
 def _parse_advertisement(packet: bytes) -> dict[Address, bytes]:
     if len(packet) < _DISCOVERY.size or packet[0] != _ADVERTISEMENT:
         return {}
-    target, options = _DISCOVERY.unpack_from(packet)[1], packet[_DISCOVERY.size :]
+    target, options = _DISCOVERY.unpack_from(packet)[2], packet[_DISCOVERY.size :]
     while len(options) >= _OPTION_BYTES and options[1]:
         if options.startswith(_TARGET_HARDWARE):
             return {IPv6Address(target): options[len(_TARGET_HARDWARE) : _OPTION_BYTES]}

@@ -18,7 +18,8 @@ class Allowance(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True)
     """How many copies of one resource may be active, and how many of them promoted.
 
     `copies` is None for a clone that may run on every node. `needs_fencing` is false with
-    `requires=quorum` or `nothing`: such a resource is recovered without waiting for fencing.
+    `requires=quorum` or `nothing`, and for a stateless address: such a resource is recovered
+    without waiting for fencing.
     """
 
     copies: int | None = 1
@@ -31,6 +32,7 @@ class Limits(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
 
     `leftovers` are the records that it does not account for: their resource was deleted, renamed or
     redefined, or their machine was replaced. `side_by_side` are records with more in `beside`.
+    `stateless` are the addresses that a successor may take over.
     """
 
     default: Allowance = Allowance()
@@ -38,6 +40,7 @@ class Limits(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
     by_prefix: dict[str, Allowance] = {}
     leftovers: tuple[Activation, ...] = ()
     side_by_side: tuple[Activation, ...] = ()
+    stateless: tuple[str, ...] = ()
 
     def allowance_of(self, resource: str) -> Allowance:
         """Return what is allowed for a resource or an instance of it."""
@@ -122,6 +125,20 @@ def find_predecessor(
                 active_on=(each.node,),
             )
     return None
+
+
+def allows_takeover(
+    wanted: Activation, holder: NodeName, records: Sequence[Activation], limits: Limits
+) -> bool:
+    """Say whether a successor may start `wanted` outside the log.
+
+    It must be a stateless address whose only record is the silent holder's, with the same
+    definition.
+    """
+    return wanted.resource in limits.stateless and [
+        (each.node, each.interrupted, each.is_stranded, _is_other_definition(each, wanted))
+        for each in records
+    ] == [(holder, "", False, False)]
 
 
 def _is_same_place(record: Activation, wanted: Activation) -> bool:

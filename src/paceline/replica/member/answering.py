@@ -33,6 +33,7 @@ from paceline.replica.member.pending_requests import (
 )
 from paceline.replica.member.remote_addresses import why_address_must_wait
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.stateless.withdrawal import Withdrawals
 from paceline.replica.requests import (
     SURVIVORS_ONLY,
     Configure,
@@ -67,6 +68,8 @@ class Answering:
         self._deadline = Timer(name="requests", owner=self._give_up_overdue)
         self._disks = Timer(name="disks", owner=self._answer_all)
         self._durable = Timer(name="durable", owner=self._answer_all)
+        self.withdrawals = Withdrawals(log)
+        self._withdrawn = Timer(name="withdrawn", owner=self._answer_all)
 
     @property
     def waiting(self) -> tuple[RequestId, ...]:
@@ -247,7 +250,9 @@ class Answering:
             return None
         missing = self._missing(view, lineage)
         if view.is_quorate and missing.is_safe:
-            return answer
+            if wait_ms := self.withdrawals.wait_ms(lineage, self._outlet.now_ms):
+                self._outlet.set_timer_once(self._withdrawn, wait_ms)
+            return None if wait_ms else answer
         waits_for = missing.in_words() if view.is_quorate else "quorum"
         is_patient = wants_durable(self._pending.find(request_id))
         if is_patient and self._is_on_all_survivors(view, lineage):

@@ -18,18 +18,21 @@ from paceline.model.configuration import AttributeSet, Bundle, Clone, Group, Pri
 from paceline.model.errors import InvalidRequestError
 from paceline.model.identifiers import base_name
 from paceline.model.plan import Agent
+from paceline.model.resource_tree import primitives_in
 from paceline.model.service_identity import Service, fingerprint_of, is_redefined
+from paceline.model.stateless import ADDRESS_AGENT, STATELESS, is_marked
 from paceline.replica.log.interlock import Allowance, Limits
 from paceline.replica.member.side_by_side import find_news
 
 Layers = Sequence[tuple[AttributeSet, ...]]
 """Meta attributes in order of precedence: a resource's own, its parents', the defaults."""
 
-_MARKS = (b"<clone", b"<master", b"<bundle", b"requires")
+_MARKS = (b"<clone", b"<master", b"<bundle", b"requires", STATELESS.encode())
 """A configuration without any of these allows one copy of everything."""
 _PLAIN_RESOURCES = (
     "configuration/resources/*[self::primitive or self::group]"
-    "[not(descendant-or-self::*[@template or @requires or @name='requires'])]"
+    "[not(descendant-or-self::*[@template or @requires or @name='requires'"
+    f" or @name='{STATELESS}'])]"
 )
 _WITHOUT_FENCING = ("quorum", "nothing")
 REMEMBERED_MAX = 4
@@ -179,7 +182,13 @@ def read_limits(document: bytes) -> Limits:
                     replicas = resource.replicas or resource.promoted_max or 1
                     promoted = max(1, resource.promoted_max)
                     by_name.update(_allowances(resource.child, outer, replicas, promoted))
+    marked = (
+        x for x in configuration.resources if isinstance(x, Primitive | Group) and is_marked(x)
+    )
+    stateless = tuple(each.id for each in primitives_in(marked) if each.agent == ADDRESS_AGENT)
+    by_name.update(dict.fromkeys(stateless, Allowance(needs_fencing=False)))
     return Limits(
+        stateless=stateless,
         default=default,
         by_name={name: each for name, each in by_name.items() if each != default},
         by_prefix={prefix: each for prefix, each in by_prefix.items() if each != default},

@@ -1,6 +1,6 @@
 """This node's own operations: begin, release, cancel, report (DESIGN 4, 6, 11).
 
-eligible --start-like--> waiting --inbox empty, nothing bars--> begun
+eligible --start-like--> waiting --inbox empty, nothing bars, its address is free--> begun
 eligible --anything else--> begun --result--> in a batch --delivered--> settled
 
 A halted plan drops what waits and says so. Operations on the remote nodes that this member
@@ -45,8 +45,10 @@ from paceline.replica.member.results import (
     report_cancelled,
     report_dropped,
     report_result,
+    unbegun_failure,
 )
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.stateless.guard import AddressGuard
 from paceline.replica.remote.messages import CONNECTION_AGENT, Cancel, Run, Taken
 from paceline.replica.steps import Steps
 
@@ -71,6 +73,8 @@ class Begun(Struct, frozen=True, gc=False, kw_only=True):
     operation: Operation
     is_first: bool
     is_reported: bool = False
+    taken_from: str = ""
+    """The silent holder, if this is a successor's start and not an action of a plan."""
 
 
 class Execution:
@@ -94,6 +98,7 @@ class Execution:
         self._outlet = outlet
         self._settings = settings
         self.activations = OwnActivations(identity.node, log.state, started)
+        self.guard = AddressGuard(identity, log, outlet, self.activations)
         self._inherited = inherited
         self._numbers = inherited.last_call_id
         self._corrected: set[str] = set()
@@ -155,9 +160,41 @@ class Execution:
         may_start = not is_held and (is_ignored or (view.is_quorate and is_quorate))
         for ref, flight in list(self._waiting.items()):
             agent = flight.action.agent
-            if may_start or (agent is not None and agent.agent_class == "stonith"):
+            is_device = agent is not None and agent.agent_class == "stonith"
+            if is_device or (may_start and self._is_address_free(flight)):
                 self._begin(self._waiting.pop(ref))
                 yield
+
+    def _is_address_free(self, flight: Flight) -> bool:
+        """Say whether the network allows the start. It fails if a foreign host has the address.
+
+        For another node of the cluster it waits: that is fenced, or stops the address, or rejoins.
+        """
+        action = flight.action
+        if not action.probed_address:
+            return True
+        has_rival = self.guard.has_rival(action.resource)
+        why = "" if has_rival else self.guard.find_lasting_obstacle(action)
+        if not why:
+            return self.guard.admits(action, has_rival=has_rival)
+        operation = self._number(action)
+        begun = Begun(flight=self._waiting.pop(flight.ref), operation=operation, is_first=False)
+        self._begun[operation.operation_id] = begun
+        self._settle(begun, action, unbegun_failure(operation, why, self._outlet.wall_ms), None)
+        return False
+
+    def take_over(self, start: PlannedAction, holder: NodeName) -> None:
+        """Begin a successor's start. Its result settles nothing, and calls for a plan."""
+        me = self._identity
+        flight = Flight(
+            ref="",
+            executor=me.node,
+            action=start,
+            boot_id=me.boot_id,
+            incarnation=me.incarnation,
+            position=self._log.state.core.value.position,
+        )
+        self._begin(flight, taken_from=holder)
 
     def flights_halted(self, _: FlightsHalted | ViewEstablished) -> None:
         """The plan was halted: what was not begun is not, and the others are told."""
@@ -175,7 +212,7 @@ class Execution:
             first_after_ms=action.start_delay_ms,
         )
 
-    def _begin(self, flight: Flight) -> None:
+    def _begin(self, flight: Flight, *, taken_from: str = "") -> None:
         action, is_first = self.activations.begin(flight)
         operation = self._number(action)
         if action.interval_ms == 0 and action.task not in MONITORS and action.task != "notify":
@@ -189,7 +226,7 @@ class Execution:
             self._recurring[key] = operation.operation_id
         self._probes += is_probe(action)
         self._begun[operation.operation_id] = Begun(
-            flight=flight, operation=operation, is_first=is_first
+            flight=flight, operation=operation, is_first=is_first, taken_from=taken_from
         )
         if action.node == self._identity.node and action.agent == CONNECTION_AGENT:
             self.links.connect(flight, operation)
@@ -309,6 +346,11 @@ class Execution:
         )
         report = self.activations.amend(report, begun.flight.action, action, result.entry)
         report = replace(self._inherited.without_repetition(report), change=change, proofs=proofs)
+        if action.probed_address:
+            self.guard.start_ended(action)
+        if begun.taken_from:
+            rows = tuple(replace(row, taken_from=begun.taken_from) for row in report.rows)
+            report = replace(report, rows=rows, is_expected=False)
         self._report(report, is_urgent=not (is_probe(action) and report.is_expected))
         if change is not None and change.step is HoldStep.TAKEN:
             self._report_inherited(self._inherited.find_on_remote(change))

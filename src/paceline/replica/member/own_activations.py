@@ -55,6 +55,10 @@ class OwnActivations:
         """Return this node's records."""
         return self._own.all()
 
+    def has(self, action: PlannedAction) -> bool:
+        """Say whether this node has a record of an action's resource."""
+        return self._own.find(action) is not None
+
     def begin(self, flight: Flight) -> tuple[PlannedAction, bool]:
         """Return the action as it has to run, and whether its node had no record for it."""
         known, wanted = self._find(flight.action), record_of(flight.action)

@@ -6,13 +6,13 @@ its own (DESIGN 2).
 
 import msgspec
 
-from paceline.model.operation import OperationResult
-from paceline.model.plan import PlannedAction
+from paceline.model.operation import Operation, OperationResult
+from paceline.model.plan import Agent, PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.replica.log.entries import FailureCount, Flight, Reported
 from paceline.replica.log.history_rows import entry_id_of, is_probe, operation_key, transition_key
 
-RC_OK, RC_NOT_RUNNING, RC_PROMOTED = 0, 7, 8
+RC_OK, RC_ERROR, RC_NOT_RUNNING, RC_PROMOTED = 0, 1, 7, 8
 RC_DEGRADED, RC_DEGRADED_PROMOTED = 190, 191
 _SAME_AS = {RC_DEGRADED: RC_OK, RC_DEGRADED_PROMOTED: RC_PROMOTED}
 """A degraded service runs: the agent only says that it is not at its best."""
@@ -85,6 +85,26 @@ def report_cancelled(flight: Flight) -> Reported:
 def report_dropped(flight: Flight) -> Reported:
     """Return the result of an action that was not begun."""
     return Reported(node=flight.action.node, ref=flight.ref, is_expected=False, was_begun=False)
+
+
+def unbegun_failure(operation: Operation, why: str, wall_ms: int) -> OperationResult:
+    """Return the failure of an operation that this member has refused to give to its agent."""
+    action = operation.action
+    agent = action.agent or Agent(agent_class="", agent_type="")
+    entry = HistoryEntry(
+        entry_id=entry_id_of(action),
+        resource=action.resource,
+        agent_class=agent.agent_class,
+        provider=agent.provider,
+        agent_type=agent.agent_type,
+        task=action.task,
+        call_id=operation.call_id,
+        rc=RC_ERROR,
+        exit_reason=why,
+        last_run_ms=wall_ms,
+        last_rc_change_ms=wall_ms,
+    )
+    return OperationResult(operation_id=operation.operation_id, action_id=action.id, entry=entry)
 
 
 def _row(flight: Flight, entry: HistoryEntry, standing: HistoryEntry | None) -> HistoryEntry:

@@ -193,7 +193,8 @@ def finish_state(work: Work) -> None:
             if not rsc.is_managed:
                 for where in rsc.running_on:
                     work.score(rsc, where.name, INFINITY, "unmanaged", rsc.id)
-            if rsc.is_fence_device or rsc.is_remote_connection or rsc.fillers:
+            is_for_members = rsc.is_fence_device or rsc.is_remote_connection or rsc.fillers
+            if is_for_members or rsc.stateless_address:
                 _keep_off_remote_nodes(work, rsc)
             if rsc.partial_target is not None and len(rsc.running_on) > 2:
                 rsc.partial_source = rsc.partial_target = None
@@ -220,10 +221,11 @@ def _is_to_be_stopped_everywhere(rsc: Resource) -> bool:
 def _keep_off_remote_nodes(work: Work, rsc: Resource) -> None:
     """Fence devices and connections run on cluster members only, and so do guest nodes.
 
-    The containers of a bundle are no guests of that kind: they may run on remote nodes.
+    The containers of a bundle are no guests of that kind: they may run on remote nodes. A stateless
+    address needs a member's probe of the network.
     """
     is_guest = rsc.bundle is None and any(each.is_remote_connection for each in rsc.fillers)
-    if not (rsc.is_fence_device or rsc.is_remote_connection or is_guest):
+    if not (rsc.is_fence_device or rsc.is_remote_connection or is_guest or rsc.stateless_address):
         return
     for node in work.narrowed.get(rsc, work.nodes):
         # A remote node that is but listed, as no connection leads there, is never usable anyway.

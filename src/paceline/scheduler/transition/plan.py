@@ -10,7 +10,15 @@ from paceline.cib.dates import parse_date_ms
 from paceline.cib.fencing.devices import order_fencers
 from paceline.cib.parse.attributes import duration_ms_or, score_or
 from paceline.model.identifiers import ActionId, NodeName, ResourceId
-from paceline.model.plan import FENCES_REMOTE, ActionKind, Agent, Placement, Plan, PlannedAction
+from paceline.model.plan import (
+    FENCES_REMOTE,
+    ActionKind,
+    Agent,
+    Placement,
+    Plan,
+    PlannedAction,
+    Succession,
+)
 from paceline.model.values.agent_name import is_chosen_by_path
 from paceline.scheduler.actions import is_in_flight
 from paceline.scheduler.state.bundles import host_meta
@@ -26,6 +34,11 @@ from paceline.scheduler.state.remote import is_line_broken
 from paceline.scheduler.transition.break_cycles import Edges, cut_loops
 from paceline.scheduler.transition.propagate_flags import is_possible, is_required, leaves
 from paceline.scheduler.transition.recurring import OTHER_AGENT
+from paceline.scheduler.transition.successors import (
+    changes_readiness,
+    find_successors,
+    stateless_resources,
+)
 from paceline.scheduler.work import (
     ROLE_NAMES,
     Action,
@@ -66,6 +79,7 @@ def make_plan(work: Work) -> Plan:
     chosen = [action for action in chosen if action.in_graph]
     _wait_past_flights(chosen, edges)
     actions = tuple(_planned(work, action, edges[action.number]) for action in chosen)
+    successions = tuple(_succession(work, *each) for each in find_successors(work))
     return Plan(
         actions=actions,
         placements=final_placements(work, chosen),
@@ -84,10 +98,28 @@ def make_plan(work: Work) -> Plan:
         or any(_frees_promotion_score(each) for each in chosen if each.task == "stop")
         or (work.is_unsettled and any(_changes_layout(each) for each in chosen))
         or any(_reveals_promotion_score(each) for each in chosen if each.task == "monitor")
-        or any(_ends_unmanaged(each) for each in work.fences.values() if each.in_graph),
+        or any(_ends_unmanaged(each) for each in work.fences.values() if each.in_graph)
+        # What this plan starts or probes can make a successor ready.
+        or (
+            len(successions) < len(stateless_resources(work))
+            and any(map(changes_readiness, chosen))
+        ),
         batch_limit=max(0, work.options.batch_limit),
         migration_limit=work.options.migration_limit,
         stonith_timeout_ms=work.options.fencing_timeout_ms,
+        successions=successions,
+    )
+
+
+def _succession(work: Work, top: Resource, holder: Node, successor: Node) -> Succession:
+    starts = [Action("start", rsc, successor, 0, ActionKind.RESOURCE) for rsc in top.primitives()]
+    for start in starts:
+        start.require(f"{holder.name} is silent")
+    return Succession(
+        resource=top.id,
+        holder=NodeName(holder.name),
+        successor=NodeName(successor.name),
+        starts=tuple(_planned(work, start, []) for start in starts),
     )
 
 
@@ -308,6 +340,7 @@ def _operation(
         migrate_target=NodeName(action.migrate_target.name if action.migrate_target else ""),
         digest=digest_of(parameters),
         on_fail=ON_FAIL_NAMES[on_fail],
+        probed_address=rsc.stateless_address if task == "start" else "",
         **common,  # type: ignore[arg-type]
     )
 

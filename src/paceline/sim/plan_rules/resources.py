@@ -95,7 +95,10 @@ class Resources:
         else:
             sets = (*part.meta, *inherited)
             found = tuple(self._add(each, sets, cloning)[0] for each in part.members)
-            if parse_flag(read_values(sets, self._now_ms).get("ordered"), True):
+            meta = read_values(sets, self._now_ms)
+            are_addresses = all(each.agent.agent_type == "IPaddr2" for each in part.members)
+            is_stateless = are_addresses and parse_flag(meta.get("paceline-stateless"), False)
+            if parse_flag(meta.get("ordered"), True) and not is_stateless:
                 self.groups.append(found)
         self.parts[part.id] = found
         return found
@@ -108,11 +111,14 @@ class Resources:
         meta = read_values(sets, self._now_ms, agent)
         # Fence devices and connections to remote nodes are needed in order to fence.
         is_infrastructure = agent.agent_class == "stonith" or agent.agent_type == "remote"
+        is_stateless = agent.agent_type == "IPaddr2" and parse_flag(
+            meta.get("paceline-stateless"), False
+        )
         found = self._by_name[primitive.id] = Resource(
             name=primitive.id,
             cloning=cloning,
             container=meta.get("container", "") if meta.get("container") != primitive.id else "",
-            requires_fencing=not is_infrastructure
+            requires_fencing=not (is_infrastructure or is_stateless)
             and meta.get("requires", "").lower() not in ("nothing", "quorum"),
             is_managed=parse_flag(meta.get("is-managed"), True)
             and not parse_flag(meta.get("maintenance"), False),

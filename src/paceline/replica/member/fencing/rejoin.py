@@ -21,10 +21,13 @@ def may_stay(state: State, node: NodeName, limits: Limits) -> bool:
     """Say whether the records of a node that is back agree with those of the other nodes.
 
     They do not if both sides have started or promoted a resource that does not wait for fencing.
+    A stateless address is the exception: the next plan stops one of its copies.
     """
     for own in activations_on(state, node):
         if own.agent.agent_type == DLM_AGENT:
             return False
+        if own.resource in limits.stateless:
+            continue
         allowance = limits.allowance_of(own.resource)
         records = state.activations.get(base_name(own.resource)) or ()
         # The two ends of a live migration are one copy.

@@ -1,0 +1,35 @@
+"""The question to the network whether an address is free, and its answers (RFC 5227)."""
+
+from enum import StrEnum
+
+from msgspec import Struct
+
+REQUESTS, REQUEST_GAP_MS = 3, 70
+"""A probe sends so many requests, this far apart. ARP inspection on a switch allows 15 a second."""
+CLAIM_MS = 500
+"""After a probe has found an address free, its requests go on for this long, and then for as long
+as the start takes. Another node's probe hears them, so two nodes never both find it free."""
+SILENT_MS_MIN = 500
+"""Links count as silent after this long without a packet, or after one of knet's pings if that is
+longer. It may be short, because a node whose Corosync is only slow still answers the probe."""
+
+
+class Obstacle(StrEnum):
+    """Why an address may not be started here now."""
+
+    NONE = ""
+    ANSWERED = "another host answers for it"
+    CLAIMED = "another host is about to take it"
+    CUT_OFF = "this node is not connected to its network"
+    NO_GATEWAY = "this node does not reach the gateway"
+
+
+class AddressProbe(Struct, frozen=True, gc=False, kw_only=True):
+    """One probe. `has_rival`: another node may hold the address, so silence alone proves nothing.
+
+    This node must then also have a carrier, and reach the gateway if the network has one.
+    """
+
+    number: int
+    address: str
+    has_rival: bool

@@ -1,0 +1,117 @@
+"""Stateless addresses: virtual IPs that are recovered without waiting for fencing (ADR 26).
+
+The meta attribute is only a request. It counts while nothing else relies on the address having one
+holder, so a constraint that is added later brings the wait for fencing back.
+"""
+
+from collections.abc import Iterator
+from ipaddress import ip_address
+
+from paceline.model.configuration import (
+    Clone,
+    ColocationConstraint,
+    Configuration,
+    ConfiguredResource,
+    Constraint,
+    Group,
+    LocationConstraint,
+    OrderConstraint,
+    Primitive,
+)
+from paceline.model.identifiers import ResourceId
+from paceline.model.plan import Agent
+from paceline.model.resource_tree import own_meta, with_inner
+from paceline.model.values.booleans import is_true
+
+STATELESS = "paceline-stateless"
+"""The meta attribute, on an address or on a group of addresses."""
+ADDRESS_AGENT = Agent(agent_class="ocf", provider="heartbeat", agent_type="IPaddr2")
+_REPLACED_META = ("requires", "multiple-active", "ordered")
+_UNPROBED_PARAMETERS = ("network_namespace", "lvs_support", "lvs_ipv6_addrlabel")
+"""With these, the address is not on an interface that the daemon can ask on, or does not answer."""
+
+
+def is_marked(resource: ConfiguredResource) -> bool:
+    """Say whether a resource asks to be stateless."""
+    return bool(resource.meta) and is_true(own_meta(resource).get(STATELESS, ""))
+
+
+def find_stateless(configuration: Configuration) -> dict[ResourceId, dict[ResourceId, str]]:
+    """Return each top-level resource that is stateless, with the address of each primitive."""
+    return {
+        top.id: {each.id: _parameters(each)["ip"] for each in _members(top)}
+        for top in configuration.resources
+        if is_marked(top) and not why_not_stateless(configuration, top)
+    }
+
+
+def why_not_stateless(configuration: Configuration, resource: ConfiguredResource) -> str:
+    """Return why a resource has to wait for fencing even if it is marked; "" if it need not."""
+    if not isinstance(resource, Primitive | Group) or resource not in configuration.resources:
+        return f"{resource.id} is not a top-level address or group of addresses"
+    ids = {each.id for each in with_inner((resource,))}
+    ids |= {tag.id for tag in configuration.tags if ids.intersection(tag.references)}  # type: ignore[misc]  # a tag stands for resources
+    obstacles = (
+        *_replaced_settings(resource),
+        *(why for each in _members(resource) if (why := _why_not_address(each))),
+        *(why for x in configuration.constraints if (why := _why_tied(configuration, x, ids))),
+    )
+    return next(iter(obstacles), "")
+
+
+def _members(resource: ConfiguredResource) -> list[Primitive]:
+    return [each for each in with_inner((resource,)) if isinstance(each, Primitive)]
+
+
+def _parameters(primitive: Primitive) -> dict[str, str]:
+    return {name: value for each in reversed(primitive.parameters) for name, value in each.pairs}
+
+
+def _replaced_settings(resource: Primitive | Group) -> Iterator[str]:
+    for each in with_inner((resource,)):
+        names = {name for one in each.meta for name, _ in one.pairs}
+        yield from (f"{each.id} sets {name}" for name in _REPLACED_META if name in names)
+
+
+def _why_not_address(primitive: Primitive) -> str:
+    if primitive.agent != ADDRESS_AGENT:
+        return f"{primitive.id} is not an IPaddr2 address"
+    given = _parameters(primitive)
+    if any(each.rule is not None for each in primitive.parameters):
+        return f"the parameters of {primitive.id} depend on a rule"
+    for name in _UNPROBED_PARAMETERS:
+        if given.get(name, "").lower() not in ("", "false", "no", "0"):
+            return f"{primitive.id} sets {name}"
+    try:
+        ip_address(given.get("ip", ""))
+    except ValueError:
+        return f"{primitive.id} has no valid address"
+    return ""
+
+
+def _why_tied(configuration: Configuration, constraint: Constraint, ids: set[ResourceId]) -> str:
+    """The address may follow a clone, and take part in advisory orders. Nothing else."""
+    if isinstance(constraint, LocationConstraint):
+        return ""
+    is_advisory = isinstance(constraint, OrderConstraint) and (
+        constraint.kind.lower() == "optional" or (not constraint.kind and constraint.score == "0")
+    )
+    if is_advisory:
+        return ""
+    others = {name for each in constraint.sets for name in each.resources}
+    if isinstance(constraint, ColocationConstraint):
+        others.add(constraint.primary)
+        if not _is_plain_clone(configuration, constraint.primary):
+            others.add(constraint.dependent)
+    elif isinstance(constraint, OrderConstraint):
+        others.update((constraint.first, constraint.then))
+    else:
+        others.add(constraint.resource)
+    return f"the constraint {constraint.id} ties it to other resources" if ids & others else ""
+
+
+def _is_plain_clone(configuration: Configuration, name: str) -> bool:
+    clone = next((each for each in configuration.resources if each.id == name), None)
+    if not isinstance(clone, Clone) or clone.is_master_element:
+        return False
+    return not any(is_true(own_meta(each).get("promotable", "")) for each in (clone, clone.child))

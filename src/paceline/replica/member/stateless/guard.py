@@ -1,0 +1,150 @@
+"""Ask the network before a stateless address starts, and announce it when a rival is gone.
+
+For each address:
+
+    unknown --a start waits--> asking --no obstacle--> free --it begins, or too old--> unknown
+                               asking --an obstacle--> blocked --a pause--> asking
+"""
+
+from dataclasses import dataclass
+from functools import partial
+
+from paceline.model.address_probe import AddressProbe, Obstacle
+from paceline.model.identifiers import NodeName
+from paceline.model.plan import PlannedAction
+from paceline.replica.effects import AnnounceAddress, ClaimAddress, ProbeAddress
+from paceline.replica.events import AddressProbed
+from paceline.replica.identity import Identity
+from paceline.replica.log.apply_activations import is_lost, is_reachable
+from paceline.replica.log.log import Log
+from paceline.replica.member.outlet import Outlet, Timer
+from paceline.replica.member.own_activations import OwnActivations
+
+FRESH_MS = 300
+"""How long an answer counts. It is less than `CLAIM_MS`, so that the claim has no gap."""
+PAUSE_MS, PAUSE_MS_PER_RANK = 400, 300
+"""The pause after an obstacle. It differs by node, so that two that have heard each other's
+requests do not meet again."""
+
+
+@dataclass(slots=True, kw_only=True)
+class _Question:
+    probe: AddressProbe
+    answer: AddressProbed | None = None
+    answered_ms: int = 0
+    blocked_since_ms: int | None = None
+
+
+class AddressGuard:
+    """This member's probes and announcements."""
+
+    def __init__(self, identity: Identity, log: Log, outlet: Outlet, own: OwnActivations) -> None:
+        """Begin without a probe."""
+        self._identity, self._log, self._state = identity, log, log.state
+        self._outlet, self._own = outlet, own
+        self._questions: dict[str, _Question] = {}
+        self._probes = 0
+        self._announced: dict[str, tuple[object, ...]] = {}
+        """By resource: the situation in which this node last knew itself the holder."""
+
+    def admits(self, start: PlannedAction, *, has_rival: bool) -> bool:
+        """Say whether a start may begin, which it then must. If not, an event follows."""
+        address = start.probed_address
+        question = self._questions.get(address)
+        if question is not None and question.answer is None:
+            return False
+        if question is not None and question.answer is not None:
+            age_ms = self._outlet.now_ms - question.answered_ms
+            is_enough = question.probe.has_rival or not has_rival
+            if not question.answer.obstacle and is_enough and age_ms <= FRESH_MS:
+                del self._questions[address]
+                self._outlet.emit(ClaimAddress(address=address, lasts_ms=2 * start.timeout_ms))
+                return True
+            if question.answer.obstacle and age_ms < self._pause_ms():
+                return False
+        self._probes += 1
+        probe = AddressProbe(number=self._probes, address=address, has_rival=has_rival)
+        is_repeated = question is not None and question.probe.has_rival == has_rival
+        since_ms = question.blocked_since_ms if question is not None and is_repeated else None
+        self._questions[address] = _Question(probe=probe, blocked_since_ms=since_ms)
+        self._outlet.emit(ProbeAddress(probe=probe))
+        return False
+
+    def start_ended(self, start: PlannedAction) -> None:
+        """End the claim of an address, which now answers for itself or has failed."""
+        self._outlet.emit(ClaimAddress(address=start.probed_address, lasts_ms=0))
+
+    def has_rival(self, resource: str) -> bool:
+        """Say whether another node has a record, or is lost and may have taken the address."""
+        return bool(self._other_holders(resource)) or bool(self._lost_nodes())
+
+    def find_lasting_obstacle(self, start: PlannedAction) -> str:
+        """Return why a start without a rival cannot begin, after its whole timeout; else ""."""
+        address = start.probed_address
+        question = self._questions.get(address)
+        if question is None or question.answer is None or question.blocked_since_ms is None:
+            return ""
+        blocked_ms = self._outlet.now_ms - question.blocked_since_ms
+        if question.probe.has_rival or blocked_ms < start.timeout_ms:
+            return ""
+        del self._questions[address]
+        return _describe(address, question.answer)
+
+    def probed(self, event: AddressProbed) -> None:
+        """Take the answer of a probe."""
+        question = self._questions.get(event.probe.address)
+        if question is None or question.probe != event.probe:
+            return
+        address, now_ms = event.probe.address, self._outlet.now_ms
+        question.answer, question.answered_ms = event, now_ms
+        if event.obstacle is Obstacle.NONE:
+            question.blocked_since_ms = None
+            return
+        if question.blocked_since_ms is None:
+            question.blocked_since_ms = now_ms
+            self._outlet.note("notice", "address-not-free", _describe(address, event))
+        timer = Timer(name=f"probe {address}", owner=partial(self._end_pause, address, event))
+        self._outlet.set_timer(timer, self._pause_ms())
+
+    def _end_pause(self, address: str, answer: AddressProbed) -> None:
+        """Whoever still waits asks again after this event. Otherwise the obstacle is forgotten."""
+        timer = Timer(name=f"probe {address}", owner=partial(self._forget, address, answer))
+        self._outlet.set_timer(timer, self._pause_ms())
+
+    def _forget(self, address: str, answer: AddressProbed) -> None:
+        if address in self._questions and self._questions[address].answer is answer:
+            del self._questions[address]
+
+    def _pause_ms(self) -> int:
+        rank = sum(row.node_id < self._identity.node_id for row in self._state.nodes.values())
+        return PAUSE_MS + rank * PAUSE_MS_PER_RANK
+
+    def announce(self) -> None:
+        """Announce this node's addresses if another node may have drawn their clients away.
+
+        That node may have died before the log heard of it. So every new view and every fencing is a
+        reason too. A rival that is still a member is waited for: the plan stops one of the two.
+        """
+        view, names = self._log.view, self._log.plans.limits.stateless
+        if view is None or not names:
+            return
+        before, self._announced = self._announced, {}
+        for record in (each for each in self._own.all() if each.resource in names):
+            others = self._other_holders(record.resource)
+            now = self._announced[record.resource] = (view.id, others, self._lost_nodes())
+            address = dict(record.parameters or ()).get("ip")
+            is_alone = not any(is_reachable(self._state, node) for node in others)
+            if address and is_alone and before.get(record.resource, now) != now:
+                self._outlet.emit(AnnounceAddress(address=address))
+
+    def _other_holders(self, resource: str) -> tuple[NodeName, ...]:
+        records = self._state.activations.get(resource) or ()
+        return tuple(sorted(each.node for each in records if each.node != self._identity.node))
+
+    def _lost_nodes(self) -> tuple[NodeName, ...]:
+        return tuple(name for name, _ in self._state.nodes.items() if is_lost(self._state, name))
+
+
+def _describe(address: str, answer: AddressProbed) -> str:
+    hardware = f" ({answer.hardware})" if answer.hardware else ""
+    return f"{address} cannot start here: {answer.obstacle}{hardware}"

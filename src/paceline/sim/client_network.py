@@ -1,0 +1,121 @@
+"""The network on which clients reach the stateless addresses: ARP, a gateway, and their faults.
+
+It is separate from Corosync's links, so that each can fail alone. A paused machine answers nothing.
+"""
+
+from collections import Counter
+from collections.abc import Callable
+from functools import partial
+from typing import Protocol
+
+from paceline.model.address_probe import CLAIM_MS, REQUEST_GAP_MS, REQUESTS, AddressProbe, Obstacle
+from paceline.model.identifiers import NodeName
+from paceline.replica.events import AddressProbed
+from paceline.sim.clock import MS, Act, Clock
+from paceline.sim.services import Copy, Services
+
+GATEWAY = NodeName("gateway")
+
+
+class Host(Protocol):
+    """A machine on this network."""
+
+    name: NodeName
+    is_on: bool
+    is_frozen: bool
+    thawed_us: int
+
+
+def address_of(copy: Copy) -> str:
+    """Return the address that a running copy holds; "" if it is no address."""
+    return next((word[3:] for word in copy.identity.split() if word.startswith("ip=")), "")
+
+
+class ClientNetwork:
+    """Who can hear whom, and at which node the clients look for each address."""
+
+    def __init__(self, clock: Clock, services: Services) -> None:
+        """Begin with everything connected."""
+        self._clock, self._services = clock, services
+        self.hosts: dict[NodeName, Host] = {}
+        self.hears_others = True
+        """False is an injected bug: probes hear nothing but the gateway."""
+        self._outages: Counter[NodeName] = Counter()
+        self._repaired_us: dict[NodeName, int] = {}
+        self._claims_us: dict[tuple[NodeName, str], int] = {}
+        """Until when each node sends requests for an address."""
+        self.learned: dict[str, NodeName] = {}
+        """By address: the node that has last announced it to the clients."""
+
+    def disconnect(self, name: NodeName, lasts_ms: int) -> None:
+        """Take a machine, or the gateway, off the network for a while."""
+        self._outages[name] += 1
+        self._clock.after_ms(lasts_ms, partial(self._reconnect, name))
+
+    def _reconnect(self, name: NodeName) -> None:
+        self._outages[name] -= 1
+        self._repaired_us[name] = self._clock.now_us
+
+    def is_connected(self, name: NodeName) -> bool:
+        """Say whether a machine, or the gateway, sends and receives now."""
+        host = self.hosts.get(name)
+        return not self._outages[name] and (host is None or (host.is_on and not host.is_frozen))
+
+    def was_disconnected(self, name: NodeName, since_us: int) -> bool:
+        """Say whether a machine's cable has been out at any time since a moment."""
+        return bool(self._outages[name]) or self._repaired_us.get(name, -1) >= since_us
+
+    def holders(self, address: str) -> list[NodeName]:
+        """Return the nodes that have an address."""
+        return [copy.node for copy in self._services.running() if address_of(copy) == address]
+
+    def announce(self, name: NodeName, address: str) -> None:
+        """Send a gratuitous ARP, if the node has the address."""
+        if self.is_connected(name) and name in self.holders(address):
+            self.learned[address] = name
+
+    def claim(self, name: NodeName, address: str, lasts_ms: int) -> None:
+        """Let a node go on sending requests for an address."""
+        self._claims_us[name, address] = self._clock.now_us + lasts_ms * MS
+
+    def end_claims(self, name: NodeName) -> None:
+        """The daemon that sent a node's requests is gone."""
+        self._claims_us = {key: at for key, at in self._claims_us.items() if key[0] != name}
+
+    def probe(
+        self,
+        name: NodeName,
+        probe: AddressProbe,
+        after: Callable[[int, Act], None],
+        answer: Callable[[AddressProbed], None],
+    ) -> None:
+        """Ask for an address as the real probe does; `after` is the asking daemon's timer."""
+
+        def ask(left: int, *, needs_gateway: bool) -> None:
+            obstacle = self._listen(name, probe.address)
+            needs_gateway &= not (self.is_connected(name) and self.is_connected(GATEWAY))
+            if left and not obstacle:
+                self.claim(name, probe.address, REQUEST_GAP_MS)
+                after(REQUEST_GAP_MS * MS, partial(ask, left - 1, needs_gateway=needs_gateway))
+                return
+            obstacle = obstacle or (Obstacle.NO_GATEWAY if needs_gateway else Obstacle.NONE)
+            if not obstacle:
+                self.claim(name, probe.address, CLAIM_MS)
+            answer(AddressProbed(probe=probe, obstacle=obstacle))
+
+        if name in self.holders(probe.address):
+            answer(AddressProbed(probe=probe, obstacle=Obstacle.NONE))
+        else:
+            ask(REQUESTS, needs_gateway=probe.has_rival)
+
+    def _listen(self, name: NodeName, address: str) -> Obstacle:
+        if not self.is_connected(name) or not self.hears_others:
+            return Obstacle.NONE
+        if any(map(self.is_connected, self.holders(address))):
+            return Obstacle.ANSWERED
+        is_claimed = any(
+            other != name and wanted == address and self.is_connected(other)
+            for (other, wanted), until_us in self._claims_us.items()
+            if until_us > self._clock.now_us
+        )
+        return Obstacle.CLAIMED if is_claimed else Obstacle.NONE

@@ -1,0 +1,68 @@
+"""What a simulated daemon does for stateless addresses: probes, announcements and silent links."""
+
+from collections.abc import Callable
+from typing import assert_never
+
+from paceline.model.address_probe import SILENT_MS_MIN
+from paceline.model.identifiers import NodeId, NodeName
+from paceline.replica.effects import (
+    AddressEffect,
+    AnnounceAddress,
+    ClaimAddress,
+    ProbeAddress,
+    WatchLinks,
+)
+from paceline.replica.events import Event, LinksChanged
+from paceline.sim.client_network import ClientNetwork
+from paceline.sim.clock import MS, Act
+
+LOOK_MS = 100
+
+
+class StatelessLinks:
+    """The counterpart of `daemon.stateless`, for one life of a daemon."""
+
+    def __init__(
+        self,
+        name: NodeName,
+        network: ClientNetwork,
+        *,
+        hears: Callable[[NodeId], bool],
+        now_ms: Callable[[], int],
+        after: Callable[[int, Act], None],
+        post: Callable[[Event], None],
+    ) -> None:
+        """`hears` says whether packets of a node's Corosync arrive."""
+        self._name, self._network, self._hears = name, network, hears
+        self._now_ms, self._after, self._post = now_ms, after, post
+        self._heard_ms: dict[NodeId, int] = {}
+        self._silent: tuple[tuple[NodeId, int], ...] = ()
+        self._is_looking = False
+
+    def carry_out(self, effect: AddressEffect) -> None:
+        """Begin what the effect asks for."""
+        match effect:
+            case ProbeAddress():
+                self._network.probe(self._name, effect.probe, self._after, self._post)
+            case ClaimAddress():
+                self._network.claim(self._name, effect.address, effect.lasts_ms)
+            case AnnounceAddress():
+                self._network.announce(self._name, effect.address)
+            case WatchLinks():
+                known, now_ms = self._heard_ms, self._now_ms()
+                self._heard_ms = {each: known.get(each, now_ms) for each in effect.node_ids}
+                if not self._is_looking:
+                    self._look()
+            case _:
+                assert_never(effect)
+
+    def _look(self) -> None:
+        now_ms = self._now_ms()
+        self._heard_ms |= {each: now_ms for each in self._heard_ms if self._hears(each)}
+        silent = tuple(x for x in self._heard_ms.items() if now_ms - x[1] >= SILENT_MS_MIN)
+        if silent != self._silent:
+            self._silent = silent
+            self._post(LinksChanged(silent=silent))
+        self._is_looking = bool(self._heard_ms)
+        if self._is_looking:
+            self._after(LOOK_MS * MS, self._look)
