@@ -13,12 +13,14 @@ from paceline.model.corosync.ring_record import DAY_MS, DAYS_KEPT, RingRecord, S
 from paceline.model.corosync.ring_timers import (
     JOIN_MS,
     STEPS,
+    VIRTUAL_PAIR,
     Step,
     find_step,
     read_timers,
     steps_for,
     with_step,
 )
+from paceline.model.corosync.watchdog_times import configured_ring_ms
 
 
 def conf_of(count: int, **quorum: str) -> Section:
@@ -49,6 +51,14 @@ def test_consensus_is_long_and_watchdogs_have_their_time_when_it_is_no_pair(conf
     for step in steps_for(conf):
         timers = read_timers(with_step(conf, step))
         assert timers.consensus_ms > timers.token_ms >= 1000
+
+
+def test_two_virtual_machines_detect_a_loss_sooner_and_tolerate_the_same_stall() -> None:
+    default, tuned = conf_of(2), with_step(conf_of(2), VIRTUAL_PAIR)
+    old, new = read_timers(default), read_timers(tuned)
+    assert (new.noticed_ms, new.ping_ms, new.pong_count) == (5200, 200, 1)
+    assert (new.borne_ms, new.ping_timeout_ms) == (old.borne_ms, old.ping_timeout_ms)
+    assert configured_ring_ms(tuned) == configured_ring_ms(default)
 
 
 def test_record_keeps_five_weeks_and_outlasts_a_wrong_clock() -> None:

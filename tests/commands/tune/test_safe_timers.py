@@ -18,7 +18,7 @@ from paceline.ports.cib_store import CibSnapshot, PushOutcome
 from paceline.ports.daemon import Daemon
 from paceline.ports.node_calls import FileName, RingRead, Service
 
-QUICK, DEFAULT = (1000, 400), (3000, 3600)
+QUICK, VIRTUAL, DEFAULT = (1000, 400), (3000, 2200), (3000, 3600)
 CIB = (
     '<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration>'
     "<crm_config>{}</crm_config><nodes/><resources/><constraints/></configuration></cib>"
@@ -104,7 +104,12 @@ class Cluster(ReportingEngine):
     ("platforms", "words", "timers", "why"),
     [
         ({}, "", QUICK, "longest stall"),
-        ({"n2": "virtual"}, "", DEFAULT, "n2 is a virtual machine"),
+        ({"n2": "virtual"}, "", VIRTUAL, "n2 is a virtual machine"),
+        ({"n1": "virtual", "n2": "virtual"}, "", VIRTUAL, "detected within 5.2 s"),
+        ({"n2": "virtual"}, "n3", (3650, 4380), "Corosync defaults"),
+        ({"n2": "virtual"}, "quorum auto_tie_breaker=1", DEFAULT, "Corosync defaults"),
+        ({"n2": "virtual"}, "totem token=3000", DEFAULT, ""),
+        ({"n1": "virtual", "n2": ""}, "", DEFAULT, "Corosync defaults"),
         ({"n2": ""}, "", DEFAULT, "n2 does not report"),
         ({"n2": "metal"}, "", DEFAULT, "PACELINE_PLATFORM on n2 is 'metal'"),
         ({"n2": "gcp"}, "", (20_000, 24_000), "Google Cloud"),
@@ -166,11 +171,49 @@ def test_cluster_of_an_older_release_in_a_cloud_is_told_and_tuned_up() -> None:
 
 def test_tune_makes_a_virtual_machine_quicker_only_after_seeing_it_under_load() -> None:
     cluster = Cluster(n2="virtual")
-    for busy_ms, timers in ((0, DEFAULT), (DAY_MS, (500, 200))):
+    for busy_ms, timers in ((0, VIRTUAL), (DAY_MS, (500, 200))):
         cluster.seen = seen_busy(busy_ms)
         cluster.reload()
         cluster.pcs.ok("tune --apply --watch 1")
         assert cluster.timers == timers
+
+
+@pytest.mark.parametrize(
+    ("line", "timers"),
+    [
+        ("cluster node add n3", (3650, 4380)),
+        ("quorum device add model net host=n3 algorithm=ffsplit", DEFAULT),
+        ("cluster config update totem token=10000", (10_000, 12_000)),
+        ("cluster config update totem token= consensus=", DEFAULT),
+    ],
+)
+def test_timers_of_two_virtual_machines_end_with_a_third_vote_or_another_token(
+    line: str, timers: tuple[int, int]
+) -> None:
+    cluster = Cluster(n1="virtual", n2="virtual")
+    if "device" in line:
+        cluster.network.nodes["n3"].set_up_arbiter()
+    assert cluster.timers == VIRTUAL
+    cluster.pcs.ok(line)
+    assert cluster.timers == timers
+    assert b"knet_p" not in cluster.network.nodes["n2"].files[FileName.COROSYNC_CONF]
+    assert "warn  timers" not in cluster.pcs("doctor")[1]
+
+
+def test_timers_of_two_virtual_machines_stay_without_fencing_and_without_a_warning() -> None:
+    cluster = Cluster(n1="virtual", n2="virtual")
+    assert cluster.pcs("property set stonith-enabled=false")[2] == ""
+    assert cluster.timers == VIRTUAL
+    assert "timeouts are short" not in cluster.pcs.ok("status --full")
+    assert "  timers  " not in cluster.pcs("doctor")[1]
+
+
+def test_existing_virtual_machines_keep_the_default_timers_when_tune_has_seen_no_load() -> None:
+    cluster = Cluster(n1="virtual", n2="virtual")
+    cluster.seen = seen_busy(0)
+    cluster.pcs.ok("cluster config update totem token= consensus=")
+    cluster.pcs.ok("tune --apply --watch 1")
+    assert cluster.timers == DEFAULT
 
 
 def seen_busy(busy_ms: int) -> Seen:

@@ -3,15 +3,22 @@
 from collections.abc import Mapping
 
 from paceline.model.corosync.corosync_conf import Section, read_nodes
-from paceline.model.corosync.platforms import CLOUDS, token_floor_ms, why_not_quick
+from paceline.model.corosync.platforms import (
+    CLOUDS,
+    are_plain_machines,
+    token_floor_ms,
+    why_not_quick,
+)
 from paceline.model.corosync.ring_timers import (
     AS_SET_UP,
     STEPS,
     TOKEN_MS_DEFAULT,
+    VIRTUAL_PAIR,
     find_step,
     has_quick_timers,
     has_setups_step,
     has_timers,
+    is_pair,
     read_timers,
     with_step,
     with_totem,
@@ -40,7 +47,8 @@ def with_first_timers(
     if has_timers(conf) or len(names) == 1 or not is_knet:
         return conf, ""
     if why := why_not_quick(platforms):
-        return _told(conf, why)
+        is_virtual_pair = is_pair(conf) and are_plain_machines(platforms)
+        return _told(with_step(conf, VIRTUAL_PAIR) if is_virtual_pair else conf, why)
     if conf.whole("system").find_option("sched_rr") == "no":
         return _told(conf, "Corosync is configured to run without real-time priority")
     asked: list[tuple[str, NodeRequest]] = [

@@ -34,7 +34,7 @@ def check_timers(
             detail=f"the token timeout is {token_ms} ms, but {why_not_quick(platform)}",
             fix=(f"pcs cluster config update totem token={floor_ms}",),
         )
-    elif is_setups and (why := why_not_quick(platform)):
+    elif is_setups and has_quick_timers(conf) and (why := why_not_quick(platform)):
         yield Check(
             what="timers",
             state=State.WARNING,

@@ -63,6 +63,11 @@ def token_floor_ms(platforms: Mapping[str, str]) -> int:
     return max((CLOUDS[each].token_ms for each in platforms.values() if each in CLOUDS), default=0)
 
 
+def are_plain_machines(platforms: Mapping[str, str]) -> bool:
+    """Say whether every node is known to be bare metal, or a virtual machine outside a cloud."""
+    return set(platforms.values()) <= {BARE_METAL, VIRTUAL}
+
+
 def why_not_quick(platforms: Mapping[str, str]) -> str:
     """Say which node rules out quick timers by default; "" if all are bare metal.
 

@@ -85,6 +85,9 @@ class Step:
 
 
 AS_SET_UP = Step(1000, 400, 900)
+VIRTUAL_PAIR = Step(3000, 2200, 1500)
+"""For two virtual machines. It tolerates the same stall as Corosync's defaults, which spend the
+other 1.4 s on two slow pings before a link is used again. The ping timeout is the default one."""
 STEPS = (
     Step(500, 200, 300),
     Step(600, 300, 500),
@@ -93,6 +96,7 @@ STEPS = (
     Step(1500, 600, 1100),
     Step(2000, 1000, 1500),
     Step(3000, 1500, 1500),
+    VIRTUAL_PAIR,
     Step(5000, 2500, 2500),
     Step(10_000, 5000, 4900),
 )
@@ -143,25 +147,33 @@ def pings_follow_new_token(old: Section, new: Section) -> bool:
 
 
 def find_step(root: Section) -> Step | None:
-    """Return the step whose token and pings the file has; None where they are somebody's own."""
-    token_ms, links = _number(root.whole("totem"), "token"), _links(root)
-    for step in STEPS:
-        if step.token_ms == token_ms and any(set(step.pings) <= set(x.options) for x in links):
-            return step
-    return None
+    """Return the step whose token and pings the file has; None where they are somebody's own.
+
+    The consensus decides between steps that differ in nothing else.
+    """
+    totem, links = root.whole("totem"), _links(root)
+    found = (
+        step
+        for step in STEPS
+        if step.token_ms == _number(totem, "token")
+        and any(set(step.pings) <= set(link.options) for link in links)
+    )
+    return min(found, key=lambda x: x.consensus_ms != _number(totem, "consensus"), default=None)
 
 
 def has_setups_step(root: Section) -> bool:
     """Say whether the timers are as `cluster setup` chose them for bare metal."""
     step = find_step(root)
-    if step is None or any(text == TUNED for _, text in root.comments):
+    if step is None or step == VIRTUAL_PAIR or _is_tuned(root):
         return False
     is_unchanged = _number(root.whole("totem"), "consensus") in (0, step.consensus_ms)
     return is_unchanged and AS_SET_UP.token_ms <= step.token_ms <= TOKEN_MS_DEFAULT
 
 
 def has_quick_timers(root: Section) -> bool:
-    """Say whether a node is declared lost sooner than with Corosync's default timers."""
+    """Say whether a stalled node is declared lost sooner than with Corosync's default timers."""
+    if find_step(root) == VIRTUAL_PAIR:
+        return False
     usual_ms = read_timers(without_timers(root)).noticed_ms
     return len(read_nodes(root)) > 1 and read_timers(root).noticed_ms < usual_ms
 
@@ -211,6 +223,8 @@ def with_safe_step(root: Section) -> Section:
     step, timers = find_step(root), read_timers(root)
     if step is None or is_pair(root):
         return root
+    if step == VIRTUAL_PAIR and not _is_tuned(root):
+        return without_timers(root)
     is_for_pairs = step < AS_SET_UP or timers.consensus_ms <= timers.token_ms
     return with_step(root, max(step, AS_SET_UP)) if is_for_pairs else root
 
@@ -226,6 +240,10 @@ def with_safe_timers(root: Section) -> Section:
 def with_totem(root: Section, **options: str) -> Section:
     """Return the configuration with these options of `totem`; "" removes one."""
     return root.with_sections("totem", (root.whole("totem").with_options(tuple(options.items())),))
+
+
+def _is_tuned(root: Section) -> bool:
+    return any(text == TUNED for _, text in root.comments)
 
 
 def _links(root: Section) -> list[Section]:
