@@ -1,7 +1,8 @@
 """False alarms: clusters of two under load, loss and jitter, each with other timers, side by side.
 
-Nothing is crashed, so every node that leaves a ring is a false alarm. They are counted in
-Corosync's own logs. Pacemaker has the same Corosync, and so the same alarms with the same timers.
+Nothing is crashed, and `--pause` only stalls a node, so every node that leaves a ring is a false
+alarm. They are counted in Corosync's own logs. Pacemaker has the same Corosync, and so the same
+alarms with the same timers. A run with `--only` or `--pause` prints its counts, and keeps nothing.
 """
 
 import argparse
@@ -11,7 +12,9 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 from contextlib import ExitStack
+from functools import partial
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -22,6 +25,7 @@ from paceline.model.corosync.corosync_conf import parse_corosync_conf, render_co
 from paceline.model.corosync.ring_timers import (
     AS_SET_UP,
     STEPS,
+    VIRTUAL_PAIR,
     Step,
     as_tuned,
     read_timers,
@@ -29,20 +33,23 @@ from paceline.model.corosync.ring_timers import (
 )
 
 if TYPE_CHECKING:
-    from paceline.lab.lab import Member
+    from paceline.lab.lab import Lab, Member
 
 KEPT = RESULTS / "false_alarms.json"
 LAB_NAME = "bench-alarms"
 CLUSTERS = {
-    "Corosync's own": None,
-    "setup's timers": AS_SET_UP,
-    "second step of `tune`": STEPS[1],
-    "quickest step of `tune`": STEPS[0],
+    "corosync": ("Corosync's own", None),
+    "virtual": ("setup's timers for two virtual machines", VIRTUAL_PAIR),
+    "bare-metal": ("setup's timers for bare metal", AS_SET_UP),
+    "second": ("second step of `tune`", STEPS[1]),
+    "quickest": ("quickest step of `tune`", STEPS[0]),
 }
 SIGNS = {"false alarms": "Members left", "tokens lost": "token timed out", "links down": " is down"}
 CONF, LOG = "/etc/corosync/corosync.conf", "/var/log/corosync/corosync.log"
 SETTLE_SECONDS = 15
 """Until knet has its pings' time limits as they are set."""
+PAUSE_EVERY_SECONDS = 20
+"""From one round of pauses to the next. knet needs ten seconds to forget that a link was down."""
 
 
 class Found(Origin, frozen=True, kw_only=True):
@@ -63,11 +70,16 @@ def main(words: list[str]) -> int:
     parser.add_argument("--disk", type=int, default=64, metavar="MIB", help="synced each second")
     parser.add_argument("--loss", type=float, default=1.0, metavar="PERCENT", help="each way")
     parser.add_argument("--jitter", type=int, default=5, metavar="MS", help="each way")
+    parser.add_argument("--only", nargs="+", choices=CLUSTERS, help="these timers")
+    parser.add_argument(
+        "--pause", type=positive, metavar="MS", help="freeze a node 3 times a minute"
+    )
     given = parser.parse_args(words)
-    with Lab(LAB_NAME, nodes=2 * len(CLUSTERS)) as lab, ExitStack() as stack:
+    clusters = [CLUSTERS[name] for name in dict.fromkeys(given.only or CLUSTERS)]
+    with Lab(LAB_NAME, nodes=2 * len(clusters)) as lab, ExitStack() as stack:
         set_password(lab)
         pairs = {}
-        for number, (title, step) in enumerate(CLUSTERS.items()):
+        for number, (title, step) in enumerate(clusters):
             pair = lab.nodes[2 * number : 2 * number + 2]
             lab.spoil(pair[1].name, loss_percent=given.loss, jitter_ms=given.jitter)
             pairs[f"{title} ({_set_up(pair, step)})"] = pair
@@ -75,13 +87,18 @@ def main(words: list[str]) -> int:
             burner = subprocess.Popen([sys.executable, "-c", "while 1: 0"], start_new_session=True)
             stack.callback(stack.enter_context(burner).kill)
         time.sleep(SETTLE_SECONDS)
-        counts, load = _watch(pairs, given.minutes, given.disk)
+        seconds = [pair[1].name for pair in pairs.values()] if given.pause else []
+        pause = partial(_pause, lab, seconds, given.pause or 0)
+        counts, load = _watch(pairs, given.minutes, given.disk, pause)
         is_real_time = all("RR" in n.shell("ps -o cls= -C corosync").out for n in lab.nodes)
         conditions = (
             f"{given.minutes} minutes, two links with {given.loss:g} % loss and {given.jitter} ms "
             f"of jitter each way, {load}, up to {given.disk} MiB synced to the disk each second, "
             f"Corosync {'with' if is_real_time else 'without'} real-time priority"
         )
+        if given.only or given.pause:
+            print(conditions, f"{', '.join(SIGNS)}: {counts}", sep="\n")
+            return 0
         origin = msgspec.structs.asdict(origin_now("bench", "false_alarms", *words))
         found = Found(conditions=conditions, counts=counts, **origin)
         KEPT.write_bytes(msgspec.json.format(msgspec.json.encode(found)))
@@ -108,18 +125,33 @@ def _set_up(pair: "tuple[Member, ...]", step: Step | None) -> str:
     return f"{timers.token_ms} + {timers.consensus_ms}"
 
 
+def _pause(lab: "Lab", names: list[str], pause_ms: int) -> None:
+    """Freeze these nodes at the same time, and print for how long that really was at most."""
+    began = {}
+    for name in names:
+        began[name] = time.monotonic()
+        lab.freeze(name)
+    for name in names:
+        time.sleep(max(0, began[name] + pause_ms / 1000 - time.monotonic()))
+        lab.thaw(name)
+        print(f"{name} paused for {time.monotonic() - began[name]:.2f} s", flush=True)
+
+
 def _watch(
-    pairs: "dict[str, tuple[Member, ...]]", minutes: int, disk_mib: int
+    pairs: "dict[str, tuple[Member, ...]]", minutes: int, disk_mib: int, pause: Callable[[], None]
 ) -> tuple[dict[str, list[int]], str]:
     """Keep the disk busy; return the counts, of the node that has more, and the load in words."""
     from paceline.adapters.corosync.ring_sampler import read_ticks
 
     skipped = {node.name: len(node.read_text(LOG)) for pair in pairs.values() for node in pair}
     block, began, ticks = os.urandom(disk_mib << 20), time.monotonic(), read_ticks()
-    counts, loads, load = {}, [], ""
+    counts, loads, load, pause_at = {}, [], "", began
     with tempfile.TemporaryFile(dir=KEPT.parent) as file:
         for minute in range(1, minutes + 1):
             while time.monotonic() < began + 60 * minute:
+                if time.monotonic() >= pause_at:
+                    pause()
+                    pause_at += PAUSE_EVERY_SECONDS
                 os.pwrite(file.fileno(), block, 0)
                 os.fsync(file.fileno())
                 time.sleep(1 - time.monotonic() % 1)
