@@ -149,10 +149,8 @@ def test_page_tells_each_state_of_a_fail_over(shop: Lab, page: Browser) -> None:
     page.sees(
         "#verdict", r"Shop.* DOWN for \d+ s.*worker2 stopped responding, and fencing it fails"
     )
-    shown = page.sees(".concern", "worker2.*since.*switch does not answer.*Last resort")
-    assert "stonith confirm" not in shown
-    page.click(".concern summary", "^Last resort")
-    page.sees(".concern", "Last resort.*corrupt.*stonith confirm worker2")
+    page.sees(".concern", "worker2.*since.*switch does not answer")
+    page.sees(".concern", "Danger.*corrupt.*Make sure that worker2 is off.*stonith confirm worker2")
     page.click(".concern summary", "^Related")
     page.sees(".concern", "Address was running on worker2.*once worker2 is fenced")
     page.sees(column("worker2"), "unclean.*Web.*DOWN")

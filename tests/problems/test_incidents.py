@@ -34,6 +34,12 @@ def test_dangerous_remedy_comes_last():
     assert root.remedies == (fix, confirm)
 
 
+def test_dangerous_remedy_can_be_put_first():
+    confirm = Remedy(text="Confirm", warning="Data can be lost", is_first=True)
+    (root,) = group_by_cause([problem("a", remedies=(Remedy(text="Fix"), confirm))], {}, 0)
+    assert root.remedies[0] == confirm
+
+
 def test_acknowledgement_expires_and_never_hides_an_outage():
     found = (problem("a"), problem("b"), problem("c", Severity.OUTAGE))
     given = dict.fromkeys("ac", Acknowledgement(until_ms=10))

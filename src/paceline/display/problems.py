@@ -69,6 +69,14 @@ def headline(problems: Sequence[Problem], now_ms: int = 0) -> str:
     return problem_line(problems[0], now_ms)
 
 
+def make_sure_off_text(node: str) -> str:
+    """Return what to do before confirming that a node is off, without a period."""
+    return (
+        f"Make sure that {node} is off, and not just unreachable: pull all its power cords, or"
+        " power off the virtual machine on its host"
+    )
+
+
 def remedy_text(remedy: Remedy) -> str:
     """Return a remedy in one line: its warning first, its command last."""
     step = f"{remedy.text}:  {remedy.command}" if remedy.command else f"{remedy.text}."

@@ -40,18 +40,20 @@ def _path_to_root(name: str, by_id: Mapping[str, Problem]) -> list[str]:
 
 
 def _incident(root: Problem, consequences: Sequence[Problem]) -> Problem:
-    ordered = sorted(map(_safe_first, consequences), key=_order)
+    ordered = sorted(map(_with_ordered_remedies, consequences), key=_order)
     every = (root, *ordered)
     return replace(
-        _safe_first(root),
+        _with_ordered_remedies(root),
         severity=min((each.severity for each in every), key=lambda each: each.rank),
         affected=_worst_impacts(impact for each in every for impact in each.affected),
         consequences=tuple(ordered),
     )
 
 
-def _safe_first(problem: Problem) -> Problem:
-    remedies = sorted(dict.fromkeys(problem.remedies), key=lambda each: bool(each.warning))
+def _with_ordered_remedies(problem: Problem) -> Problem:
+    remedies = sorted(
+        dict.fromkeys(problem.remedies), key=lambda x: (not x.is_first, bool(x.warning))
+    )
     return replace(problem, remedies=tuple(remedies))
 
 

@@ -296,9 +296,10 @@ def _unclean(known: Known, state: NodeState) -> Problem:
         return replace(
             found,
             title=f"{found.title}, and fencing it fails ({diagnosis.cause})",
-            cause=f"{found.cause} {diagnosis.change}".strip(),
+            cause=f"{found.cause} The cluster keeps trying. {diagnosis.change}".strip(),
             evidence=diagnosis.evidence,
-            remedies=diagnosis.remedies,
+            # After a power cut no repair of the device helps, and the services are down meanwhile.
+            remedies=(confirm_remedy(name, is_first=True), *diagnosis.remedies),
         )
     if (obstacle := cannot_be_fenced(known, state)) is not None:
         return replace(

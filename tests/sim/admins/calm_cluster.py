@@ -64,6 +64,11 @@ class CalmCluster:
         on_file = (line.replace("pcs ", f"pcs -f {NEW_CIB} ", 1) for line in lines)
         self.do(f"pcs cluster cib {NEW_CIB}", *on_file, f"pcs cluster cib-push {NEW_CIB} --config")
 
+    def unplug(self, name: str) -> None:
+        """Take the power from a machine and from its BMC, for good."""
+        self.world.devices.unplugged.add(self.machine(name).name)
+        self.machine(name).power_off("unplugged")
+
     # What really happens, as the world sees it and not as the cluster reports it.
 
     def nodes_of(self, resource: str, *, is_promoted: bool = False) -> list[str]:

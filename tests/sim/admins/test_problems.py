@@ -243,7 +243,7 @@ def test_headline_names_the_cause_and_the_first_command_cures_it(cluster, troubl
     assert [each for each in left if each not in others and "recently-fenced" not in each] == []
 
 
-def test_lost_node_that_cannot_be_fenced_is_one_incident_with_confirm_last(cluster):
+def test_lost_node_that_cannot_be_fenced_is_one_incident_with_confirm_first(cluster):
     cluster.world.devices.trouble = "fail"
     cluster.machine("node2").power_off("the test")
     cluster.wait(45)
@@ -253,7 +253,7 @@ def test_lost_node_that_cannot_be_fenced_is_one_incident_with_confirm_last(clust
     )
     (incident,) = found["concerns"]
     assert incident["id"] == "node-lost:node2" and "confirm" not in incident["command"]
-    assert incident["remedies"][-1]["command"] == "pcs stonith confirm node2"
+    assert incident["remedies"][0]["command"] == "pcs stonith confirm node2"
     assert screen.index("DANGER") < screen.index("pcs stonith confirm")
     states = {item["state"] for item in found["columns"][1]["items"]}
     assert states == {"DOWN (node lost)"}

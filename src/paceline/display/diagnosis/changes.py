@@ -53,7 +53,7 @@ def with_change(
 
 
 def _with_alternatives(found: Diagnosis, more: Iterable[Remedy]) -> Diagnosis:
-    """Add them after the fixes. A cleanup or a confirmation that follows those stays last."""
+    """Add them after the fixes. The last remedy, usually a cleanup, stays last."""
     at = max(1, len(found.remedies) - 1)
     return replace(found, remedies=(*found.remedies[:at], *more, *found.remedies[at:]))
 

@@ -8,6 +8,7 @@ from shlex import join
 from paceline.display.diagnosis.advice import ADVICE, Advice
 from paceline.display.diagnosis.case import Case
 from paceline.display.diagnosis.changes import with_change
+from paceline.display.problems import make_sure_off_text
 from paceline.model.agents.diagnosis import Diagnosis, FailureKind
 from paceline.model.agents.symptoms import cleaned, find_symptoms
 from paceline.model.config_change import ConfigChange
@@ -40,7 +41,6 @@ def diagnose_fencing(
 ) -> Diagnosis:
     """Return why a fencing failed; `find_change` gives a device's change just before."""
     target = record.target
-    confirm = confirm_remedy(target)
     answers = list(re.finditer(_ANSWER, record.exit_reason))
     if not answers:
         text = f"Give {target} a fence device, or correct pcmk_host_list (see pcs stonith config)"
@@ -48,7 +48,7 @@ def diagnose_fencing(
         return Diagnosis(
             kind=FailureKind.WRONG_PLUG if has_none else FailureKind.UNKNOWN,
             cause=record.exit_reason or "no reason was given",
-            remedies=(Remedy(text=text), confirm) if has_none else (confirm,),
+            remedies=(Remedy(text=text),) if has_none else (),
         )
     # A device that tried and failed says more than one that is meant for other nodes.
     answer = max(reversed(answers), key=lambda each: bool(each[2]))
@@ -71,17 +71,18 @@ def diagnose_fencing(
         kind=kind,
         cause=f"{device}: {cause}",
         evidence=tuple(dict.fromkeys(filter(None, (line, *lines)))),
-        remedies=(*fixes, confirm),
+        remedies=tuple(fixes),
     )
     return with_change(found, case, find_change(device), 0)
 
 
-def confirm_remedy(target: str) -> Remedy:
-    """Return the last resort when a node cannot be fenced."""
+def confirm_remedy(target: str, *, is_first: bool = False) -> Remedy:
+    """Return how a person stands in for the fencing of a node."""
     return Remedy(
-        text=f"Power {target} off by hand, and only then confirm that it is off",
+        text=f"{make_sure_off_text(target)}. Only then confirm that it is off",
         command=join(("pcs", "stonith", "confirm", target)),
         warning=f"If {target} is still running, this can corrupt data",
+        is_first=is_first,
     )
 
 

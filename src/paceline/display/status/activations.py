@@ -7,6 +7,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from paceline.cib.tree import parse_cib
+from paceline.display.problems import make_sure_off_text
 from paceline.model.activation import Activation, ActiveRole, Refusal
 from paceline.model.health.problem import Remedy
 from paceline.model.identifiers import base_name
@@ -144,7 +145,7 @@ def _of_node(status: ClusterStatus, node: NodeStatus) -> Iterator[BlockingRecord
         if ended and ended[-1].state == "failed":
             why = "which is lost and could not be fenced"
             command = shlex.join(("pcs", "stonith", "confirm", node.name))
-            first = "Fix the fence device. If you cannot, power the node off by hand"
+            first = make_sure_off_text(node.name)
             for record in node.activations:
                 yield BlockingRecord(record=record, why=why, command=command, precondition=first)
         return

@@ -79,12 +79,14 @@ class Remedy(Struct, frozen=True, kw_only=True):
     """One step towards the cure: `text` says what to do, in the imperative and without a period.
 
     `command` is a shell line, or empty for a manual step. A remedy with a `warning` is dangerous:
-    it is shown last, after that warning, and never as a button.
+    it is shown after that warning, and never as a button. It comes last, unless it `is_first`
+    because it is the likely way to end an outage.
     """
 
     text: str
     command: str = ""
     warning: str = ""
+    is_first: bool = False
 
 
 class Acknowledgement(Struct, frozen=True, kw_only=True):

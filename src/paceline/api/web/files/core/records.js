@@ -5,7 +5,7 @@
 /** @typedef {{kind: string, name: string}} Subject */
 /** @typedef {{label: string, command: string}} Choice */
 /** @typedef {{label: string, choices: Choice[], is_harsh: boolean}} Offer */
-/** @typedef {{text: string, command: string, warning: string}} Remedy */
+/** @typedef {{text: string, command: string, warning: string, is_first?: boolean}} Remedy */
 
 /**
  * The answer to a request. `status` is the HTTP status, or 0 if no answer came.

@@ -114,14 +114,15 @@ export function concernLine(each) {
 }
 
 /**
- * Return one remedy. A dangerous one stays folded behind its warning.
+ * Return one remedy. A dangerous one stays folded behind its warning, unless it is the first advice.
  * @type {(each: Concern, remedy: Remedy, at: number) => Child}
  */
-function remedy({ id, remedy_offers, subject }, { text, command: line, warning }, at) {
+function remedy({ id, remedy_offers, subject }, { text, command: line, warning, is_first }, at) {
   const offer = remedy_offers[at];
   const step = () => [
     make("p", sentence(text), line ? ":" : "."),
     line && make("div.help", command(line), offer && offerButton(offer, subject.name || "cluster")),
   ];
+  if (warning && is_first) return [make("p.danger", `Danger: ${warning}.`), step()];
   return warning ? fold("danger", `remedy ${id} ${at}`, `Last resort. ${warning}`, step) : step();
 }
