@@ -111,6 +111,7 @@ def _failovers(known: Known) -> tuple[Outlook, ...]:
             service=name,
             level=Level.WELL if each.state == YES else Level.WARNING,
             text=f"{name} {each.text}",
+            caveat=each.caveat,
         )
         for name, each in known.failovers.items()
     )

@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import NamedTuple
 
+from paceline.cib.fencing.shared_power import devices_lost_with
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, view_of
 from paceline.foresight.course import Course
@@ -16,6 +17,7 @@ from paceline.model.identifiers import NodeName
 from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
+from paceline.replica.log.interlock import Limits
 from paceline.services.failover.marks import FAILED_MARKS, NETWORK_MARKS, marks_of
 from paceline.services.readiness import find_obstacles, find_result
 
@@ -23,11 +25,15 @@ YES, NO, UNKNOWN = "yes", "no", "unknown"
 
 
 class Failover(NamedTuple):
-    """`state` is yes, no or unknown. `node` is where the service would go, if that is known."""
+    """`state` is yes, no or unknown. `node` is where the service would go, if that is known.
+
+    `caveat` is a sentence about the one kind of loss that the service would not survive.
+    """
 
     state: str
     node: str = ""
     why: str = ""
+    caveat: str = ""
 
     @property
     def text(self) -> str:
@@ -36,9 +42,13 @@ class Failover(NamedTuple):
             return f"can fail over to {self.node}"
         return f"{'cannot' if self.state == NO else 'may be unable to'} fail over: {self.why}"
 
+    def sentences(self, subject: str) -> str:
+        """Return the outlook and its caveat, beginning with these words for the service."""
+        return f"{subject} {self.text}. {self.caveat}".rstrip()
+
 
 def foresee_failovers(
-    now: Snapshot, view: StatusView, services: Sequence[Service], votes: Votes
+    now: Snapshot, view: StatusView, services: Sequence[Service], votes: Votes, limits: Limits
 ) -> dict[str, Failover]:
     """Return the outlook of each service that runs on exactly one node, by its name."""
     places = {each.name: serving_nodes(view, each.resources) for each in services}
@@ -57,7 +67,9 @@ def foresee_failovers(
             if targets and waiting:
                 found[service.name] = Failover(NO, why=waiting[0])
             elif targets:
-                found[service.name] = _arrival(now, service, targets[0])
+                is_fenced_first = _waits_for_fencing(now, service, limits)
+                caveat = _power_caveat(now, view, holder) if is_fenced_first else ""
+                found[service.name] = _arrival(now, service, targets[0])._replace(caveat=caveat)
             elif not any(each.is_online for each in view.nodes if each.name != holder):
                 found[service.name] = Failover(NO, why="no other node is online")
             elif holder in course.unfenced:
@@ -68,6 +80,30 @@ def foresee_failovers(
                 why = "no other node may run it" if has_quorum else "quorum would be lost"
                 found[service.name] = Failover(NO, why=why)
     return found
+
+
+def _waits_for_fencing(now: Snapshot, service: Service, limits: Limits) -> bool:
+    """Say whether the service starts elsewhere only once its lost node is fenced."""
+    main = (x for x in with_inner(now.configuration.resources) if x.id == service.resources[0])
+    return any(limits.allowance_of(each.id).needs_fencing for each in primitives_in(main))
+
+
+def _power_caveat(now: Snapshot, view: StatusView, holder: str) -> str:
+    """Return a sentence if a node cannot be fenced once it has lost power."""
+    node = view.node(holder)
+    if node is None or node.kind == "guest" or not view.is_fencing_enabled:
+        return ""
+    has_watchdog = now.status.has_watchdog_fencing and node.kind == "member"
+    lost = devices_lost_with(
+        now.configuration, node.name, node.attributes, has_watchdog=has_watchdog
+    )
+    if not lost:
+        return ""
+    devices = "so does its fence device" if len(lost) == 1 else "so do its fence devices"
+    return (
+        f"If {holder} loses power, {devices} {', '.join(lost)}, and the failover waits until you"
+        f" confirm that {holder} is off."
+    )
 
 
 def _after(events: Events, now: Snapshot) -> Snapshot:

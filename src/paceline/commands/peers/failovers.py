@@ -9,6 +9,7 @@ from paceline.display.status.view import view_of
 from paceline.foresight.failover import Failover, foresee_failovers
 from paceline.model.service.services import Service
 from paceline.ports.cib_store import CibSnapshot
+from paceline.replica.member.copy_limits import read_limits
 
 
 def read_failovers(
@@ -19,4 +20,4 @@ def read_failovers(
         return {}
     now = cluster_of(read, ports.now_ms())
     view = view_of(now, updated_ms=ports.now_ms())
-    return foresee_failovers(now, view, services, ring_of(ports, now))
+    return foresee_failovers(now, view, services, ring_of(ports, now), read_limits(read.document))

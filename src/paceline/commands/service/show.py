@@ -185,7 +185,7 @@ def _list_notes(shown: Shown) -> Iterator[str]:
         yield f"{name}: {check_text(verdict)}."
     yield from (f"{name}: {note}" for note in shown.notes)
     if shown.failover:
-        yield f"{name} {shown.failover.text}."
+        yield shown.failover.sentences(name)
 
 
 def show(request: Request, ports: Ports) -> Outcome:
@@ -207,6 +207,7 @@ def show(request: Request, ports: Ports) -> Outcome:
     lines = [f"Service: {service.name} ({service.kind or 'made by hand'})", f"State: {state}"]
     if shown.failover:
         lines.append(f"Failover: it {shown.failover.text}")
+        lines += [f"  {shown.failover.caveat}"] if shown.failover.caveat else []
     lines += _check_lines(shown, ports.now_ms())
     lines += [f"Note: {note}" for note in shown.notes]
     if service.answers:

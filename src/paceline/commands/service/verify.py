@@ -80,7 +80,7 @@ def examine_standbys(job: Job) -> str:
     job, service = find_job(job.request, job.ports, job.name)
     _wait_for_marks(job.ports, examine_services([(service, job)]))
     outlook = read_failovers(job.ports, job.ports.cib.read(), [service]).get(job.name)
-    return f"Service '{job.name}' {outlook.text}." if outlook else ""
+    return outlook.sentences(f"Service '{job.name}'") if outlook else ""
 
 
 def _status(ports: Ports) -> ClusterStatus:

@@ -121,11 +121,15 @@ class History(Struct, frozen=True):
 
 
 class Outlook(Struct, frozen=True, kw_only=True):
-    """Whether a service would survive the loss of its node, as a sentence."""
+    """Whether a service would survive the loss of its node, as a sentence.
+
+    `caveat` is a further sentence that qualifies it, and does not change the level.
+    """
 
     service: str
     level: Level
     text: str
+    caveat: str = ""
 
 
 class Overview(Struct, frozen=True, kw_only=True):

@@ -15,6 +15,7 @@ from paceline.display.overview.records import (
     Item,
     Kind,
     Level,
+    Outlook,
     Overview,
     Row,
     Subject,
@@ -99,7 +100,7 @@ def overview_lines(overview: Overview, shown: Shown, width: int, now_ms: int) ->
         list(_explained(first, width)) if first else [],
         *(list(_concern(each, width, now_ms)) for each in overview.roots if each is not first),
         wrapped(f"  {', '.join(overview.facts)}", width) if overview.facts else [],
-        [line for x in overview.failovers for line in _signed(x.text, x.level, width)],
+        [line for x in overview.failovers for line in _outlook(x, width)],
         list((_by_node if shown.is_by_node else _by_resource)(overview.columns, shown, width)),
     ]
     if shown.has_inactive and overview.inactive:
@@ -141,6 +142,11 @@ def _title(text: str) -> Line:
 def _signed(text: str, level: Level, width: int, subject: Subject | None = None) -> list[Line]:
     first, *rest = wrapped(f"  {text or '?'}", width, level)
     return [(Span(SIGNS[level] + first[0].text[1:], level, subject=subject),), *rest]
+
+
+def _outlook(outlook: Outlook, width: int) -> list[Line]:
+    caveat = wrapped(f"    {outlook.caveat}", width) if outlook.caveat else []
+    return [*_signed(outlook.text, outlook.level, width), *caveat]
 
 
 def _row(row: Row, width: int) -> Iterator[Line]:

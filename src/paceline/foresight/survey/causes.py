@@ -6,12 +6,13 @@ from shlex import quote
 from msgspec import Struct
 
 from paceline.cib.fencing.devices import levels_for, read_devices
+from paceline.cib.fencing.shared_power import is_bmc
 from paceline.cib.names import BY_HAND
 from paceline.display.dates import length_text
 from paceline.display.reasons.causes import HELD, cause_text, leaving_text
 from paceline.display.reasons.explanation import why_text
 from paceline.display.reasons.scores import contribution_text
-from paceline.foresight.survey.faults import FaultKind, is_bmc, subjects
+from paceline.foresight.survey.faults import FaultKind, subjects
 from paceline.foresight.survey.fencing import Fencing
 from paceline.foresight.survey.partition import Partition
 from paceline.foresight.survey.play import Played, broken_copies, has_no_link

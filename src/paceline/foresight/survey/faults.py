@@ -5,20 +5,14 @@ from enum import StrEnum
 
 from msgspec import Struct
 
-from paceline.cib.fencing.devices import FenceDevice, levels_for, read_devices
+from paceline.cib.fencing.devices import levels_for, read_devices
+from paceline.cib.fencing.shared_power import needs_power_of_target
 from paceline.foresight.survey.steady import Steady
 from paceline.model.identifiers import NodeName
 from paceline.model.values.node_name import find_name
 
 RACK_ATTRIBUTES = ("rack", "room", "site", "zone", "datacenter")
 """Node attributes that are taken to say what fails together, where none is named."""
-BOARD_AGENTS = (
-    "ipmi", "ilo", "idrac", "drac", "imm", "irmc", "rsa", "rsb", "redfish", "amt", "alom", "riloe",
-    "ibmrsa",
-)  # fmt: skip
-"""How the names of fence agents begin that speak to a board on the machine's own power supply."""
-LOGIN_AGENTS = ("ssh", "kdump")
-"""And of those that need the machine's own kernel."""
 ADDRESS_PARAMETERS = ("ip", "ipaddr")
 
 
@@ -151,18 +145,3 @@ def _boards_of(steady: Steady, node: str) -> tuple[str, ...]:
     attributes = tuple(steady.attributes[node].items())
     levels = levels_for(steady.snapshot.configuration, NodeName(node), attributes)
     return tuple(each.id for level in levels for each in level if needs_power_of_target(each))
-
-
-def needs_power_of_target(device: FenceDevice) -> bool:
-    """Say whether a fence device is a part of the machine that it fences."""
-    return is_bmc(device) or _agent_name(device).startswith(LOGIN_AGENTS)
-
-
-def is_bmc(device: FenceDevice) -> bool:
-    """Say whether a fence device is the BMC of the machine that it fences."""
-    name = _agent_name(device)
-    return name.startswith(BOARD_AGENTS) and name != "ilo_moonshot"
-
-
-def _agent_name(device: FenceDevice) -> str:
-    return device.agent_type.removeprefix("fence_").removeprefix("external/")

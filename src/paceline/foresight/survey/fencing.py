@@ -3,8 +3,9 @@
 from msgspec import Struct
 
 from paceline.cib.fencing.devices import FenceDevice, levels_for
+from paceline.cib.fencing.shared_power import needs_power_of_target
 from paceline.cib.parse.attributes import duration_ms_or
-from paceline.foresight.survey.faults import FaultKind, Faults, needs_power_of_target
+from paceline.foresight.survey.faults import FaultKind, Faults
 from paceline.foresight.survey.ring import Side
 from paceline.foresight.survey.steady import Steady, watchdog_ms
 from paceline.model.identifiers import NodeName

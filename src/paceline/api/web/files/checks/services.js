@@ -235,7 +235,11 @@ function factsOf(service) {
     "dl.card.padded.facts",
     fact("State", make(`p.standing.${level}`, sign(level), stateText(service))),
     failover &&
-      fact("Failover", make(`p.standing.${failover.level}`, sign(failover.level), failover.text)),
+      fact(
+        "Failover",
+        make(`p.standing.${failover.level}`, sign(failover.level), failover.text),
+        failover.caveat && make("p.why", failover.caveat),
+      ),
     fact(
       "End-to-end check",
       check ? [`${check.finding}: `, make("code", check.url)] : "none",

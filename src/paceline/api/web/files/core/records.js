@@ -68,7 +68,7 @@
  * @property {Column[]} columns
  * @property {Item[]} inactive
  * @property {Happening[]} happenings
- * @property {{service: string, level: Level, text: string}[]} [failovers] An older node sends none.
+ * @property {{service: string, level: Level, text: string, caveat?: string}[]} [failovers] An older node sends none.
  * @property {boolean} is_read_only ACLs allow the user no change.
  */
 

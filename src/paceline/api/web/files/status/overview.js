@@ -56,13 +56,14 @@ export function open(place, _address, signal) {
         "div.card.padded",
         worstFirst(failovers.map((each) => ({ ...each, name: each.service })))
           .slice(0, CONCERNS_SHOWN)
-          .map(({ name, level, text }) =>
+          .map(({ name, level, text, caveat }) => [
             make(
               `p.standing.${level}`,
               sign(level),
               make("a", { href: linkTo("services", name) }, text),
             ),
-          ),
+            caveat && make("p.why", caveat),
+          ]),
       ),
     ]);
     show(nodes, columns.length > 0 && [columns, count], () => [
