@@ -96,6 +96,11 @@ def unwrapped(text: str) -> str:
     return " ".join(text.replace("\\\n", " ").split())
 
 
+def cures(concern: Concern) -> list[dict[str, str]]:
+    """Return the advice about the cause. After a failed fencing, the confirmation precedes it."""
+    return [each for each in concern["remedies"] if not each["is_first"]]
+
+
 def find_explained(cluster: Cluster, trouble: Trouble) -> Concern | None:
     """Return the problem, once the first screen shows its impact, cause and first advice."""
     screen = cluster.screen()
@@ -103,7 +108,7 @@ def find_explained(cluster: Cluster, trouble: Trouble) -> Concern | None:
         text = unwrapped(block)
         if all(re.search(each, text) for each in (trouble.impact, trouble.cause, trouble.advice)):
             for concern in cluster.concerns():
-                first = next(iter(concern["remedies"]), {"text": "?", "command": ""})
+                first = next(iter(cures(concern)), {"text": "?", "command": ""})
                 shown = (concern["title"], first["text"], first["command"])
                 is_first = re.search(trouble.advice, f"{first['text']} {first['command']}")
                 if is_first and all(unwrapped(each) in text for each in shown):
@@ -114,7 +119,7 @@ def find_explained(cluster: Cluster, trouble: Trouble) -> Concern | None:
 
 def follow_first_advice(cluster: Cluster, trouble: Trouble, concern: Concern) -> None:
     """Run its command. If it has none that acts, do what it says, and the cleanup after that."""
-    first, *rest = concern["remedies"]
+    first, *rest = cures(concern)
     assert not first["warning"]
     needs_value = re.search("=[A-Z]+$", first["command"])
     if first["command"] and not needs_value:
