@@ -41,7 +41,13 @@ NAME_LENGTH_MAX = 32
 """GFS2 accepts no longer cluster name."""
 _SETUP_CHOICES = ("No addresses specified", "Timers")
 """What is shown of `cluster setup`. The rest, such as "Destroying cluster", would only alarm."""
-_YES_OR_NO = ("open-ports", "fence-insecure", "overwrite-disks", "test-fencing")
+_YES_OR_NO = (
+    "open-ports",
+    "fence-insecure",
+    "overwrite-disks",
+    "watchdog-fallback",
+    "test-fencing",
+)
 _WAIT = f"--wait={START_S_MAX}"
 
 
@@ -94,7 +100,7 @@ def _create(site: Site, nodes: Sequence[NamedNode]) -> str:
         site, is_enabled = _with_cluster(site)
     has_device, host = site.has_quorum_device, request.value("qdevice")
     site = replace(site, has_quorum_device=has_device or host is not None)
-    plan, more = choice.plan_fencing(site, is_enabled=is_enabled)
+    plan, more = choice.plan_fencing(site, site.nodes, is_enabled=is_enabled)
     if has_device and host is not None:
         request.progress("The cluster already has a quorum device. Not used: --qdevice.")
     host = None if has_device else plan.quorum_host or host
@@ -132,7 +138,7 @@ def add_node(site: Site, node: NamedNode) -> str:
         if not steps.is_dry_run:
             network.check_corosync_ports(site.ports, new, member)
     site, is_enabled = _with_cluster(site)
-    plan, more = choice.plan_fencing(site, is_enabled=is_enabled)
+    plan, more = choice.plan_fencing(site, (node.name,), is_enabled=is_enabled)
     if plan.before_start:
         plan.before_start()
     if stage is not Stage.MEMBER:
@@ -204,8 +210,7 @@ def _with_cluster(site: Site) -> tuple[Site, bool]:
 
 
 def _check_no_services(site: Site) -> None:
-    primitives = read_cib(site.ports).iterfind("configuration/resources//primitive")
-    if any(each.get("class") != "stonith" for each in primitives):
+    if site.has_services:
         raise refusal(
             "restart-needed",
             "this fencing method needs a restart of the cluster, which would stop its resources",
@@ -268,6 +273,7 @@ def _finish(
 ) -> str:
     plan.after_start()
     configure(site, plan, more)
+    plan.after_configure()
     if ("property", "set", f"stonith-enabled={str(not is_enabled).lower()}") in more:
         is_enabled = not is_enabled
     if not is_enabled and site.request.value("test-fencing") not in (None, "no"):
@@ -299,14 +305,16 @@ COMMANDS = (
             "fence-password-file=<file>", "fence-key=<file>", "fence-plug=<node>=<plug>,...",
             "fence-insecure[=yes|no]", "fence-delay=<seconds>",
             "sbd-disks=<path>,...", "overwrite-disks[=yes|no]", "watchdog=<path>",
-            "qdevice=<host>", "test-fencing[=yes|no]",
+            "watchdog-fallback[=yes|no]", "qdevice=<host>", "test-fencing[=yes|no]",
         ),
         help="Create a fenced cluster from machines that have only Paceline, or add a node.",
         details="Run it as root on one of the nodes. It reaches the others with your ssh access, "
         "or else with the password of hacluster. It checks them, offers to open the firewall, "
         "finds their means of fencing, checks each login, and then sets the cluster up and enables "
         "it at boot. It asks for what it cannot find out; without a terminal, each answer is an "
-        "option. The file of --fence-password-file has one line, or one for each device. It "
-        "prints each command that it runs, and can be repeated: it continues where it stopped.",
+        "option. The file of --fence-password-file has one line, or one for each device. With "
+        "three nodes or a quorum device, --watchdog-fallback lets the cluster recover when a node "
+        "loses power together with its BMC. It prints each command that it runs, and can be "
+        "repeated: it continues where it stopped.",
     ),
 )  # fmt: skip

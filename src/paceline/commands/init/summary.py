@@ -4,12 +4,15 @@ import json
 from collections.abc import Iterator, Sequence
 
 from paceline.cib.fencing.devices import read_devices
+from paceline.cib.fencing.shared_power import devices_lost_with
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.dispatch.rendering import with_program
+from paceline.commands.init.fencing.fallback import fallback_advice
 from paceline.commands.init.fencing.plan import Site
 from paceline.commands.problems.gather import Depth, gather
 from paceline.display.paragraphs import paragraph
 from paceline.foresight.survey.survey import Level
+from paceline.model.identifiers import NodeName
 from paceline.ports.peers import PORT
 from paceline.ports.setup_calls import PowerAgent
 from paceline.problems.finder import find_problems
@@ -64,17 +67,20 @@ def _limits_of_devices(site: Site) -> Iterator[str]:
         read_settings(document, site.ports.now_ms()),
     )
     devices = read_devices(configuration)
-    if not settings.is_fencing_on or settings.watchdog_timeout_ms or configuration.fencing_levels:
+    if not settings.is_fencing_on or settings.watchdog_timeout_ms:
         return
     agents = {each.agent_type for each in devices}
-    second = (
-        "Add a second way of fencing, such as a PDU or sbd, as level 2:  pcs stonith level --help"
-    )
-    if agents and agents <= {PowerAgent.IPMI, PowerAgent.REDFISH} and not site.is_adding:
+    second = "a second way of fencing, such as a PDU or sbd, as level 2:  pcs stonith level --help"
+    if any(
+        devices_lost_with(configuration, NodeName(n), (), has_watchdog=False) for n in site.nodes
+    ):
         text = "A server that loses power takes its BMC with it, so it cannot be fenced."
-        yield _item(f"{text} Its services then stay down until you confirm that it is off.", second)
+        text += " Its services then stay down until you confirm that it is off."
+        yield _item(text, "\n    ".join((*fallback_advice(site), f"Or add {second}")))
+    if configuration.fencing_levels:
+        return
     if agents and agents <= {PowerAgent.LIBVIRT, PowerAgent.PROXMOX}:
-        yield _item("If a hypervisor host fails, its guests cannot be fenced.", second)
+        yield _item("If a hypervisor host fails, its guests cannot be fenced.", f"Add {second}")
     for each in (x for x in devices if x.agent_type == PowerAgent.LIBVIRT):
         if len(each.hosts) > 1:
             text = f"{', '.join(each.hosts)} are on one libvirt host, and fail together with it."

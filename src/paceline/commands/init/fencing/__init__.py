@@ -7,5 +7,6 @@ its checks, and changes nothing.
               and `matching` finds each node's plug
     sbd       a shared disk and watchdogs
     watchdog  watchdogs alone
+    fallback  watchdogs behind BMCs
     testing   the real test
 """

@@ -4,9 +4,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from paceline.cib.fencing.devices import levels_for, read_devices
+from paceline.cib.fencing.shared_power import devices_lost_with
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.cib.xml_text import EMPTY_CIB
+from paceline.commands.init.fencing.fallback import FALLBACK_OPTIONS, with_fallback
 from paceline.commands.init.fencing.kinds import HYPERVISOR_SIGNS, POWER_KINDS
 from paceline.commands.init.fencing.plan import FencingPlan, Site, Words
 from paceline.commands.init.fencing.power import plan_power
@@ -22,7 +24,10 @@ from paceline.replica.member.settings import read_settings
 
 _POWER_OPTIONS = ("fence-address", "fence-user", "fence-password-file", "fence-delay")
 METHODS: Mapping[str, tuple[str, ...]] = {
-    **{name: (*_POWER_OPTIONS, *kind.options) for name, kind in POWER_KINDS.items()},
+    **{
+        name: (*_POWER_OPTIONS, *kind.options, *FALLBACK_OPTIONS * kind.is_bmc)
+        for name, kind in POWER_KINDS.items()
+    },
     "sbd": ("sbd-disks", "overwrite-disks", "watchdog", "fence-delay"),
     "watchdog": ("watchdog",),
     "none": (),
@@ -63,24 +68,41 @@ def with_cluster(site: Site, document: bytes) -> Site:
     def is_covered(node: str) -> bool:
         return node in watched or bool(levels_for(configuration, NodeName(node), ()))
 
+    def is_power_bound(node: str) -> bool:
+        return bool(devices_lost_with(configuration, NodeName(node), (), has_watchdog=False))
+
+    root = parse_cib(document)
+    primitives = root.iterfind("configuration/resources//primitive")
     return replace(
         site,
         targets=tuple(node for node in site.targets if not is_covered(node)),
         devices=read_devices(configuration),
-        used_ids=frozenset(each.get("id", "") for each in parse_cib(document).iter()),
+        used_ids=frozenset(each.get("id", "") for each in root.iter()),
         watchdog_fencing_ms=watchdog_ms,
+        watched=tuple(node for node in site.nodes if node in watched),
+        power_bound=tuple(filter(is_power_bound, site.nodes)),
+        has_services=any(each.get("class") != "stonith" for each in primitives),
     )
 
 
-def plan_fencing(site: Site, *, is_enabled: bool) -> tuple[FencingPlan, list[Words]]:
-    """Return the plan, and the command that switches fencing on or off if that is needed."""
+def plan_fencing(
+    site: Site, nodes: tuple[str, ...], *, is_enabled: bool
+) -> tuple[FencingPlan, list[Words]]:
+    """Return the plan, and the command that switches fencing on or off if that is needed.
+
+    `nodes` are those that are being set up, whether or not they can be fenced already.
+    """
     request = site.request
     is_chosen = request.has("fencing") or (request.is_terminal and not site.is_adding)
     if not is_enabled and not is_chosen:
         return _nothing(request, "Fencing is switched off; --fencing sets it up."), []
     if not site.targets:
-        plan = _nothing(request, "Fencing is already configured.")
         turn_on = not is_enabled and request.value("fencing") not in (None, "none")
+        if (is_enabled or turn_on) and any(node in site.power_bound for node in nodes):
+            plan = _nothing(request, "Fencing is already configured.", FALLBACK_OPTIONS)
+            plan = with_fallback(site, plan, nodes)
+        else:
+            plan = _nothing(request, "Fencing is already configured.")
         return plan, [("property", "set", "stonith-enabled=true")] * turn_on
     method = _choose(site)
     _check_options(request, method)
@@ -92,6 +114,7 @@ def plan_fencing(site: Site, *, is_enabled: bool) -> tuple[FencingPlan, list[Wor
         return FencingPlan(), [("property", "set", "stonith-enabled=false")] * is_enabled
     if method in POWER_KINDS:
         plan = plan_power(site, method, POWER_KINDS[method])
+        plan = with_fallback(site, plan, nodes) if POWER_KINDS[method].is_bmc else plan
     else:
         plan = plan_sbd(site) if method == "sbd" else plan_watchdog(site)
     for words in plan.commands:
@@ -100,8 +123,8 @@ def plan_fencing(site: Site, *, is_enabled: bool) -> tuple[FencingPlan, list[Wor
     return plan, [("property", "set", "stonith-enabled=true")] * (not is_enabled)
 
 
-def _nothing(request: Request, why: str) -> FencingPlan:
-    unused = [f"--{option}" for option in ("fencing", *_OPTIONS) if request.has(option)]
+def _nothing(request: Request, why: str, used: Sequence[str] = ()) -> FencingPlan:
+    unused = [f"--{o}" for o in ("fencing", *_OPTIONS) if request.has(o) and o not in used]
     request.progress(why + (f" Not used: {', '.join(unused)}." if unused else ""))
     return FencingPlan()
 

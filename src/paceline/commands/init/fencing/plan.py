@@ -37,6 +37,12 @@ class Site:
     devices: tuple[FenceDevice, ...] = ()
     used_ids: frozenset[str] = frozenset()
     watchdog_fencing_ms: int = 0
+    watched: tuple[str, ...] = ()
+    """The nodes whose watchdogs count as fencing."""
+    power_bound: tuple[str, ...] = ()
+    """The nodes whose fence devices need the node's own power, whether or not it has a watchdog."""
+    has_services: bool = False
+    """The cluster has resources other than fence devices, so `init` may not restart it."""
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -69,6 +75,7 @@ class FencingPlan:
     """By device. They go into `cibsecret` files."""
     commands: Sequence[Words] = ()
     """They change the CIB, all at once."""
+    after_configure: Callable[[], None] = lambda: None
     unconfirmed: tuple[str, ...] = ()
     """The nodes whose plugs no UUID has confirmed."""
 

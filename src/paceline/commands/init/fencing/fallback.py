@@ -1,0 +1,98 @@
+"""Offer the watchdog as a fallback behind BMCs, which lose power together with their nodes.
+
+No fencing level is needed: a watchdog counts as fencing once all devices have failed (ADR 0014).
+"""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from shlex import join
+
+from paceline.commands.init.fencing.plan import FencingPlan, Site
+from paceline.commands.init.fencing.watchdog import plan_watchdog
+from paceline.commands.request.questions import ask_yes_no
+from paceline.model.errors import refusal
+
+OPTION = "watchdog-fallback"
+FALLBACK_OPTIONS = (OPTION, "watchdog")
+_EXPLANATION = """
+A server that loses power takes its BMC with it, so it cannot be fenced. With a watchdog as the
+fallback, its services recover all the same, after a wait. In return, a node resets itself if it
+loses quorum while it runs resources, or if its Paceline daemon hangs."""
+
+
+def with_fallback(site: Site, plan: FencingPlan, nodes: tuple[str, ...]) -> FencingPlan:
+    """Return the plan, with watchdogs on those of `nodes` that lack one if that is wanted.
+
+    Raises InvalidRequestError.
+    """
+    site = replace(site, targets=tuple(node for node in nodes if node not in site.watched))
+    if not site.targets:
+        _mention_unused(site)
+        return plan
+    if not _is_wanted(site):
+        if site.request.has("watchdog"):
+            raise refusal("invalid-answer", f"--watchdog needs --{OPTION}, or another --fencing")
+        return plan
+    watchdog = plan_watchdog(site)
+    # The devices come first: a repeated run asks for none for a node whose watchdog counts.
+    return replace(plan, before_start=watchdog.before_start, after_configure=watchdog.after_start)
+
+
+def fallback_advice(site: Site) -> Iterator[str]:
+    """Yield lines on how a running cluster gets the fallback."""
+    device = ("--qdevice", "HOST") if site.has_fence_race else ()
+    how = join(("paceline", "init", *site.nodes, *device, f"--{OPTION}"))
+    if site.has_services:
+        how = "see 'Watchdogs without sbd' on the manual's page 'Fencing'"
+    if not site.has_fence_race:
+        yield f"Give each node a watchdog, and use it as a fallback:  {how}"
+        return
+    yield "A watchdog can be the fallback, but needs a third vote: a third node or a quorum device."
+    yield "On a host outside the cluster, run:  pcs qdevice setup model net --enable --start"
+    if site.has_services:
+        yield "Here, run:  pcs host auth HOST"
+        yield "and:  pcs quorum device add model net host=HOST algorithm=ffsplit"
+    yield f"Then, with a watchdog on each node:  {how}"
+
+
+def _mention_unused(site: Site) -> None:
+    if unused := [f"--{option}" for option in FALLBACK_OPTIONS if site.request.has(option)]:
+        site.request.progress(f"The watchdogs are already set up. Not used: {', '.join(unused)}.")
+
+
+def _is_wanted(site: Site) -> bool:
+    request = site.request
+    has_watchdogs = request.has("watchdog") or all(
+        site.machines[node].has.watchdog for node in site.targets
+    )
+    if request.has(OPTION):
+        is_wanted = ask_yes_no(request, OPTION, "", default=False)
+        if is_wanted:
+            _check_possible(site)
+        return is_wanted
+    if site.is_adding:  # The new node gets what the others have.
+        if site.watched and not has_watchdogs:
+            request.findings.warn(
+                "watchdog-missing",
+                f"{', '.join(site.targets)} has no watchdog, unlike the other nodes: it cannot be "
+                "fenced if it loses power together with its BMC",
+            )
+        return bool(site.watched) and has_watchdogs
+    is_set_otherwise = site.watchdog_fencing_ms > 0
+    if site.has_fence_race or site.has_services or is_set_otherwise or not has_watchdogs:
+        return False
+    if request.is_terminal:
+        request.progress(_EXPLANATION)
+    return ask_yes_no(request, OPTION, "Use the watchdogs as a fallback?", default=True)
+
+
+def _check_possible(site: Site) -> None:
+    if site.has_fence_race:
+        raise refusal(
+            "invalid-answer",
+            f"--{OPTION} needs three votes: of two nodes alone, neither ever loses quorum",
+            advice="  name a third node, or add a quorum device with --qdevice HOST",
+        )
+    if site.is_adding and not site.watched:
+        message = f"--{OPTION} concerns all nodes, so it cannot be chosen with --add"
+        raise refusal("invalid-answer", message)

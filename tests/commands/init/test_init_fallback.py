@@ -1,0 +1,158 @@
+"""`paceline init` offers watchdogs behind the BMCs, so that a pulled plug is survived."""
+
+import re
+import shlex
+
+import pytest
+from msgspec.structs import replace
+from tests.commands.init.test_init import IPMI, LOGIN, Bare, Typist, steps
+from tests.commands.init.test_init import pytestmark as needs_agents
+from tests.sim.admins.calm_cluster import calm_cluster
+
+from paceline.commands.dispatch.run import Session, run_words
+from paceline.ports.node_calls import FileName
+
+pytestmark = needs_agents
+
+FALLBACK = "--watchdog-fallback"
+WITH_DEVICE = f"{IPMI} --qdevice arbiter"
+THREE = (
+    "init node1 node2 node4 --password-file pw --fencing ipmi"
+    f" --fence-address node1=bmc1,node2=bmc2,node4=bmc4 {LOGIN}"
+)
+ADD = f"init --add node4 --password-file pw --fence-address bmc4 {LOGIN} --dry-run"
+RISK = "loses power takes its BMC with it"
+
+
+class Guarded(Bare):
+    """Hosts with watchdogs, which count as soon as they are in the daemon's settings."""
+
+    def __init__(self, folder):
+        super().__init__(folder)
+        self.give(watchdog="/dev/watchdog")
+        self.hosts["arbiter"].set_up_arbiter()
+
+    @property
+    def guarded(self):
+        settings = {n: h.files.get(FileName.DAEMON_SETTINGS, b"") for n, h in self.hosts.items()}
+        return [name for name, text in settings.items() if b"PACELINE_WATCHDOG=" in text]
+
+    def ask(self, request, *, timeout_ms=0):
+        if "shutdown" in str(request):  # The replicas do not restart with their hosts' services.
+            return {"ok": True}
+        answer = super().ask(request, timeout_ms=timeout_ms)
+        if "internals" in answer and self.guarded:
+            counted = ", ".join(self.guarded)
+            answer["internals"] |= {"watchdog-ms": "21000", "watchdogs-that-count": counted}
+        return answer
+
+
+@pytest.fixture
+def bare(tmp_path):
+    return Guarded(tmp_path)
+
+
+def type_in(bare, line, *answers):
+    terminal = Typist(*answers)
+    session = Session(program="paceline", user="root", cwd="/", environment={}, is_terminal=True)
+    words = shlex.split(f"{line} --test-fencing=no --dry-run")
+    status = run_words(words, session=session, terminal=terminal, make_ports=bare._ports)
+    assert status == 0, terminal.screen
+    return terminal.screen
+
+
+@pytest.mark.parametrize(
+    ("line", "answer", "is_asked", "is_used"),
+    [(THREE, "", True, True), (WITH_DEVICE, "n", True, False), (IPMI, "y", False, False)],
+)
+def test_terminal_is_asked_only_with_three_votes(bare, line, answer, is_asked, is_used):
+    screen = type_in(bare, line, answer)
+    assert ("Use the watchdogs as a fallback?" in screen) == is_asked
+    assert ("stonith-watchdog-timeout" in screen) == is_used
+
+
+def test_script_gets_no_fallback_that_it_did_not_name_and_is_told_how(bare):
+    screen = bare(WITH_DEVICE)
+    assert not bare.guarded
+    assert RISK in screen
+    assert f"paceline init node1 node2 {FALLBACK}" in screen
+
+
+def test_advice_for_two_votes_adds_the_third_and_the_fallback(bare):
+    screen = bare(IPMI)
+    assert "needs a third vote" in screen
+    (advice,) = re.findall(r"paceline (init .*)", screen)
+    line = advice.replace("HOST", "arbiter") + " --password-file pw"
+    screen = bare(line)
+    assert "Not used" not in screen
+    assert RISK not in screen
+    assert steps(screen)[-1].startswith("pcs property set stonith-watchdog-timeout=")
+    assert bare.guarded == ["node1", "node2"]
+    assert steps(bare(line)) == []
+
+
+def test_added_node_gets_the_fallback_of_the_others(bare):
+    bare(f"{WITH_DEVICE} {FALLBACK}")
+    assert "node4: set PACELINE_WATCHDOG=/dev/watchdog" in bare(ADD)
+    bare.give("node4", watchdog="")
+    assert "node4 has no watchdog" in bare(ADD)
+
+
+def test_cluster_without_the_fallback_does_not_get_it_with_a_node(bare):
+    bare(IPMI)
+    assert "PACELINE_WATCHDOG" not in bare(ADD)
+    assert "concerns all nodes" in bare(f"{ADD} {FALLBACK}", 1)
+
+
+def test_cluster_with_resources_is_not_restarted_for_it(bare):
+    bare(WITH_DEVICE)
+    bare("resource create x ocf:heartbeat:Dummy")
+    assert "Watchdogs without sbd" in bare(WITH_DEVICE)
+    assert "would stop its resources" in bare(f"{WITH_DEVICE} {FALLBACK}", 1)
+    assert not bare.guarded
+
+
+@pytest.mark.parametrize(
+    ("line", "error"),
+    [
+        (f"{IPMI} {FALLBACK}", "needs three votes"),
+        (f"{WITH_DEVICE} {FALLBACK}", "there is no watchdog device /dev/watchdog on node2"),
+        (f"{WITH_DEVICE} --watchdog /dev/watchdog", f"--watchdog needs {FALLBACK}"),
+        (f"{WITH_DEVICE} {FALLBACK}=maybe", "neither yes nor no"),
+        (f"{WITH_DEVICE.replace('ipmi', 'vmware')} {FALLBACK}", "cannot be used with --fencing"),
+    ],
+)
+def test_fallback_that_cannot_work_leaves_no_cluster(bare, line, error):
+    bare.give("node2", watchdog="")
+    assert error in bare(line, 1)
+    assert not bare.has_cluster
+
+
+@pytest.mark.parametrize(
+    ("line", "nodes", "device"), [(THREE, 3, "none"), (WITH_DEVICE, 2, "ffsplit")]
+)
+def test_configuration_of_init_recovers_when_a_node_and_its_bmc_lose_power(
+    bare, line, nodes, device
+):
+    planned = bare(f"{line} {FALLBACK} --dry-run").replace("node4", "node3")
+    (reset_s,) = set(re.findall(r"PACELINE_WATCHDOG_TIMEOUT=(\d+)", planned))
+    # The simulator's agent does not know the parameters of the login.
+    devices = [f"{x} --force" for x in steps(planned) if x.startswith("pcs stonith create")]
+    (timeout,) = (each for each in steps(planned) if each.startswith("pcs property set"))
+    with calm_cluster(nodes=nodes, is_empty=True, has_watchdogs=True, quorum_device=device) as sim:
+        sim.change(*devices, timeout)
+        sim.do("pcs cluster stop --all")
+        for number in range(1, nodes + 1):
+            watchdog = sim.machine(f"node{number}")._watchdog
+            watchdog.times = replace(watchdog.times, reset_ms=int(reset_s) * 1000)
+        sim.do("pcs cluster start --all --wait")
+        sim.change("pcs resource create x ocf:heartbeat:Dummy", "pcs resource move x node2")
+        sim.unplug("node2")
+        wait_s = int(re.findall(r"\d+", timeout)[0])
+        sim.wait(wait_s)
+        assert sim.nodes_of("x") == []
+        sim.wait(40)
+        assert sim.nodes_of("x") in (["node1"], ["node3"])
+        asked = [each for each in sim.world.devices.ledger if each.target == "node2"]
+        assert any(each.was_unreachable for each in asked)
+        assert (sim.fenced(), sim.violations()) == ([], [])
