@@ -39,7 +39,10 @@ missing() {
     have pgrep || say procps procps-ng "resource agents look for processes"
     have fuser || say psmisc psmisc "resource agents look for users of a file system"
     have python3 || say python3 python3 "Paceline is written in it"
-    [ -x .venv/bin/python ] || python3 -c 'import ensurepip, venv' 2>/dev/null ||
+    # ./dev prefers the distribution's Python, if that is recent enough.
+    python=python3
+    ! /usr/bin/python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null || python=/usr/bin/python3
+    [ -x .venv/bin/python ] || $python -c 'import ensurepip, venv' 2>/dev/null ||
         say python3-venv python3 "the Python environment in .venv"
 }
 
