@@ -19,7 +19,8 @@ from web_cluster import SILENCE_MS, STEADY_SECONDS, longest_outage, start_web_se
 
 from paceline.lab import Lab, Member
 from paceline.lab.cluster import PASSWORD, set_password
-from paceline.lab.layout import controller_of
+from paceline.lab.lab import LabError
+from paceline.lab.layout import CLIENT, PUBLIC, address, controller_of
 from paceline.lab.machines import controller
 from paceline.lab.members import Probe
 from paceline.lab.postgresql.database import WAIT_S, wait_for
@@ -31,10 +32,13 @@ Two nodes after `paceline init --fencing ipmi --test-fencing` and `paceline serv
 Apache. Downtime in seconds for a client that begins a request every 10 ms: the **median** and the
 range. A request has *failed* after an error, or after 2 s without an answer.
 
-- `init` keeps Corosync's timers on virtual machines (3.6 s plus up to 3 s to detect a loss), and
-  measures shorter ones on bare metal. The lab tells it which of the two to assume.
-- A node that *hangs* keeps its power. Fencing the first node waits for the delay that `init`
-  derives. After a *power cut* of that node, the answer of its BMC ends the delay.
+- On virtual machines `init` chooses timers that detect a loss in 2.2 s plus up to 3 s, and on bare
+  metal it measures shorter ones. The lab tells it which of the two to assume.
+- A node that *hangs* keeps its power, and answers no packet. Fencing the first node waits for the
+  delay that `init` derives. After a *power cut* of that node, the answer of its BMC ends the delay.
+- A *pulled plug* takes the BMC too. Without `--stateless`, the service then stays down.
+- A *pause* is a hang of 2 s. Its figure is the time from the node's return until only one node has
+  the address. The run fails if a node is fenced.
 - The *patch run* is `cluster patch` on both nodes, with a command that changes nothing. Its
   downtime is the longest one, and the failed requests are those of the whole run.
 - keepalived has its defaults and no fencing. Its server runs on both nodes, and its move is a stop
@@ -48,6 +52,8 @@ _REJOIN = (
     "pcs cluster start --wait=60 && pcs stonith history cleanup && pcs status wait 60"
     " && paceline service verify"
 )
+_GATEWAY = f"ip route replace default via {address(CLIENT, PUBLIC)}"
+PAUSE_SECONDS = 2
 
 
 class Paceline:
@@ -58,11 +64,13 @@ class Paceline:
     def __init__(self, *options: str, is_bare_metal: bool = False) -> None:
         """Keep the options of `service add web`."""
         self._options, self._is_bare_metal = " ".join(options), is_bare_metal
+        self.is_stateless = "--stateless" in options
 
     def set_up(self, lab: Lab) -> None:
         """Make the cluster and the service."""
         first, names = lab.nodes[0], lab.spec.node_names
         set_password(lab)
+        lab.shell_everywhere(_GATEWAY)
         if self._is_bare_metal:
             # Only this step of `init` depends on the platform, and `init` goes on after it.
             stacks.Paceline().set_up(lab, "default")
@@ -83,7 +91,7 @@ class Paceline:
 
     def rejoin(self, node: Member) -> None:
         """Wait until a node is ready for the service."""
-        wait_for(f"{node.name} to be ready", lambda: node.shell(_REJOIN).is_ok)
+        wait_for(f"{node.name} to be ready", lambda: node.shell(f"{_GATEWAY} && {_REJOIN}").is_ok)
 
 
 Product = Keepalived | Paceline
@@ -101,10 +109,12 @@ class Runs:
         """Measure each event once. Raises LabError."""
         lab, row = self._provide_lab(product), {}
         first, second = lab.nodes
+        needs_no_device = not isinstance(product, Paceline) or product.is_stateless
         for name, fault, victim, survivor in (
-            ("hang_second", lab.freeze, second, first),
-            ("hang_first", lab.freeze, first, second),
+            ("hang_second", lab.hang, second, first),
+            ("hang_first", lab.hang, first, second),
             ("power_cut", lab.crash, first, second),
+            *([("plug", partial(_pull_plug, lab), second, first)] if needs_no_device else []),
         ):
             if active_and_other(lab)[0].name != victim.name:
                 probe = _watch(lab, partial(product.switch_over, survivor, victim), victim)
@@ -112,6 +122,8 @@ class Runs:
                 product.rejoin(survivor)
             row[name] = longest_outage(_watch(lab, partial(fault, victim.name), survivor), 0)
             _bring_back(lab, product, victim)
+        if needs_no_device:
+            row["pause"] = _pause(lab)
         if isinstance(product, Paceline):
             line = "paceline cluster patch --yes -- true"
             probe = _watch(lab, lambda: first.shell(line, timeout_s=WAIT_S).check())
@@ -150,8 +162,35 @@ def _watch(lab: Lab, event: Callable[[], object], successor: Member | None = Non
     return probe
 
 
+def _pull_plug(lab: Lab, name: str) -> None:
+    if lab.spec.has_controllers:
+        lab.crash(controller_of(name))
+    lab.crash(name)
+
+
+def _pause(lab: Lab) -> float:
+    """Return the seconds from a paused node's return until one node has the address."""
+    (active, _), fencings = active_and_other(lab), len(lab.ledger())
+    lab.hang(active.name)
+    time.sleep(PAUSE_SECONDS)
+    lab.thaw(active.name)
+    returned = time.monotonic()
+    while all(f" {VIRTUAL_IP}/" in node.run(["ip", "-o", "address"]).out for node in lab.nodes):
+        if time.monotonic() - returned > WAIT_S:
+            raise LabError("both nodes still have the address after a pause")
+    took_s = time.monotonic() - returned
+    time.sleep(10)
+    if len(lab.ledger()) > fencings:
+        raise LabError("a node was fenced after a pause")
+    return took_s
+
+
 def _bring_back(lab: Lab, product: Product, node: Member) -> None:
-    if not product.has_fencing:
+    if product.has_fencing and lab.state.power(controller_of(node.name)) == "off":
+        lab.boot(controller_of(node.name))
+    if product.has_fencing:  # A stateless address has moved before its node is fenced.
+        wait_for(f"{node.name} to be fenced", lambda: lab.state.power(node.name) == "on")
+    else:
         if lab.state.power(node.name) != "off":
             lab.crash(node.name)
         lab.boot(node.name)
@@ -166,6 +205,7 @@ COMPARISON = Comparison(
     contenders=tuple(
         Contender(name=name, title=title, measure=partial(RUNS.measure, product))
         for name, title, product in (
+            ("stateless", "`--stateless`, virtual machines", Paceline("--stateless")),
             ("virtual", "`--warm`, virtual machines", Paceline("--warm")),
             ("bare-metal", "`--warm`, bare metal", Paceline("--warm", is_bare_metal=True)),
             ("cold", "without `--warm`, virtual machines", Paceline()),
@@ -179,6 +219,8 @@ COMPARISON = Comparison(
         ("hang_second", "second node hangs", 1),
         ("hang_first", "first node hangs", 1),
         ("power_cut", "power cut", 1),
+        ("plug", "pulled plug", 1),
+        ("pause", "pause", 1),
         ("patch", "patch run", 2),
         ("patch_failed", "failed", 0),
     ),

@@ -14,7 +14,7 @@ DEV = Path(__file__).resolve().parents[2] / "dev"
 
 def test_the_three_commands_make_a_cluster_that_outlives_faults() -> None:
     """The fencing test of `init` takes the place of one fault: a panic is fenced like a hang."""
-    chosen = [f"--fault={fault}" for fault in ("crash", "hang", "cut", "reboot")]
+    chosen = [f"--fault={fault}" for fault in ("crash", "plug", "hang", "cut", "reboot")]
     words = [DEV, "machines", "--name", f"m-{os.getpid()}", *chosen]
     played = subprocess.run(words, capture_output=True, text=True, check=False)
     assert played.returncode == 0, played.stdout[-6000:] + played.stderr
@@ -23,4 +23,10 @@ def test_the_three_commands_make_a_cluster_that_outlives_faults() -> None:
     assert "worker2: fencing works" in played.stdout
     outages = re.findall(r"^  (\w[\w ]+?) +([\d.]+) s$", played.stdout, re.MULTILINE)
     faults = [what for what, seconds in outages if float(seconds) > 0]
-    assert faults == ["Power loss", "Kernel hang", "Network cables unplugged", "Reboot"]
+    assert faults == [
+        "Power loss",
+        "Pulled plug",
+        "Kernel hang",
+        "Network cables unplugged",
+        "Reboot",
+    ]

@@ -391,7 +391,7 @@ _VERBS: Mapping[str, tuple[Callable[[Words], int], str]] = {
     ),
     "rehearse": (
         on_machines.run,
-        "install a package on two machines, set up a cluster and inject five faults",
+        "install a package on two machines, set up a cluster and inject six faults",
     ),
     "ledger": (_ledger, "show the log of the lab's power switch: each action and who requested it"),
 }

@@ -1,4 +1,4 @@
-"""`paceline lab rehearse PACKAGE`: the README's three commands on two machines, then five faults.
+"""`paceline lab rehearse PACKAGE`: the README's three commands on two machines, then six faults.
 
 The machines begin with nothing of Paceline, and with what a fresh Debian has: Corosync's example.
 """
@@ -22,6 +22,7 @@ _PAGE = f"http://{VIRTUAL_ADDRESS}/"
 _FETCH = f"curl -s -m 2 {_PAGE}"
 FAULTS = {
     "crash": "Power loss",
+    "plug": "Pulled plug",
     "panic": "Kernel panic",
     "hang": "Kernel hang",
     "cut": "Network cables unplugged",
@@ -80,6 +81,8 @@ def rehearse(
         for fault in [*faults] * rounds:
             if fault == "reboot":
                 _reboot(stage, lab)
+            elif fault == "plug":
+                _pull_plug(stage, lab)
             else:
                 _lose(stage, lab, FAULTS[fault], getattr(lab, fault))
     return stage
@@ -129,27 +132,50 @@ def _add_service(stage: Stage, lab: Lab) -> None:
     stage.chapter("A virtual IP and Apache")
     lab.shell_everywhere("hostname >/var/www/html/index.html")
     stage.say("Each machine's web page shows its host name.")
-    stage.shell(ACTIVE, f"paceline service add web --address {VIRTUAL_ADDRESS}/24")
+    stage.shell(ACTIVE, f"paceline service add web --address {VIRTUAL_ADDRESS}/24 --stateless")
     # A lab's power cut may follow sooner than the kernel writes the page.
     lab.shell_everywhere("sync")
     _wait_until_whole(stage, ACTIVE)
 
 
 def _lose(stage: Stage, lab: Lab, what: str, fault: Callable[[str], object]) -> None:
-    """Lose the machine that serves: the other takes over, and only after it has fenced."""
+    """Lose the machine that serves: the other takes the address over, and fences it."""
     stage.chapter(what)
     lost, other = _who_serves(stage)
     earlier = len(lab.ledger())
+    lab.node(other).shell("pcs stonith history cleanup").check()
     with stage.fail_over(what, lambda: lab.client.probe(_PAGE, interval_ms=_PROBE_INTERVAL_MS)):
         stage.outside(f"paceline lab {fault.__name__} {lost}")
         fault(lost)
         stage.until(CLIENT, _FETCH, expect=(other,), seconds=_STEP_SECONDS)
+    fenced = (rf"reboot of {lost} successful",)
+    stage.until(other, "pcs stonith history", expect=fenced, seconds=_STEP_SECONDS, is_shown=False)
     # One that was off already is not switched before it gets its power back.
     switched = {name for name, power in lab.state.members if power in ("off", "booting")}
     switched |= {entry.plug for entry in lab.ledger()[earlier:] if entry.is_done}
     stage.hold("who was fenced", switched == {lost}, expected=lost, came=str(sorted(switched)))
     stage.means(f"{other} has fenced {lost}, which is rebooting.")
     lab.heal()
+    _wait_until_whole(stage, other)
+
+
+def _pull_plug(stage: Stage, lab: Lab) -> None:
+    """The active machine loses power with its BMC. It cannot be fenced, and its address moves."""
+    stage.chapter(FAULTS["plug"])
+    lost, other = _who_serves(stage)
+    unplugged = (layout.controller_of(lost), lost)
+    with stage.fail_over(
+        FAULTS["plug"], lambda: lab.client.probe(_PAGE, interval_ms=_PROBE_INTERVAL_MS)
+    ):
+        for name in unplugged:
+            stage.outside(f"paceline lab crash {name}")
+            lab.crash(name)
+        stage.until(CLIENT, _FETCH, expect=(other,), seconds=_STEP_SECONDS)
+    advice = (f"pcs stonith confirm {lost}",)
+    stage.until(other, "paceline overview; true", expect=advice, seconds=_STEP_SECONDS)
+    stage.means(f"{other} serves the site. Anything with data would wait for that confirmation.")
+    for name in unplugged:
+        lab.boot(name)
     _wait_until_whole(stage, other)
 
 
