@@ -185,3 +185,11 @@ def test_move_that_leaves_a_resource_stopped_says_so(line: str) -> None:
         assert end.status == 0
         assert "Warning: Resource 'web' is not running on any node" in end.err
         assert "free" not in end.err
+
+
+def test_move_without_another_node_is_refused_before_the_resource_stops():
+    with calm_cluster(nodes=2, is_empty=True) as cluster:
+        cluster.change("pcs node standby node2", "pcs resource create R ocf:heartbeat:Dummy")
+        end = cluster.run("pcs resource move R")
+        assert (end.status, cluster.events("R")) == (1, ["start R node1"])
+        assert "no other node can run it" in end.err

@@ -17,21 +17,17 @@ from paceline.cib.edit.moves import (
     node_of,
 )
 from paceline.cib.edit.option_messages import quoted
-from paceline.cib.edit.remote_nodes import find_node, node_names
+from paceline.cib.edit.remote_nodes import node_names
 from paceline.cib.edit.resources import (
     RESOURCE_TAGS,
     find_resource,
-    is_promotable_clone,
-    outer_clone,
     parent_resource,
 )
 from paceline.cib.edit.temporary import add_location, find_temporary, hide_temporary
 from paceline.cib.tree import Element, parse_cib, remove, serialize
-from paceline.commands.node import unknown_node
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib, read_cib
-from paceline.commands.request.lifetime import end_of_lifetime, read_lifetime_ms
-from paceline.commands.request.named_resources import report_fence_device, unknown_text
+from paceline.commands.request.lifetime import end_of_lifetime
 from paceline.commands.request.places import places_of, states_of, where_it_runs
 from paceline.commands.request.snapshots import cluster_of, with_configuration
 from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
@@ -43,8 +39,16 @@ from paceline.commands.request.waiting import (
     wait_limit_ms,
     warn_of_downtime,
 )
+from paceline.commands.resource.move_arguments import (
+    check_node,
+    counted_role,
+    find_named,
+    read_arguments,
+    refuse_wrong_target,
+    role_of,
+)
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.findings import ErrorsHaveOccurredError, Findings
+from paceline.model.findings import Findings
 from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
 from paceline.model.temporary_change import Purpose
@@ -54,97 +58,21 @@ from paceline.ports.cib_store import CibSnapshot
 if TYPE_CHECKING:
     from paceline.model.state import ResourceState
 
-_IN_BUNDLE = {
-    "move": "Resources cannot be moved out of their bundles. If you want to move a bundle, use the "
-    "bundle id ({1})",
-    "ban": "Resource '{0}' is in a bundle and cannot be banned. If you want to ban the bundle, use "
-    "the bundle id ({1})",
-}
-
-
-def _find(request: Request, root: Element, wanted: str, node: str = "") -> Element:
-    """Return the resource, or end the request, saying also if there is no such node."""
-    element = find_resource(root, wanted)
-    if element is None:
-        message = unknown_text(root, wanted, "bundle/clone/group/resource")
-        request.findings.error("id-unknown", message)
-        _check_node(request, root, node)
-        raise ErrorsHaveOccurredError()
-    report_fence_device(request, element)
-    return element
-
-
-def _read(request: Request, ports: Ports) -> tuple[str, str, int | None]:
-    """Return resource, node and lifetime in milliseconds. Raises UsageError.
-
-    The node's name is as the configuration writes it, where it has one.
-    """
-    plain = [word for word in request.arguments if "=" not in word]
-    pairs = dict(word.split("=", 1) for word in request.arguments if "=" in word)
-    lifetime = pairs.pop("lifetime", request.value("lifetime"))
-    if pairs or not 1 <= len(plain) <= 2:
-        verb = {"ban": "ban", "clear": "clear"}.get(request.words[-1], "move")
-        raise UsageError("" if plain else f"must specify a resource to {verb}")
-    lifetime_ms = read_lifetime_ms(lifetime) if lifetime else None
-    if request.has("master") and not request.is_classic:
-        request.findings.deprecate(
-            "option-deprecated",
-            "Option '--master' is deprecated and has been replaced by option '--promoted'",
-        )
-    node = plain[1] if len(plain) == 2 else ""
-    return plain[0], node and (find_node(read_cib(ports), node) or node), lifetime_ms
-
-
-def _role(request: Request) -> str:
-    return "Promoted" if request.has("promoted") or request.has("master") else "Started"
-
-
-def _refuse_wrong_target(request: Request, element: Element, verb: str) -> None:
-    """Refuse what cannot be moved or banned as it was named."""
-    findings = request.findings
-    clone = outer_clone(element)
-    is_promotable = clone is not None and is_promotable_clone(clone)
-    bundle = parent_resource(element)
-    if bundle is not None and bundle.tag == "bundle" and verb != "clear":
-        findings.error("in-bundle", _IN_BUNDLE[verb].format(element.get("id"), bundle.get("id")))
-    if verb == "move" and clone is not None and not is_promotable:
-        message = f"to move clone resources you must use the clone id ({clone.get('id')})"
-        findings.error("cannot-move", message)
-    elif _role(request) == "Promoted" and not is_promotable_clone(element):
-        hint = f" ({clone.get('id')})" if clone is not None and is_promotable else ""
-        findings.error(
-            "not-promotable",
-            f"when specifying --promoted you must use the promotable clone id{hint}",
-        )
-    elif verb == "move" and clone is not None:
-        findings.error(
-            "cannot-move",
-            "to move promotable clone resources you must use the promotable clone id "
-            f"({clone.get('id')})",
-        )
-
-
-def _check_node(request: Request, root: Element, name: str) -> None:
-    """End the request if the configuration has nodes, but not this one."""
-    if name and node_names(root) and find_node(root, name) is None:
-        request.findings.add(unknown_node(name))
-    request.findings.stop_if_errors()
-
 
 def ban(request: Request, ports: Ports) -> Outcome:
     """Keep a resource off a node: `resource ban R [NODE] [lifetime=T]`."""
     if not request.arguments:
         raise UsageError("must specify a resource to ban")
-    resource_id, node, lifetime_ms = _read(request, ports)
+    resource_id, node, lifetime_ms = read_arguments(request, ports)
     check_wait(request, ports)
 
     def change(root: Element) -> str:
-        element = _find(request, root, resource_id, node)
-        _refuse_wrong_target(request, element, "ban")
-        _check_node(request, root, node)
+        element = find_named(request, root, resource_id, node)
+        refuse_wrong_target(request, element, "ban")
+        check_node(request, root, node)
         where = node or _only_place(request, ports, element)
         until = _until(request, root, resource_id, lifetime_ms, ports.now_ms())
-        add_ban(root, resource_id, where, _role(request), until)
+        add_ban(root, resource_id, where, role_of(request), until)
         _announce_ban(request, resource_id, where)
         return ""
 
@@ -154,18 +82,13 @@ def ban(request: Request, ports: Ports) -> Outcome:
     return Outcome()
 
 
-def _counted_role(request: Request) -> str:
-    """Return the role that is moved; "" where any counts."""
-    return "Promoted" if _role(request) == "Promoted" else ""
-
-
 def _only_place(request: Request, ports: Ports, element: Element) -> str:
     """Return the one node that a resource runs on, or is promoted on.
 
     Raises InvalidRequestError unless it is one.
     """
     states = states_of(ports, element.get("id", ""))
-    places = places_of(states, _counted_role(request))
+    places = places_of(states, counted_role(request))
     if len(places) > 1:
         places = places_of(states, "Promoted") or places
     if not places:
@@ -182,7 +105,7 @@ def _only_place(request: Request, ports: Ports, element: Element) -> str:
 
 
 def _announce_ban(request: Request, resource_id: str, node: str) -> None:
-    deed = "being promoted" if _role(request) == "Promoted" else "running"
+    deed = "being promoted" if role_of(request) == "Promoted" else "running"
     request.findings.warn(
         "constraint-stays",
         f"Creating location constraint '{ban_id(resource_id, node)}' with a score of -INFINITY "
@@ -206,7 +129,7 @@ def _until(
 
 def move_with_constraint(request: Request, ports: Ports) -> Outcome:
     """Make a resource prefer a node, or, without one, leave where it runs."""
-    resource_id, node, lifetime_ms = _read(request, ports)
+    resource_id, node, lifetime_ms = read_arguments(request, ports)
     check_wait(request, ports)
 
     def change(root: Element) -> str:
@@ -239,15 +162,15 @@ def _move(
     where = left or _check_move(request, ports, root, resource_id, node)
     drop(root, resource_id, move_id(resource_id))
     until = _until(request, root, resource_id, lifetime_ms, ports.now_ms())
-    (add_move if node else add_ban)(root, resource_id, where, _role(request), until)
+    (add_move if node else add_ban)(root, resource_id, where, role_of(request), until)
     return where
 
 
 def _check_move(request: Request, ports: Ports, root: Element, resource_id: str, node: str) -> str:
     """Return the node to go to, or else the one to leave. Raises InvalidRequestError."""
-    element = _find(request, root, resource_id, node)
-    _refuse_wrong_target(request, element, "move")
-    _check_node(request, root, node)
+    element = find_named(request, root, resource_id, node)
+    refuse_wrong_target(request, element, "move")
+    check_node(request, root, node)
     return node or _only_place(request, ports, element)
 
 
@@ -265,7 +188,7 @@ def _temporary_move(request: Request, ports: Ports, resource_id: str, node: str)
             message = f"Removing constraint {each.get('id')}, which contradicts this move"
             request.findings.warn("constraint-removed", message)
         score = "INFINITY" if node else "-INFINITY"
-        add_location(root, naming(resource_id), resource_id, where, score, _role(request))
+        add_location(root, naming(resource_id), resource_id, where, score, role_of(request))
 
     return Temporary(Purpose.MOVE, f"the location constraint that moves {resource_id}", add)
 
@@ -281,13 +204,15 @@ def move(request: Request, ports: Ports) -> Outcome:
         for option in newer:
             request.findings.warn("option-without-effect", f"{option} has no effect with -f")
         return move_with_constraint(request, ports)
-    resource_id, node, lifetime_ms = _read(request, ports)
+    resource_id, node, lifetime_ms = read_arguments(request, ports)
     check_wait(request, ports)
     if request.has("strict"):
         _refuse_if_others_move(request, ports, resource_id, node)
+    if not node:
+        _refuse_if_it_stops(request, ports, resource_id)
     if lifetime_ms is None:
         _refuse_if_it_returns(request, ports, resource_id, node)
-    role = _counted_role(request)
+    role = counted_role(request)
     before = places_of(states_of(ports, resource_id), role)
     constraint = _temporary_move(request, ports, resource_id, node)
 
@@ -367,6 +292,23 @@ def _warn_of_target(request: Request, ports: Ports, resource_id: str, node: str)
             request.findings.warn("not-ready", text)
 
 
+def _refuse_if_it_stops(request: Request, ports: Ports, resource_id: str) -> None:
+    """End the request if no other node can take the resource: the ban would only stop it."""
+    from paceline.commands.resource.move_return import foresee_stop  # brings the scheduler
+
+    snapshot = ports.cib.read()
+    after = _moved(request, ports, snapshot, resource_id, "")
+    if after is None:
+        return
+    constrained = with_configuration(cluster_of(snapshot, ports.now_ms()), after)
+    if foresee_stop(constrained, find_resource(after, resource_id)):
+        raise refusal(
+            "not-moved",
+            f"Resource '{resource_id}' was not moved: no other node can run it",
+            advice=f"'{request.program} why {resource_id}' shows why.",
+        )
+
+
 def _refuse_if_it_returns(request: Request, ports: Ports, resource_id: str, node: str) -> None:
     """End the request where the resource would come back at once: two outages for nothing."""
     from paceline.commands.resource.move_return import foresee_return  # brings the scheduler
@@ -414,7 +356,7 @@ def _find_return(ports: Ports, resource_id: str) -> str:
 
 
 def _lasting_move(request: Request, resource_id: str, node: str) -> str:
-    words = [resource_id, node, "--promoted" if _counted_role(request) else ""]
+    words = [resource_id, node, "--promoted" if counted_role(request) else ""]
     return " ".join(("resource move-with-constraint", *filter(None, words)))
 
 
@@ -458,7 +400,7 @@ def clear(request: Request, ports: Ports) -> Outcome:
     check_wait(request, ports)
 
     def change(root: Element) -> str:
-        _refuse_wrong_target(request, _find(request, root, resource_id), "clear")
+        refuse_wrong_target(request, find_named(request, root, resource_id), "clear")
         request.findings.stop_if_errors()
         node = places[0] if places else ""
         if node:
@@ -477,7 +419,7 @@ def clear(request: Request, ports: Ports) -> Outcome:
 
 def _warn_of_inherited(request: Request, root: Element, resource_id: str, node: str) -> None:
     """A ban or move of its group, its clone or another member holds the resource just the same."""
-    top = _find(request, root, resource_id)
+    top = find_named(request, root, resource_id)
     while (parent := parent_resource(top)) is not None:
         top = parent
     for other in (each.get("id", "") for each in top.iter(*RESOURCE_TAGS)):

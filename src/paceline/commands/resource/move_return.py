@@ -1,4 +1,4 @@
-"""Whether a resource stays where a constraint took it, once that constraint is gone."""
+"""Foresee whether a move finds a node, and whether the resource stays there afterwards."""
 
 from msgspec.structs import replace
 
@@ -11,6 +11,14 @@ from paceline.model.identifiers import base_name
 from paceline.model.snapshot import Snapshot
 
 PROMOTED = "Promoted"
+
+
+def foresee_stop(constrained: Snapshot, element: Element | None) -> bool:
+    """Say whether the constraint would stop a resource without starting any part elsewhere."""
+    if element is None or is_promotable_clone(element):
+        return False
+    own = _own_changes(constrained, element)
+    return bool(own) and not any(each.target for each in own)
 
 
 def foresee_return(now: Snapshot, constrained: Snapshot, element: Element | None) -> str:
@@ -33,12 +41,15 @@ def find_return_of_role(free: Snapshot, element: Element | None) -> str:
 
 def _next_place(snapshot: Snapshot, element: Element) -> str:
     """Return where the cluster would take a resource, or its promoted role, by itself."""
-    names = {one.get("id", "") for one in primitives_of(element)}
     is_next = _is_promotion if is_promotable_clone(element) else _is_move
+    return next((each.target for each in _own_changes(snapshot, element) if is_next(each)), "")
+
+
+def _own_changes(snapshot: Snapshot, element: Element) -> list[Change]:
+    names = {one.get("id", "") for one in primitives_of(element)}
     decision = simulate(snapshot, Events(), is_decided=True, is_carried_out=False).decision
     changes = () if decision is None else decision.changes
-    own = (each for each in changes if base_name(each.resource) in names)
-    return next((each.target for each in own if is_next(each)), "")
+    return [each for each in changes if base_name(each.resource) in names]
 
 
 def _is_move(change: Change) -> bool:
