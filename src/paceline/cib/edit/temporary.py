@@ -58,7 +58,11 @@ def add_location(
 def add_ban_from_others(root: Element, change: TemporaryChange, node: str, role: str = "") -> None:
     """Keep the subject of a change, or one of its roles, off all nodes except one."""
     constraint = add_constraint(root, LOCATION, (("id", change.id), ("rsc", change.subject)))
-    head = (("id", f"{change.id}-rule"), ("score", "-INFINITY"), *([("role", role)] * bool(role)))
+    head = (
+        ("id", f"{change.id}-rule"),
+        ("score", "-INFINITY"),
+        *([("role", role)] if role else []),
+    )
     test = (("attribute", "#uname"), ("operation", "ne"), ("value", node))
     rule = add_element(constraint, "rule", head)
     add_element(rule, "expression", (("id", f"{change.id}-expression"), *test))

@@ -103,7 +103,7 @@ def mark(
 ) -> None:
     """Replace the marks of a node; without a problem and a time none is left.
 
-    The standby ends with its `owner`. The time limit is for nodes of an older release.
+    The standby ends with its `owner`. The timeout is for nodes of an older release.
     """
     for node in (each for each in nodes(root) if each.get("uname") == name):
         standby = _standby_id(node)
