@@ -39,6 +39,10 @@ ELSEWHERE = {
         "lab/test_monitoring_live.py",
         "test_other_hosts_need_the_setting_or_a_token_that_only_reads",
     ),
+    ("resource", "paceline-stateless"): (
+        "sim/admins/test_stateless.py",
+        "test_successor_takes_the_address_of_an_unplugged_node_and_data_waits",
+    ),
     ("variable", "PCMK_node_start_state"): (
         "daemon/test_whole_daemon.py",
         "test_node_joins_in_its_start_state",

@@ -101,7 +101,7 @@ def inventory() -> tuple[Section, ...]:
 def _settings() -> tuple[Section, ...]:
     fencing = (known(each.name, each.default or "", each.shortdesc) for each in FENCER_PARAMETERS)
     variables = (known(name, "", _PCMK_TEXTS[name]) for name in VARIABLES_WITH_EFFECT)
-    resource = (*meta.RESOURCE_OPTIONS, *meta.OLD_RESOURCE_OPTIONS)
+    resource = (*meta.RESOURCE_OPTIONS, *meta.OWN_RESOURCE_OPTIONS, *meta.OLD_RESOURCE_OPTIONS)
     operation = (*meta.OPERATION_OPTIONS, *meta.OLD_OPERATION_OPTIONS)
     return (
         Section("property", "Cluster properties", (*CLUSTER_OPTIONS, *OWN_OPTIONS)),

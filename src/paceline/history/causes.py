@@ -11,6 +11,7 @@ from paceline.model.agents.symptoms import find_symptoms
 from paceline.model.history import HistoryEvent
 from paceline.model.identifiers import base_name
 from paceline.model.secrecy.masking import Secrets
+from paceline.model.stateless import STATELESS
 from paceline.model.status import (
     ChangeOrigin,
     ClusterStatus,
@@ -25,6 +26,7 @@ from paceline.replica.log.entries import HistoryCleared
 SWITCHES = frozenset({
     "standby", "maintenance", "maintenance-mode", "stonith-enabled", "no-quorum-policy", "score",
     "fencing-enabled", "meta target-role", "meta is-managed", "meta maintenance",
+    f"meta {STATELESS}",
 })  # fmt: skip
 """The only settings whose values an event has: any other may be a password."""
 OWN_ATTRIBUTES = ("fail-count-", "last-failure-", "#", "shutdown")

@@ -32,6 +32,7 @@ from paceline.model.service.databases import REPORT_PREFIX
 from paceline.model.service.decision import AVOID_PREFIX, DECISION_PREFIX, Decision
 from paceline.model.service.observation import OBSERVATION_PREFIX, Observation
 from paceline.model.service.readiness import READINESS_PREFIX, Readiness
+from paceline.model.stateless import STATELESS
 from paceline.model.values.stored_json import parse_stored
 
 PREFIX = "paceline-"
@@ -116,6 +117,13 @@ FEATURES = (
         effect="decides whether `service repair` turns failover on for a service without a check",
         need=Need.NO_MORE,
         names=(OwnName(Place.META, service_meta.FAILOVER_CHOSEN, WORD, services.parse_check_flag),),
+    ),
+    Feature(
+        write="set the meta attribute `paceline-stateless`",
+        effect="lets an address move without fencing, so that two nodes can hold it",
+        need=Need.EVERYTHING,
+        is_free_to_remove=True,
+        names=(OwnName(Place.META, STATELESS, WORD, services.parse_check_flag),),
     ),
     # For any name: consent that is given before a database is added would apply to it.
     Feature(

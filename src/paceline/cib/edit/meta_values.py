@@ -6,7 +6,12 @@ from typing import NamedTuple
 from paceline.cib.agents.metadata import AgentParameter
 from paceline.cib.edit.operations import ON_FAIL, interval_ms_or_none
 from paceline.cib.options.known_option import KnownOption
-from paceline.cib.options.meta_attributes import CLONE_OPTIONS, GROUP_OPTIONS, RESOURCE_OPTIONS
+from paceline.cib.options.meta_attributes import (
+    CLONE_OPTIONS,
+    GROUP_OPTIONS,
+    OWN_RESOURCE_OPTIONS,
+    RESOURCE_OPTIONS,
+)
 from paceline.cib.tree import Element
 from paceline.model.values.booleans import BOOLEANS
 from paceline.model.values.scores import parse_score
@@ -70,7 +75,7 @@ _COUNT = _Type(lambda value: _is_score(value, may_be_negative=False), "an intege
 _TYPES: Mapping[str, _Type] = {
     **{
         each.name: _Type(lambda value: value.lower() in BOOLEANS, "true or false")
-        for each in (*RESOURCE_OPTIONS, *GROUP_OPTIONS, *CLONE_OPTIONS)
+        for each in (*RESOURCE_OPTIONS, *OWN_RESOURCE_OPTIONS, *GROUP_OPTIONS, *CLONE_OPTIONS)
         if each.default in ("true", "false")
     },
     **{name: _choice(name) for name in CHOICES},

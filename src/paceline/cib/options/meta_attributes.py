@@ -4,6 +4,7 @@ Source: "Pacemaker Explained", the chapters on resources, operations, collective
 """
 
 from paceline.cib.options.known_option import Effect, known
+from paceline.model.stateless import STATELESS
 
 RESOURCE_OPTIONS = (
     known(
@@ -56,6 +57,15 @@ RESOURCE_OPTIONS = (
     known("target-role", "Started", "Highest role that the resource may have."),
 )
 """Those that `pcs` offers for every resource."""
+OWN_RESOURCE_OPTIONS = (
+    known(
+        STATELESS,
+        "false",
+        "Of an address or a group of addresses that nothing depends on: move it without waiting for"
+        " fencing, when the network shows that it is free.",
+    ),
+)
+"""Those that only Paceline has. `pcs` does not list them."""
 OLD_RESOURCE_OPTIONS = (
     known("container", "", "The resource that is restarted when this one fails."),
     known(

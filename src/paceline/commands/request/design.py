@@ -82,7 +82,8 @@ def warnings_for_change(
 
 
 def _design(configuration: Configuration) -> tuple[object, ...]:
-    return configuration.resources, configuration.constraints, configuration.operation_defaults
+    defaults = configuration.operation_defaults, configuration.resource_defaults
+    return configuration.resources, configuration.constraints, configuration.tags, *defaults
 
 
 def _added(old: Needs, new: Needs) -> Needs:

@@ -9,4 +9,5 @@ Begin with `check`. Nothing here runs the scheduler or depends on where resource
     dependencies  a missing colocation or order
     settings      a wrong address, clone, timeout or monitor
     software      a program that is missing on a node, or a unit that also starts at boot
+    stateless     the mark of a stateless address that does not count
 """

@@ -17,6 +17,7 @@ from paceline.foresight.design.settings import (
     find_bad_operations,
 )
 from paceline.foresight.design.software import NodeSoftware, find_software_mistakes
+from paceline.foresight.design.stateless import find_ignored_marks
 from paceline.model.configuration import Configuration
 from paceline.model.temporary_change import parse_temporary_id
 
@@ -52,6 +53,7 @@ def check_design(
         *find_missing_constraints(members, relations),
         *find_order_cycle(configuration, members, relations),
         *find_no_failover(configuration, members, relations),
+        *find_ignored_marks(configuration),
         *find_software_mistakes(configuration, members, relations, nodes),
         *find_bad_operations(members, configuration.operation_defaults, advice),
     )
