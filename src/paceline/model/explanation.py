@@ -1,5 +1,7 @@
 """Why a resource is where it is: the reasons as values. Front ends make the sentences."""
 
+from enum import StrEnum
+
 from msgspec import Struct
 
 from paceline.model.identifiers import NodeName, ResourceId
@@ -74,6 +76,30 @@ class StepReason(Struct, frozen=True, gc=False, kw_only=True):
     cancels: str = ""
 
 
+class NoSuccessor(StrEnum):
+    """Why a stateless address has no successor."""
+
+    NO_QUORUM = "no-quorum"
+    UNMANAGED = "unmanaged"
+    STOPPED = "stopped"
+    HOLDER_LOST = "holder-lost"
+    CHANGING = "changing"
+    NO_READY_NODE = "no-ready-node"
+
+
+class Stateless(Struct, frozen=True, gc=False, kw_only=True):
+    """How a stateless address stands (ADR 26). It has a `successor`, or else `why_none`.
+
+    `taken_from` is the silent holder from which its present node took it. `waits_on` is the node
+    whose start needs the network to show that no lost node has the address.
+    """
+
+    successor: str = ""
+    why_none: NoSuccessor | None = None
+    taken_from: str = ""
+    waits_on: str = ""
+
+
 class Explanation(Struct, frozen=True, gc=False, kw_only=True):
     """All that was weighed for one primitive or instance.
 
@@ -94,6 +120,7 @@ class Explanation(Struct, frozen=True, gc=False, kw_only=True):
     verdicts: tuple[NodeVerdict, ...] = ()
     steps: tuple[StepReason, ...] = ()
     failures: tuple[Facts, ...] = ()
+    stateless: Stateless | None = None
 
 
 class NodeExplanation(Struct, frozen=True, gc=False, kw_only=True):

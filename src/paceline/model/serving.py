@@ -45,7 +45,8 @@ def why_not_serving(resource: ResourceState, on: ActiveOn) -> str:
         return "unknown"
     if resource.is_failed:
         return "failed"
-    return resource.pending_task.lower() if resource.pending_task in INTERRUPTING_TASKS else ""
+    is_interrupted = resource.pending_task in INTERRUPTING_TASKS and not on.is_staying
+    return resource.pending_task.lower() if is_interrupted else ""
 
 
 def is_serving(resource: ResourceState, on: ActiveOn, *, as_promoted: bool) -> bool:

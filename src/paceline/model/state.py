@@ -11,7 +11,8 @@ from paceline.model.identifiers import NodeName, ResourceId
 class ActiveOn(Struct, frozen=True, gc=False, kw_only=True):
     """Where a resource is active now, and in which role.
 
-    `has_ended`: it was active there, and ended with the node.
+    `has_ended`: it was active there, and ended with the node. `is_staying`: of the two holders of a
+    stateless address, this is not the one that is stopping it.
     """
 
     node: NodeName
@@ -19,6 +20,7 @@ class ActiveOn(Struct, frozen=True, gc=False, kw_only=True):
     is_failed: bool = False
     is_node_online: bool = True
     has_ended: bool = False
+    is_staying: bool = False
 
 
 class ResourceState(Struct, frozen=True, gc=False, kw_only=True):
@@ -31,7 +33,8 @@ class ResourceState(Struct, frozen=True, gc=False, kw_only=True):
     target-role keeps it stopped, and with `target_role` says the wish. `is_removed`: it is no
     longer configured; `is_internal`: nobody configured it, it connects to a guest. `pending_task`
     is what is being done, as a status shows it (`Starting`), `locked_to` the node of a shutdown
-    lock, a `migration_threshold` of 0 none.
+    lock, a `migration_threshold` of 0 none. A stateless address is no longer `active` on a lost
+    node once it runs or starts on another.
     """
 
     id: ResourceId
@@ -53,6 +56,7 @@ class ResourceState(Struct, frozen=True, gc=False, kw_only=True):
     is_internal: bool = False
     is_unique: bool = False
     is_promotable: bool = False
+    is_stateless: bool = False
     pending_task: str = ""
     locked_to: NodeName = NodeName("")
     image: str = ""

@@ -21,12 +21,14 @@ from paceline.problems.beginnings import with_beginning
 from paceline.problems.incidents import group_by_cause
 from paceline.problems.known import Check, Known
 from paceline.problems.past_fencing import past_fencing_problems
+from paceline.problems.stateless import stateless_problems
 
 CHECKS: tuple[Check, ...] = (
     cluster.quorum_problems,
     nodes.node_problems,
     failures.failure_problems,
     resources.service_problems,
+    stateless_problems,
     resources.temporary_problems,
     resources.disabled_parts,
     databases.database_problems,

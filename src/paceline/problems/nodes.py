@@ -17,6 +17,7 @@ from paceline.model.status import FencingRecord
 from paceline.model.values.scores import MINUS_INFINITY
 from paceline.problems.fencing import cannot_be_fenced
 from paceline.problems.known import Known
+from paceline.problems.stateless import exception_text
 
 ABSENT = ("node-lost", "node-unclean", "node-assumed-down", "node-fenced", "node-offline")
 UNAVAILABLE = (
@@ -280,7 +281,8 @@ def _unclean(known: Known, state: NodeState) -> Problem:
     else:
         code, what = "node-lost", "has not been seen since the cluster started"
     told = [cause_text(each) for each in causes if each.code != "unclean"]
-    cause = " ".join((f"Its resources cannot be recovered until {name} is fenced.", *told))
+    waiting = f"Its resources cannot be recovered until {name} is fenced"
+    cause = " ".join((f"{waiting}{exception_text(known, name)}.", *told))
     found = _about(state, code, what, Severity.ERROR, cause)
     if not known.view.is_quorate and not (reasons and reasons.task):
         return replace(found, caused_by=("no-quorum",))

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from paceline.display.overview.situation import Part
 from paceline.display.problems import names_text
 from paceline.display.reasons.causes import cause_text
+from paceline.display.reasons.stateless import start_condition
 from paceline.display.status.view import find_resources, places, primitives
 from paceline.model.health.problem import (
     Impact,
@@ -161,6 +162,8 @@ def _lost(state: ResourceState, part: Part | None) -> Blame | None:
         return None
     target = part.reasons.node_next if part else ""
     then = f"It will start on {target} once {lost[0]} is fenced." if target else ""
+    if target and state.is_stateless:
+        then = f"It will start on {target} as soon as {start_condition(target)}."
     if part is not None and part.has_cause("left-running"):
         then = _reasons(part)
     return Blame(
@@ -243,11 +246,14 @@ def _changing(known: Known, top: ResourceState, part: Part, *, is_down: bool = F
 
 def _doing(part: Part) -> str:
     tasks, target, sources = part.next_tasks, part.reasons.node_next, part.reasons.nodes_now
+    if (stateless := part.reasons.stateless) and stateless.waits_on:
+        return f"waiting until {start_condition(stateless.waits_on)}"
     if "migrate_to" in tasks or {"stop", "start"} <= tasks:
         return f"restarting on {target}" if target in sources else f"moving to {target}"
     for task, doing in (("stop", "stopping"), ("demote", "being demoted")):
         if task in tasks:
-            return f"{doing} on {', '.join(sources)}"
+            leaving = (x for x in sources if not (part.state.is_stateless and x == target))
+            return f"{doing} on {', '.join(leaving)}"
     doing = "being promoted" if tasks == {"promote"} else "starting"
     doing = doing if tasks else part.state.pending_task.lower()
     return f"{doing} on {target or ', '.join(sources)}"

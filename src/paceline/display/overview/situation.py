@@ -158,11 +158,12 @@ def judge_part(part: Part, on: ActiveOn | None) -> tuple[str, Level]:
     role, why = on.role.lower(), why_not_serving(state, on)
     # A fence device starts elsewhere before its lost node is fenced, on purpose.
     is_twice = part.has_cause("several") and state.agent_class != "stonith"
+    is_pending = state.pending_task not in ("", "Monitoring") and not on.is_staying
     states = (
         (state.is_blocked and on.is_node_online, "blocked", Level.BROKEN),
         (why == "unknown", "DOWN (node lost)", Level.BROKEN),
         (why == "failed", why, Level.BROKEN),
-        (state.pending_task not in ("", "Monitoring"), state.pending_task.lower(), Level.BUSY),
+        (is_pending, state.pending_task.lower(), Level.BUSY),
         (is_twice, f"{role}, also active on another node", Level.BROKEN),
         (not state.is_managed, f"{role}, unmanaged", Level.WARNING),
         (bool(part.next_tasks), role, Level.BUSY),

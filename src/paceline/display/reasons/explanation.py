@@ -2,6 +2,8 @@
 
 from collections.abc import Iterator, Sequence
 
+from msgspec.structs import replace
+
 from paceline.display.reasons.causes import (
     HELD,
     cause_text,
@@ -10,6 +12,7 @@ from paceline.display.reasons.causes import (
     why_stopped,
 )
 from paceline.display.reasons.scores import contribution_text
+from paceline.display.reasons.stateless import stateless_lines
 from paceline.model.explanation import (
     Cause,
     Explanation,
@@ -56,7 +59,12 @@ def why_text(explanation: Explanation, resource: str, node: str | None = None) -
 
 def detail_lines(explanation: Explanation, resource: str) -> list[str]:
     """Return the causes, the failures and the next steps."""
-    return [*_causes(explanation, resource), *_failures(explanation), *_steps(explanation.steps)]
+    return [
+        *_causes(explanation, resource),
+        *_failures(explanation),
+        *stateless_lines(explanation),
+        *_steps(explanation.steps),
+    ]
 
 
 def verdict_lines(explanation: Explanation, node: str | None = None) -> list[str]:
@@ -107,11 +115,16 @@ def _short_verdict(verdict: NodeVerdict, explanation: Explanation) -> str:
 
 def is_hindered(explanation: Explanation, before: Explanation | None) -> bool:
     """Say whether it is stopped, or left as it is, for other reasons than before."""
-    if explanation.steps or explanation == before:
+    if explanation.steps or _is_same(explanation, before):
         return False
     is_held = any(each.code in HELD for each in explanation.causes)
     was_held = before is not None and any(each.code in HELD for each in before.causes)
     return not explanation.nodes_now or (is_held and not was_held)
+
+
+def _is_same(explanation: Explanation, before: Explanation | None) -> bool:
+    """Another successor hinders nothing."""
+    return before is not None and explanation == replace(before, stateless=explanation.stateless)
 
 
 def node_text(explanation: NodeExplanation) -> str:

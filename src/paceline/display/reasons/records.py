@@ -1,7 +1,14 @@
 """Reasons for programs: each has a code and facts to decide by, and its sentence to show."""
 
 from paceline.display.reasons.causes import cause_text
-from paceline.model.explanation import Cause, Explanation, NodeExplanation, ScoreReason, ScoreTable
+from paceline.model.explanation import (
+    Cause,
+    Explanation,
+    NodeExplanation,
+    ScoreReason,
+    ScoreTable,
+    Stateless,
+)
 from paceline.model.values.json import Json, JsonRecord
 
 
@@ -32,6 +39,16 @@ def explanation_record(explanation: Explanation, node: str | None = None) -> Jso
             for each in explanation.verdicts
             if node in (None, each.node)
         ],
+        **({"stateless": _stateless(explanation.stateless)} if explanation.stateless else {}),
+    }
+
+
+def _stateless(found: Stateless) -> JsonRecord:
+    return {
+        "successor": found.successor or None,
+        "why_no_successor": found.why_none,
+        "taken_from": found.taken_from or None,
+        "waits_on": found.waits_on or None,
     }
 
 

@@ -274,7 +274,7 @@ def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> Sta
         has_devices=any(each.agent_class == "stonith" for each in primitives(resources)),
         has_watchdogs=bool(status.local_node) and status.has_watchdog_fencing,
         awaited=status.awaited,
-        blocking_records=blocking_records(status, dict(now.waiting)),
+        blocking_records=_blocking(status, now),
         refusals=status.refusals,
         repetitions=status.repetitions,
         silent=tuple(node.name for node in status.nodes if node.is_silent),
@@ -283,6 +283,16 @@ def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> Sta
         connectivity=expected_connectivity(configuration, now.nodes),
         lost=tuple(node.name for node in status.nodes if node.is_lost and not node.is_online),
     )  # fmt: skip
+
+
+def _blocking(status: ClusterStatus, now: Current) -> tuple[BlockingRecord, ...]:
+    """A lost node's record does not keep a stateless address from starting."""
+    found = blocking_records(status, dict(now.waiting))
+    stateless = {
+        each.id for each in primitives(now.resources if found else ()) if each.is_stateless
+    }
+    lost = {node.name for node in status.nodes if node.is_lost}
+    return tuple(x for x in found if not (x.record.resource in stateless and x.record.node in lost))
 
 
 def _by_name(failures: Sequence[FailedOperation]) -> dict[str, list[FailedOperation]]:

@@ -20,6 +20,7 @@ from paceline.scheduler.explain.order_names import names_of_order, own_names
 from paceline.scheduler.placement.tickets import ticket_states
 from paceline.scheduler.state.failures import FailCounts
 from paceline.scheduler.state.nodes import faces_reset
+from paceline.scheduler.state.stateless import present_holders
 from paceline.scheduler.transition.activations import is_awaited
 from paceline.scheduler.transition.ordering import ANY_OF_SET
 from paceline.scheduler.transition.propagate_flags import is_possible, is_required
@@ -176,6 +177,8 @@ def _failed(work: Work, counts: FailCounts, rsc: Resource) -> Iterator[Cause]:
 
 
 def _several(rsc: Resource) -> Iterator[Cause]:
+    if rsc.stateless_address and (rsc.is_managed or len(present_holders(rsc)) == 1):
+        return  # A second holder is expected after a takeover, and the plan stops it.
     policy = rsc.multiple_active
     if len(rsc.running_on) > 1 and rsc.partial_target is None and not rsc.blocked:
         if policy != "stop_only":

@@ -1,5 +1,7 @@
 """Why things are as they are: the decision is made once more, keeping the reasons."""
 
+from msgspec.structs import replace
+
 from paceline.model.errors import InvariantError
 from paceline.model.explanation import (
     Explanation,
@@ -15,8 +17,10 @@ from paceline.scheduler.explain.causes import causes_of, refusal
 from paceline.scheduler.explain.failure_facts import told_failures
 from paceline.scheduler.explain.inherited_bans import inherited_bans
 from paceline.scheduler.explain.node_causes import node_explanations
+from paceline.scheduler.explain.stateless import explain_stateless
 from paceline.scheduler.run import run
 from paceline.scheduler.state.failures import FailCounts
+from paceline.scheduler.state.stateless import has_left, present_holders
 from paceline.scheduler.transition.propagate_flags import is_possible, is_required
 from paceline.scheduler.work import ROLE_NAMES, Kind, Resource, Work
 
@@ -32,7 +36,9 @@ def explain(snapshot: Snapshot, resource: str, node: str | None = None) -> Expla
     """
     work = run(snapshot, with_reasons=True)
     rsc = _find(work, resource, node)
-    return None if rsc is None else _explanation(work, FailCounts(work), rsc, node)
+    if rsc is None:
+        return None
+    return _with_stateless(work, [_explanation(work, FailCounts(work), rsc, node)])[0]
 
 
 def explain_all(snapshot: Snapshot) -> tuple[Explanation, ...]:
@@ -44,7 +50,15 @@ def explanations(work: Work) -> tuple[Explanation, ...]:
     """Return the same as `explain_all`, of a run that has kept its reasons."""
     counts = FailCounts(work)
     tops = sorted(work.resources, key=lambda rsc: rsc.sort_index)
-    return tuple(_explanation(work, counts, rsc, None) for top in tops for rsc in top.primitives())
+    found = [_explanation(work, counts, rsc, None) for top in tops for rsc in top.primitives()]
+    return _with_stateless(work, found)
+
+
+def _with_stateless(work: Work, found: list[Explanation]) -> tuple[Explanation, ...]:
+    known = explain_stateless(work)
+    return tuple(
+        replace(x, stateless=known[x.resource]) if x.resource in known else x for x in found
+    )
 
 
 def explain_nodes(snapshot: Snapshot) -> tuple[NodeExplanation, ...]:
@@ -56,7 +70,7 @@ def _explanation(work: Work, counts: FailCounts, rsc: Resource, node: str | None
     return Explanation(
         resource=rsc.id,
         role_now=ROLE_NAMES[rsc.role],
-        nodes_now=tuple(each.name for each in rsc.running_on),
+        nodes_now=tuple(each.name for each in present_holders(rsc)),
         role_next=ROLE_NAMES[rsc.next_role],
         node_next=NodeName(rsc.assigned.name if rsc.assigned is not None else ""),
         is_managed=rsc.is_managed,
@@ -142,7 +156,9 @@ def _verdicts(work: Work, rsc: Resource, only_node: str | None) -> tuple[NodeVer
 
 def _steps(rsc: Resource) -> tuple[StepReason, ...]:
     """Return the required actions, those of one kind in the order in which they were made."""
-    required = [action for action in rsc.actions if is_required(action)]
+    required = [
+        action for action in rsc.actions if is_required(action) and not has_left(rsc, action.node)
+    ]
 
     def place(task: str, interval_ms: int) -> int:
         if task == "monitor" and not interval_ms:

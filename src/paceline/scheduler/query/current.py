@@ -22,6 +22,7 @@ from paceline.scheduler.state.constraints import read_locations
 from paceline.scheduler.state.failures import FailCounts
 from paceline.scheduler.state.remote import guest_of
 from paceline.scheduler.state.resources import wanted_role
+from paceline.scheduler.state.stateless import has_left, is_staying, present_holders
 from paceline.scheduler.transition.leftovers import find_waiting
 from paceline.scheduler.work import ROLE_NAMES, Kind, Node, Resource, Role, Work
 
@@ -110,7 +111,7 @@ def _state(rsc: Resource) -> ResourceState:
         agent_type=agent.agent_type if agent else "",
         role=_role_name(rsc),
         target_role=rsc.target_role_word,
-        active=tuple(_active(rsc, node) for node in rsc.running_on),
+        active=tuple(_active(rsc, node) for node in present_holders(rsc)),
         is_failed=_has_failed(rsc),
         is_failure_ignored=rsc.failure_ignored,
         is_blocked=rsc.blocked,
@@ -123,6 +124,7 @@ def _state(rsc: Resource) -> ResourceState:
         is_unique=rsc.is_unique
         and (rsc.kind in (Kind.CLONE, Kind.BUNDLE) or rsc.clone is not None),
         is_promotable=rsc.is_promotable,
+        is_stateless=bool(rsc.stateless_address),
         pending_task=_pending(rsc),
         locked_to=NodeName(rsc.lock_node.name if rsc.lock_node is not None else ""),
         replica=rsc.replica,
@@ -167,6 +169,7 @@ def _active(rsc: Resource, node: Node) -> ActiveOn:
         is_failed=rsc.failed,
         is_node_online=node.is_online,
         has_ended=_ends_with_node(rsc, node),
+        is_staying=is_staying(rsc, node),
     )
 
 
@@ -200,7 +203,7 @@ def _node_state(node: Node) -> NodeState:
         is_expected=node.is_expected and not node.is_shutting_down,
         is_coordinator=node.is_dc,
         health=node.health,
-        running=tuple(ResourceId(rsc.id) for rsc in node.running),
+        running=tuple(ResourceId(rsc.id) for rsc in node.running if not has_left(rsc, node)),
         feature_set=node.attributes.get("#feature-set", ""),
         container=ResourceId(container.id if container is not None else ""),
         attributes=tuple(sorted(node.attributes.items())),

@@ -4,6 +4,7 @@ The daemon's probe of the network protects them instead (`replica.member.statele
 """
 
 from paceline.model.stateless import find_stateless
+from paceline.model.status import OperationOutcome
 from paceline.scheduler.work import Node, Resource, Work
 
 
@@ -15,6 +16,25 @@ def settle_stateless(work: Work) -> None:
             rsc.requires, rsc.multiple_active = "quorum", "stop_unexpected"
             rsc.is_ordered = False  # Or the stop of a surplus copy would restart those after it.
             rsc.stateless_address = addresses.get(rsc.id, "")
+
+
+def has_left(rsc: Resource, node: Node | None) -> bool:
+    """Say whether a stateless address has left a lost node: it runs or starts on another."""
+    if not rsc.stateless_address or node is None or node.is_online:
+        return False
+    return any(each.is_online for each in rsc.running_on)
+
+
+def present_holders(rsc: Resource) -> list[Node]:
+    """Return where a primitive is active, as users are told it."""
+    return [node for node in rsc.running_on if not has_left(rsc, node)]
+
+
+def is_staying(rsc: Resource, node: Node) -> bool:
+    """Say whether a node keeps a stateless address while another holder stops it."""
+    if not rsc.stateless_address or rsc.pending_task != "stop":
+        return False
+    return not any(x.outcome is OperationOutcome.PENDING for x in rsc.history.get(node.name, ()))
 
 
 def find_newest_holder(top: Resource) -> Node | None:
