@@ -72,6 +72,7 @@ class Forecast(Struct, frozen=True, kw_only=True):
     risks: tuple[Risk, ...]
     unfenced: tuple[tuple[str, Unfenceable], ...]
     reasons: tuple[str, ...]
+    starts_stateless: bool = False
 
 
 def configure(configuration: Configuration) -> Change:
@@ -136,6 +137,7 @@ def forecast(
         risks=tuple(each for each in risks if each.outages),
         unfenced=tuple(course.unfenced.items()),
         reasons=(*(f"{name}: {_DOOMED}" for name in hopeless), *reasons),
+        starts_stateless=any(x.action.probed_address for one in course.rounds for x in one.steps),
     )
 
 
@@ -146,7 +148,8 @@ def forecast_lines(found: Forecast | None) -> list[str]:
     lines = [THEN, *_bullets(found.actions)] if found.actions else [NOTHING]
     for node, (obstacle, devices) in found.unfenced:
         why = _OBSTACLES[obstacle].format(", ".join(devices))
-        lines.append(f"But {node} cannot be fenced, so its resources are not recovered: {why}.")
+        what = "resources" + ", except for stateless addresses," * found.starts_stateless
+        lines.append(f"But {node} cannot be fenced, so its {what} are not recovered: {why}.")
     if found.actions and not found.unfenced:
         lines.append(estimate_line(found.estimate))
     if found.outages or (found.actions and not found.risks):

@@ -4,6 +4,7 @@ from paceline.display.dates import length_text
 from paceline.foresight.dry_run import foresee
 from paceline.foresight.events import Events, apply_events
 from paceline.foresight.survey.ring import Ring
+from paceline.foresight.takeover import takeover_lines
 from paceline.model.history import Timings
 from paceline.model.snapshot import Snapshot
 
@@ -20,4 +21,5 @@ def foresee_loss(now: Snapshot, lost: str, ring: Ring, timings: Timings) -> list
     then, _ = apply_events(now, Events(nodes_failed=(lost,), quorum=has_quorum))
     notice = f"Corosync would take about {length_text(ring.notice_ms)} to detect the failure."
     lines = foresee(now, then, timings, votes=ring)
-    return [notice if has_quorum else f"{notice} {NO_QUORUM}", *lines]
+    takeovers = takeover_lines(now, lost, ring, timings)
+    return [notice if has_quorum else f"{notice} {NO_QUORUM}", *takeovers, *lines]

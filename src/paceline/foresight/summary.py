@@ -109,11 +109,19 @@ def _of_primitive(rsc: Resource) -> Iterator[Change]:
     source = rsc.running_on[0] if rsc.running_on else None
     if source is None and target is not None:
         yield from _begins(rsc, target)
-    elif source is not None and target is None:
+    elif source is not None and (target is None or _only_loses_holder(rsc, target)):
         for node in rsc.running_on:
             yield from _ends(rsc, node)
     elif source is not None and target is not None:
         yield from _goes_on(rsc, target)
+
+
+def _only_loses_holder(rsc: Resource, target: Node) -> bool:
+    """Say whether a stateless address stays with one of its two holders, without a restart."""
+    is_twice = bool(rsc.stateless_address) and len(rsc.running_on) > 1
+    return (
+        is_twice and target in rsc.running_on and not _is_required(rsc.find_action("stop", target))
+    )
 
 
 def _begins(rsc: Resource, target: Node) -> Iterator[Change]:

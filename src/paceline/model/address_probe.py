@@ -12,6 +12,8 @@ as the start takes. Another node's probe hears them, so two nodes never both fin
 SILENT_MS_MIN = 500
 """Links count as silent after this long without a packet, or after one of knet's pings if that is
 longer. It may be short, because a node whose Corosync is only slow still answers the probe."""
+TAKEOVER_MS = SILENT_MS_MIN + REQUESTS * REQUEST_GAP_MS
+"""About how long after its holder's loss a successor begins to start an address."""
 
 
 class Obstacle(StrEnum):

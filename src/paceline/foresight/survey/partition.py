@@ -20,9 +20,10 @@ from paceline.foresight.survey.faults import Fault, FaultKind, Faults, dead_node
 from paceline.foresight.survey.fencing import Fencing, fence
 from paceline.foresight.survey.ring import Side
 from paceline.foresight.survey.steady import Copy, Steady
+from paceline.foresight.takeover import takeover_ms
 from paceline.foresight.world import Step, without_fenced_guests
 from paceline.model.identifiers import NodeName
-from paceline.model.plan import ActionKind, Plan, PlannedAction
+from paceline.model.plan import ActionKind, Plan, PlannedAction, Succession
 from paceline.model.status import NodeStatus
 from paceline.model.values.scores import INFINITY
 from paceline.scheduler.reading import read_state
@@ -75,6 +76,10 @@ class Partition:
         self.snapshot, _ = apply_events(steady.snapshot, Events(nodes_failed=lost))
         if lost or subjects(faults, FaultKind.QUORUM_DEVICE):
             self._count_votes()
+        self.taken_over: list[str] = []
+        """The stateless addresses that their successors have started."""
+        for succession in steady.successions:
+            self._take_over(succession)
         for fault in faults:
             self._take(fault)
         noticed_ms = ended_ms = self.now_ms
@@ -117,6 +122,22 @@ class Partition:
         if self.left and status.coordinator not in self.left:
             status = replace(status, coordinator=self.left[0])
         self.snapshot = replace(self.snapshot, status=status)
+
+    def _take_over(self, succession: Succession) -> None:
+        """Only a dead holder is sure not to answer. Otherwise the next plan moves the address."""
+        node, faults = succession.successor, self._faults
+        is_sound = node in self.side and not any(
+            node in each.nodes for each in faults if each.kind is FaultKind.SERVICE
+        )
+        dead = dead_nodes(faults)
+        has_quorum = self.snapshot.status.is_quorate and self._steady.ring.keeps_quorum(dead)
+        if succession.holder in dead and is_sound and has_quorum:
+            self.snapshot = play_plan(self.snapshot, Plan(actions=succession.starts), ()).snapshot
+            at_ms = takeover_ms(succession, self._steady.length_of)
+            self.taken_over += [each.resource for each in succession.starts]
+            self.turns += [
+                Turn(at_ms, Copy(x.resource, node), is_up=True) for x in succession.starts
+            ]
 
     def _take(self, fault: Fault) -> None:
         steady = self._steady

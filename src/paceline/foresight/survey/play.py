@@ -17,6 +17,8 @@ class Effect(Struct, frozen=True, kw_only=True):
     lost: tuple[str, ...] = ()
     twice: tuple[str, ...] = ()
     away_ms: Mapping[str, int] = {}
+    taken_over: tuple[str, ...] = ()
+    """Those of `away_ms` that their successor starts, without fencing."""
 
     @property
     def longest_ms(self) -> int:
@@ -120,7 +122,8 @@ def _effect(steady: Steady, faults: Faults, survivors: Sequence[Partition]) -> E
     lost, away_ms = _count(steady, [*ended.values(), *sorted(turns, key=lambda turn: turn.at_ms)])
     serving = [copy for copy in steady.copies if copy not in ended]
     twice = dict.fromkeys(name for each in survivors for name in _twice(steady, serving, each))
-    return Effect(lost=lost, twice=tuple(twice), away_ms=away_ms)
+    taken = tuple(name for each in survivors for name in each.taken_over if name in away_ms)
+    return Effect(lost=lost, twice=tuple(twice), away_ms=away_ms, taken_over=taken)
 
 
 def _count(steady: Steady, turns: Iterable[Turn]) -> tuple[tuple[str, ...], dict[str, int]]:
@@ -151,4 +154,5 @@ def _twice(steady: Steady, serving: Sequence[Copy], partition: Partition) -> lis
     unseen = set(steady.online) - set(partition.side) - set(partition.fenced)
     theirs = {steady.service_of(c) for c in serving if steady.machine_of(c.node) in unseen}
     started = (steady.service_of(turn.copy) for turn in partition.turns if turn.is_up)
-    return [name for name in started if name in theirs and name in steady.sole]
+    unguarded = steady.sole - steady.stateless
+    return [name for name in started if name in theirs and name in unguarded]

@@ -8,7 +8,9 @@ from paceline.display.paragraphs import COMMAND, paragraph
 from paceline.foresight.design.mistake import Mistake
 from paceline.foresight.survey.fencing import NO_ANSWER_MS
 from paceline.foresight.survey.partition import UNMEASURED_MS
+from paceline.foresight.survey.steady import Steady
 from paceline.foresight.survey.survey import Case, Finding, Level, Survey
+from paceline.foresight.takeover import foresee_takeovers
 from paceline.model.values.json import JsonRecord
 
 FORMAT = 1
@@ -189,11 +191,15 @@ def _case_text(survey: Survey, case: Case, typical_ms: int = 0, *, is_full: bool
         parts.append(f"{say(effect.lost, 'stays', 'stay')} down until an administrator intervenes")
     if case.at_risk:
         parts.append(f"{say(case.at_risk, 'may', 'may')} stay down")
-    if effect.away_ms and (is_full or not parts):
-        names = sorted(effect.away_ms, key=lambda name: -effect.away_ms[name])
+    waiting = [name for name in effect.away_ms if name not in effect.taken_over]
+    if waiting and (is_full or not parts):
+        names = sorted(waiting, key=lambda name: -effect.away_ms[name])
         usual, worst = length_text(typical_ms), length_text(effect.longest_ms)
         typically = f", typically {usual}" if typical_ms and usual != worst else ""
         parts.append(f"{say(names, 'is', 'are')} down for up to {worst}{typically}")
+    if effect.taken_over:
+        took = length_text(max(effect.away_ms[name] for name in effect.taken_over))
+        parts.append(f"{say(effect.taken_over, 'moves', 'move')} in about {took}, without fencing")
     if case.unfenced and not effect.lost:
         parts.append(f"{', '.join(case.unfenced)} cannot be fenced")
     moves = survey.placements.found[case.placement].moves
@@ -210,6 +216,7 @@ def _case_record(survey: Survey, case: Case) -> JsonRecord:
         "lost": list(case.effect.lost),
         "twice": list(case.effect.twice),
         "away_ms": dict(case.effect.away_ms),
+        "taken_over": list(case.effect.taken_over),
         "at_risk": list(case.at_risk),
         "unfenced": list(case.unfenced),
         "after": list(survey.placements.found[case.placement].moves),
@@ -255,6 +262,7 @@ def _assumptions(survey: Survey) -> Iterator[str]:
             "Fence devices control the correct machine, and a node that loses the cluster network"
             " can still reach them."
         )
+    yield from _of_stateless(steady)
     yield (
         f"A node failure is detected after {length_text(steady.ring.notice_ms)}. Operations take as"
         f" long as they did before on this cluster, or {UNMEASURED_MS // 1000} s if they were never"
@@ -265,6 +273,17 @@ def _assumptions(survey: Survey) -> Iterator[str]:
         ' that fails. "Typically" counts half the interval, a quick failure, and'
         f" {NO_ANSWER_MS // 1000} s for a fence device that has lost power."
     )
+
+
+def _of_stateless(steady: Steady) -> Iterator[str]:
+    if steady.stateless:
+        yield (
+            "The successor of a stateless address reaches the gateway. Two nodes can hold such an"
+            " address after a pause or while the clients' network is split, which is not reported."
+        )
+    for name, outlook in foresee_takeovers(steady.snapshot, steady.ring).items():
+        if not outlook.successor:
+            yield f"{name} is stateless, but {outlook.text}."
 
 
 def _wrap(lead: str, text: str) -> str:

@@ -14,10 +14,11 @@ from paceline.foresight.duration import Length, measured_lengths
 from paceline.foresight.events import Events, OperationResult, apply_events
 from paceline.foresight.known_failures import known_failures
 from paceline.foresight.survey.ring import Ring, Side
+from paceline.foresight.takeover import find_successions
 from paceline.model.configuration import ConfiguredNode, TicketConstraint
 from paceline.model.history import Timings
 from paceline.model.identifiers import NodeName, base_name
-from paceline.model.plan import ActionKind
+from paceline.model.plan import ActionKind, Succession
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus
 from paceline.scheduler.options import Options
@@ -64,6 +65,9 @@ class Steady(Struct, frozen=True, kw_only=True):
     """The operations that have failed, and are taken to fail again."""
     device_failures: Mapping[str, DeviceFailures]
     """By the node to be fenced, the fence devices that are known not to work."""
+    stateless: frozenset[str] = frozenset()
+    """The services that a probe of the network guards, instead of fencing."""
+    successions: tuple[Succession, ...] = ()
     moves: tuple[str, ...] = ()
     """What leads from the present placement to this one."""
     is_typical: bool = False
@@ -165,6 +169,8 @@ def _steady(
         monitors=dict(_monitors(work)),
         failing=failing,
         device_failures=devices,
+        stateless=frozenset(_service(rsc) for rsc in serving if rsc.stateless_address),
+        successions=find_successions(snapshot),
     )
 
 

@@ -60,11 +60,15 @@ def _why(survey: Survey, case: Case) -> str:
             "Its next monitor finds the failure. It does not start on that node again, so it moves"
             " together with the resources that depend on it."
         )
+    taken = case.effect.taken_over
+    first = f"The successor takes over {', '.join(taken)} without fencing." if taken else ""
+    if taken and len(taken) == len(case.effect.away_ms):
+        return first
     fencing = " Then the lost node is fenced." * steady.options.fencing_enabled
     return (
         f"The loss is detected after {length_text(steady.ring.notice_ms)}.{fencing} Then the"
-        " services start on other nodes."
-    )
+        f" {'other ' * bool(taken)}services start on other nodes. {first}"
+    ).rstrip()
 
 
 def _harmless(case: Case) -> str:
