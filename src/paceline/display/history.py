@@ -7,7 +7,16 @@ from typing import NamedTuple
 from msgspec import to_builtins
 
 from paceline.display.dates import length_text, local_time
-from paceline.model.history import DECIDE, NOTICE, PROBE, Episode, HistoryEvent, Outage, Step
+from paceline.model.history import (
+    DECIDE,
+    LISTEN,
+    NOTICE,
+    PROBE,
+    Episode,
+    HistoryEvent,
+    Outage,
+    Step,
+)
 from paceline.model.text.plain_text import one_line
 from paceline.model.values.json import JsonRecord
 
@@ -228,11 +237,13 @@ def step_text(step: Step, episode: Episode) -> str:
     """Return what a step did, after what, and what went wrong."""
     if step.task == NOTICE:
         return "detect the node failure (Corosync timeouts)"
+    if step.task == LISTEN:
+        return f"notice on {step.node} that {step.why}, and that nobody answers for {step.resource}"
     if step.task == DECIDE:
         return f"schedule actions (decision {episode.number}.{episode.decisions.index(step) + 1})"
     text = _step_name(step) + f" on {step.node}" * bool(step.resource)
     before = episode.steps[step.waited_for - 1] if step.waited_for else None
-    if before is not None and before.task != DECIDE:
+    if before is not None and before.task not in (DECIDE, LISTEN):
         text += f", after {_step_name(before)}"
     return f"{text}: FAILED, {step.problem}" if step.problem else text
 

@@ -30,6 +30,7 @@ from paceline.history.pages import Memory, Pages
 from paceline.history.picture import Change, Picture, Tables
 from paceline.history.secrets import KeptConfiguration
 from paceline.history.services import Services
+from paceline.history.takeovers import Takeovers
 from paceline.model.history import Episode, HistoryEvent, Outage
 from paceline.model.identifiers import base_name
 from paceline.model.plan import ActionKind, Plan, PlannedAction
@@ -80,6 +81,7 @@ class HistoryBuilder:
         """Those that ended in this moment."""
         self._episode: OpenEpisode | None = None
         self._clients = ClientOutages()
+        self._takeovers = Takeovers()
         self._check_events: dict[str, HistoryEvent] = {}
         self._last_failover: Episode | None = None
         """The last episode that ended and had an outage."""
@@ -150,6 +152,7 @@ class HistoryBuilder:
         status = self._picture.outline.status
         # What a new view brings has happened earlier, among the others.
         is_new_view, self._view = glance.view != self._view, glance.view
+        witnessed = [x.name for x in self._agreed.nodes if x.is_online] if self._agreed else []
         if glance.view and status is not self._agreed:
             self._tell_status(status)
         if glance.configuration is not None:
@@ -157,6 +160,12 @@ class HistoryBuilder:
         for (node, _, entry_id), row in () if is_new_view else self._tables.results.items():
             if entry_id.endswith("_last_failure_0"):
                 self._tell_cause(causes.failure_event(node, row, self._now_ms))
+        taken = self._takeovers.find_new(
+            self._tables.results, witnessed, self._now_ms, self.notice_ms
+        )
+        for each in taken:
+            self._tell_cause(each.as_event()).take_over(each)
+            self._tell_outage(each.as_outage())
         for flight in self._tables.ended:
             self._end_flight(flight)
         if glance.cleanup is not None:
@@ -168,7 +177,8 @@ class HistoryBuilder:
         if glance.wanted and self._wanted is None:
             self._wanted = (self._now_ms, replan_text(glance.wanted))
         for outage in self._services.follow(change, self._get_gone_ms):
-            self._tell_outage(outage)
+            if all(each.resource != outage.resource for each in taken):
+                self._tell_outage(outage)
         for news in self._clients.follow(status.checks, self._now_ms) if glance.view else ():
             self._tell_check(news)
         episode = self._episode
@@ -309,7 +319,9 @@ class HistoryBuilder:
         began_ms = self._began_ms.pop(flight.ref, None)
         if self._episode is not None:
             self._episode.end(flight, self._now_ms, problem)
-        if not problem and began_ms is not None and began_ms <= self._now_ms:
+        # While a node is lost, the start of a stateless address also waits for the network.
+        is_usual = not (action.probed_address and self._gone_ms)
+        if not problem and is_usual and began_ms is not None and began_ms <= self._now_ms:
             self._measure(action, self._devices_ms(action) or self._now_ms - began_ms)
         if not problem and (word := DONE_WORDS.get(task)):
             text = f"{resource} was {word} on {node}" if resource else f"{node} was {word}"
@@ -318,6 +330,9 @@ class HistoryBuilder:
             self._tell("fencing-cancelled", f"the fencing of {node} was {problem}", node=node)
         elif action.kind is ActionKind.FENCE and problem != NO_RESULT:
             self._tell("fencing-failed", f"could not {task} {node}: {problem}", node=node)
+        if not problem and (taken := self._takeovers.find_resolved(task, resource, node)):
+            text = f"{node} gave up {resource}, which it and {taken.node} had both held"
+            self._tell("address-given-up", text, node=node, resource=resource)
 
     def _problem_of(self, action: PlannedAction) -> str:
         """Return what was wrong with an action that ended in this moment."""

@@ -5,9 +5,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec.structs import replace
 
 from paceline.foresight.duration import task_of
+from paceline.history.takeovers import Takeover
 from paceline.model.history import (
     DECIDE,
     FENCE,
+    LISTEN,
     NOTICE,
     UNFENCE,
     Episode,
@@ -79,6 +81,23 @@ class OpenEpisode:
         gone_ms = max([time_ms - notice_ms, *signs])
         self._add(Step(number=0, task=NOTICE, node=node, began_ms=gone_ms, ended_ms=time_ms))
         return gone_ms
+
+    def take_over(self, taken: Takeover) -> None:
+        """Add a successor's steps. Its outage replaces the one that the holder's loss began."""
+        step = Step(
+            number=0,
+            task=LISTEN,
+            began_ms=taken.silent_ms,
+            ended_ms=taken.began_ms,
+            resource=taken.resource,
+            node=taken.node,
+            why=f"{taken.holder} is silent",
+        )
+        start = replace(step, task="start", began_ms=taken.began_ms, ended_ms=taken.ended_ms)
+        self._add(replace(start, waited_for=self._add(step)))
+        service = Service(taken.resource)
+        self._expected_ms.pop(service, None)
+        self._outages = {k: x for k, x in self._outages.items() if k[0] != service or x.ended_ms}
 
     def find_fencing_ms(self, node: str, time_ms: int) -> int | None:
         """Return when the fencing of a node began that goes on, or ends well at this time."""

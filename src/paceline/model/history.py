@@ -11,6 +11,8 @@ from paceline.model.status import ClusterStatus
 
 NOTICE, DECIDE, FENCE, UNFENCE, PROBE = "notice", "decide", "fence", "unfence", "probe"
 """Tasks of steps, beside the operations of agents."""
+LISTEN = "listen"
+"""The task of a successor's step before a takeover: it notices the silence, and probes."""
 FAULT_KINDS = (
     "node-lost",
     "resource-failed",
@@ -18,6 +20,7 @@ FAULT_KINDS = (
     "quorum-lost",
     "interlock-refused",
     "check-failed",
+    "address-taken-over",
 )
 """The kinds of events that say that something broke."""
 SIGN_MS = 60_000

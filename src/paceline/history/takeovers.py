@@ -1,0 +1,81 @@
+"""Find the takeovers of stateless addresses among the results, and date them.
+
+The log hears of a takeover only when Corosync's ring works again, which can be seconds later. So
+its times come from the successor's result, and not from the moment of delivery.
+"""
+
+from collections.abc import Collection, Mapping
+from typing import NamedTuple
+
+from paceline.history.picture import RowKey
+from paceline.model.address_probe import TAKEOVER_MS
+from paceline.model.history import HistoryEvent, Outage
+from paceline.model.status import HistoryEntry, OperationOutcome
+
+LATE_MS_MAX = 60_000
+"""A result that seems this much older than a new ring comes from a node whose clock is behind."""
+
+
+class Takeover(NamedTuple):
+    """`node` has started an address of the silent `holder`, from `began_ms` to `ended_ms`."""
+
+    resource: str
+    node: str
+    holder: str
+    began_ms: int
+    ended_ms: int
+
+    @property
+    def silent_ms(self) -> int:
+        """About when the holder fell silent."""
+        return self.began_ms - TAKEOVER_MS
+
+    def as_event(self) -> HistoryEvent:
+        """Return it as the cause of an episode."""
+        return HistoryEvent(
+            time_ms=self.began_ms,
+            kind="address-taken-over",
+            text=f"{self.node} took over {self.resource} from the silent {self.holder}",
+            node=self.node,
+            resource=self.resource,
+        )
+
+    def as_outage(self) -> Outage:
+        """Return the time in which nobody answered for the address."""
+        return Outage(
+            resource=self.resource, began_ms=self.silent_ms, ended_ms=self.ended_ms, node=self.node
+        )
+
+
+class Takeovers:
+    """The last takeover of each address."""
+
+    def __init__(self) -> None:
+        """Know none yet."""
+        self._seen: dict[str, tuple[str, int]] = {}
+        self._unresolved: dict[str, Takeover] = {}
+
+    def find_new(
+        self,
+        results: Mapping[RowKey, HistoryEntry],
+        witnessed: Collection[str],
+        now_ms: int,
+        notice_ms: int,
+    ) -> list[Takeover]:
+        """Return the new takeovers by the `witnessed` nodes. Those of others are old news."""
+        found = []
+        for (node, resource, _), row in results.items():
+            if not row.taken_from or row.rc or row.outcome is not OperationOutcome.DONE:
+                continue
+            seen, self._seen[resource] = self._seen.get(resource), (node, row.last_run_ms)
+            if seen != self._seen[resource] and node in witnessed:
+                earliest_ms = now_ms - notice_ms - LATE_MS_MAX
+                end_ms = max(earliest_ms, min(row.last_run_ms + row.exec_ms, now_ms))
+                found.append(Takeover(resource, node, row.taken_from, end_ms - row.exec_ms, end_ms))
+                self._unresolved[resource] = found[-1]
+        return found
+
+    def find_resolved(self, task: str, resource: str, node: str) -> Takeover | None:
+        """Take in an action that went well. Return the takeover whose old holder it has stopped."""
+        taken = self._unresolved.pop(resource, None) if task in ("start", "stop") else None
+        return taken if taken and (task, node) == ("stop", taken.holder) else None
