@@ -8,6 +8,7 @@ plans made by a function. Time moves only by `tick`. Fails on what a test did no
 from collections import deque
 from collections.abc import Callable
 
+from paceline.model.address_probe import Obstacle
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.operation import FenceOperation, FenceResult, Operation, OperationResult
 from paceline.model.plan import Plan
@@ -27,6 +28,7 @@ from paceline.replica.effects import (
     KeepVolatile,
     Leave,
     Note,
+    ProbeAddress,
     RaiseAlert,
     Reply,
     Send,
@@ -36,6 +38,7 @@ from paceline.replica.effects import (
     WriteJournal,
 )
 from paceline.replica.events import (
+    AddressProbed,
     Delivered,
     Departure,
     EngineConnected,
@@ -374,6 +377,8 @@ class Bus:
                 node.computations.append(effect)
                 if not self.is_scheduler_slow:
                     self.compute(node.name)
+            case ProbeAddress():
+                node.inbox.append(AddressProbed(probe=effect.probe, obstacle=Obstacle.NONE))
             case SetTimer():
                 node.timers[effect.name] = effect.at_ms
             case CancelTimer():

@@ -18,6 +18,7 @@ from paceline.model.configuration import (
 from paceline.model.errors import refusal
 from paceline.model.resource_tree import own_meta, primitives_in, with_inner
 from paceline.model.service.services import Service
+from paceline.model.stateless import is_marked
 
 
 def record_of(service: Service) -> tuple[str, ...]:
@@ -63,8 +64,11 @@ def _read_answers(text: str) -> dict[str, str]:
 
 
 def present_answers(configuration: Configuration, service: Service) -> dict[str, str]:
-    """Return a service's options, with the address that it has now: `pcs` may have changed it."""
-    answers = dict(service.answers)
+    """Return a service's options, with its present address and mark: `pcs` may change them."""
+    answers = {name: value for name, value in service.answers.items() if name != "stateless"}
+    tops = (each for each in configuration.resources if each.id == service.resources[0])
+    if answers.get("warm") and any(map(is_marked, tops)):
+        answers["stateless"] = "yes"
     for each in primitives_in(configuration.resources):
         values = {name: value for one in each.parameters for name, value in one.pairs}
         address = values.get("ip", "") if each.id == f"{service.name}-ip" else ""

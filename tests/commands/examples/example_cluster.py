@@ -244,7 +244,9 @@ class Terminal(TerminalInMemory):
         self._lines = lines
 
     def ask(self, prompt: str, *, is_secret: bool) -> str:
-        if self._lines is None and prompt.startswith("Keep the server running"):
+        if self._lines is None and prompt.startswith(
+            ("Keep the server running", "Move the address")
+        ):
             return ""
         if self._lines is None:
             return PASSWORD if is_secret else "hacluster" if "name" in prompt else "y"

@@ -162,7 +162,7 @@ def test_warm_is_switched_on_and_off_while_the_server_keeps_running(cluster):
 
 
 def test_warm_is_offered_on_a_terminal(cluster):
-    cluster.files.write("answers", "y\ny\ny\n")
+    cluster.files.write("answers", "y\nn\ny\ny\n")
     assert "Warning" not in cluster.run(f"{WEB} < answers")
     assert shown(cluster)["resources"] == ["web", "web-server-clone"]
 

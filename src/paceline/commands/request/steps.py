@@ -153,9 +153,10 @@ class Steps:
         edit_cib(self._request, self._ports, change)
         self._request.progress("")
 
-    def check_configure(self, commands: Sequence[Sequence[str]]) -> None:
-        """Raise InvalidRequestError if `configure` would refuse these commands. It is silent."""
-        self._play(commands, self._dry_document or self._ports.cib.read().document, warns=False)
+    def check_configure(self, commands: Sequence[Sequence[str]]) -> bytes:
+        """Return the CIB that `configure` would make, silently. Raises InvalidRequestError."""
+        before = self._dry_document or self._ports.cib.read().document
+        return self._play(commands, before, warns=False)
 
     def check(self, words: Sequence[str], document: bytes) -> None:
         """Try a command silently on a copy of this CIB. Raises InvalidRequestError if it fails."""

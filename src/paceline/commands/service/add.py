@@ -41,6 +41,8 @@ from paceline.commands.service.take_over import (
     was_serving,
 )
 from paceline.commands.service.verify import examine_standbys
+from paceline.commands.service.web_stateless import OPTION as STATELESS
+from paceline.commands.service.web_stateless import refuse_for_kind
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
 from paceline.model.service.services import Service
@@ -49,6 +51,7 @@ from paceline.services.records import check_unambiguous, present_answers, read_s
 
 def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
     """Add a service, or finish adding it."""
+    refuse_for_kind(request, recipe.kind)
     check_wait(request, ports)
     job = _make_job(recipe, request, ports)
     if not job.is_configured:
@@ -140,7 +143,7 @@ def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
         *failover(job, plan),
         record(recipe, job, plan, planned_check(plan)),
     )
-    job.steps.check_configure(commands)
+    plan.check_result(job.steps.check_configure(commands))
     found = agree_on_units(job, hosts)
     offer_ports(job, plan)
     # What can fail comes first: until its units are stopped, the old service is still up.
@@ -175,6 +178,7 @@ def _undo(
 
 def _command(recipe: Recipe) -> Command:
     options = (*recipe.options, NODES)
+    refused = () if STATELESS in options else (STATELESS,)  # Declared to say why not.
     described = (
         f"--{each.name}: {each.help}{f' (default: {each.default})' if each.default else ''}."
         for each in options
@@ -186,12 +190,13 @@ def _command(recipe: Recipe) -> Command:
         right=Right.EVERYTHING,
         arguments="[<name>]",
         options=(
-            *map(declaration, options),
+            *map(declaration, (*options, *refused)),
             "take-over[=yes|no]",
             "open-ports[=yes|no]",
             "wait",
             "dry-run",
         ),
+        unlisted_options=tuple(each.name for each in refused),
         help=recipe.help,
         details=" ".join(described) + " --take-over: Stop and disable units that run outside the "
         "cluster, without asking. --open-ports: Open the service's port in firewalld or ufw, "

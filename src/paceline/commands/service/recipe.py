@@ -176,6 +176,8 @@ class Plan:
     prepare: Callable[[], None] | None = None
     finish: Callable[[], None] | None = None
     adjust: Callable[[], Sequence[Words]] | None = None
+    check_result: Callable[[bytes], None] = lambda _document: None
+    """May refuse the CIB that `add` or `update` is about to submit."""
     examine: Callable[[str], Setup | None] | None = None
     notes: tuple[str, ...] = ()
     """Lines for the end of the output: how to use the service."""

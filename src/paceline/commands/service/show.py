@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 
+from paceline.commands.peers.dry_run import ring_of
 from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import (
     Alias,
@@ -25,6 +26,7 @@ from paceline.display.paragraphs import columns
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.display.status.view import StatusView, find_resources, view_of
 from paceline.foresight.failover import Failover
+from paceline.foresight.takeover import Takeover, foresee_takeovers
 from paceline.model.plan import Agent
 from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.rights import Right
@@ -34,6 +36,7 @@ from paceline.model.service.decision import DOUBTS, Decision, find_decision
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
+from paceline.model.stateless import find_stateless
 from paceline.model.values.json import Json
 from paceline.services.checks.configured import read_all_checks
 from paceline.services.checks.results import results_of, verdict_of
@@ -53,6 +56,8 @@ class Shown:
     results: Sequence[CheckResult]
     decision: Decision | None
     failover: Failover | None = None
+    takeover: Takeover | None = None
+    """Set if its addresses are stateless."""
 
     @property
     def check(self) -> ServiceCheck | None:
@@ -82,7 +87,14 @@ def _read(ports: Ports) -> dict[str, Shown]:
     cluster = cluster_of(read, ports.now_ms())
     found = read_shown(cluster, view_of(cluster, updated_ms=ports.now_ms()), ())
     failovers = read_failovers(ports, read, [each.service for each in found.values()])
-    return {name: replace(each, failover=failovers.get(name)) for name, each in found.items()}
+    is_known = not read.is_partial and find_stateless(cluster.configuration)
+    takeovers = foresee_takeovers(cluster, ring_of(ports, cluster)) if is_known else {}
+    return {
+        name: replace(
+            each, failover=failovers.get(name), takeover=takeovers.get(each.service.resources[0])
+        )
+        for name, each in found.items()
+    }
 
 
 def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict[str, Shown]:
@@ -143,6 +155,13 @@ def service_record(shown: Shown) -> dict[str, Json]:
         "failover": {**shown.failover._asdict(), "text": shown.failover.text}
         if shown.failover
         else None,
+        "stateless": {
+            "successor": shown.takeover.successor or None,
+            "why_no_successor": shown.takeover.why_none or None,
+            "text": shown.takeover.text,
+        }
+        if shown.takeover
+        else None,
         "check": {
             **asdict(check),
             "url": check.shown_url,
@@ -186,6 +205,8 @@ def _list_notes(shown: Shown) -> Iterator[str]:
     yield from (f"{name}: {note}" for note in shown.notes)
     if shown.failover:
         yield shown.failover.sentences(name)
+    if shown.takeover:
+        yield f"{name} is stateless: {shown.takeover.text}."
 
 
 def show(request: Request, ports: Ports) -> Outcome:
@@ -208,6 +229,8 @@ def show(request: Request, ports: Ports) -> Outcome:
     if shown.failover:
         lines.append(f"Failover: it {shown.failover.text}")
         lines += [f"  {shown.failover.caveat}"] if shown.failover.caveat else []
+    if shown.takeover:
+        lines.append(f"Stateless: it does not wait for fencing; {shown.takeover.text}")
     lines += _check_lines(shown, ports.now_ms())
     lines += [f"Note: {note}" for note in shown.notes]
     if service.answers:

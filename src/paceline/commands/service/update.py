@@ -44,6 +44,7 @@ from paceline.commands.service.settings import bans, correct_check, failover, pl
 from paceline.commands.service.state import wait_for_check, wait_until_running
 from paceline.commands.service.take_over import Found, agree_on_units, taking_over
 from paceline.commands.service.verify import examine_standbys
+from paceline.commands.service.web_stateless import refuse_for_kind
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
@@ -96,7 +97,7 @@ def update(request: Request, ports: Ports) -> Outcome:
         *(failover(job, plan) if not had or (plan.check and not old.check) else ()),
         record(recipe, job, plan, _change_checks(job, plan, old, before, recorded)),
     )
-    job.steps.check_configure(commands)
+    plan.check_result(job.steps.check_configure(commands))
     found = (
         agree_on_units(job, job.on(*added).inspect(InspectHost(units=plan.units))) if added else {}
     )
@@ -110,6 +111,7 @@ def _find_recipe(request: Request, service: Service) -> Recipe:
     recipe = RECIPES.get(service.kind)
     if recipe is None:
         raise refusal("unknown-kind", f"this release does not know the kind '{service.kind}'")
+    refuse_for_kind(request, recipe.kind)
     for name in filter(request.has, _OPTIONS):
         if name not in recipe.changeable or (name == "nodes" and service.answers.get("drbd")):
             raise refusal(

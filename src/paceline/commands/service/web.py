@@ -1,7 +1,8 @@
 """The recipe `web`: Apache, nginx or haproxy in a group with a virtual IP.
 
 The server runs as its systemd unit, so that log rotation and reloads keep working. Without one,
-its OCF agent runs it (`web_status_page`). With `--warm` it runs on all nodes (`web_warm`).
+its OCF agent runs it (`web_status_page`). With `--warm` it runs on all nodes (`web_warm`),
+and with `--stateless` its addresses do not wait for fencing (`web_stateless`).
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -10,6 +11,7 @@ from msgspec.structs import replace
 
 from paceline.commands.request.questions import ask_value
 from paceline.commands.service import web_servers as servers
+from paceline.commands.service import web_stateless as stateless
 from paceline.commands.service import web_warm as warm
 from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.preflight import refuse_if_managed
@@ -74,6 +76,7 @@ TimeoutStopFailureMode=kill
 
 def plan(job: Job) -> Plan:
     """Plan a group of the virtual IPs and the server."""
+    job = stateless.with_warm(job)
     layout = _choose_layout(job)
     refuse_if_managed(job, (layout.server, layout.unit))
     hosts = job.inspect(
@@ -106,6 +109,7 @@ def plan(job: Job) -> Plan:
         files = [OwnFile(x, path, status_page(layout, own_port, listens[x])) for x in hosts]
     check, find_check = choose_check(job, layout, hosts, text, port)
     group, is_warm = ("group", job.name), warm.choose(job, whole, listens, port)
+    is_stateless = stateless.choose(job, is_warm=is_warm)
 
     def examine(node: str) -> Setup | None:
         is_serving = is_warm and warm.check_answers(job, node, hosts[node], check)
@@ -118,8 +122,10 @@ def plan(job: Job) -> Plan:
         commands=(
             *create_addresses(job, *group),
             *((server, *warm.warm_commands(job)) if is_warm else ((*server, *group),)),
+            *[stateless.mark(job, is_stateless=True)] * is_stateless,
         ),
-        adjust=lambda: warm.switch(job, is_warm=is_warm),
+        adjust=lambda: (*warm.switch(job, is_warm=is_warm), *stateless.switch(job)),
+        check_result=lambda document: stateless.check_result(job, document),
         check=check.url,
         check_host=check.host,
         is_check_strict=check.is_strict,
@@ -130,6 +136,7 @@ def plan(job: Job) -> Plan:
             "port": str(port),
             "run-as": "unit" if is_unit else "agent",
             "warm": "yes" * is_warm,
+            "stateless": "yes" * is_stateless,
         },
         ports=(port,),
         more_ports=tuple(_usual_ports(job, layout, hosts[job.nodes[0]], text) - {port}),
@@ -345,6 +352,7 @@ RECIPE = Recipe(
             help="Run the server on all nodes, and move only the address, which is much faster",
             type=OptionType.SWITCH,
         ),
+        stateless.OPTION,
         Option(
             name="run-as",
             label="Run as",
@@ -355,6 +363,6 @@ RECIPE = Recipe(
         ),
     ),
     plan=plan,
-    changeable=("address", "more-addresses", "port", "nodes", "warm"),
+    changeable=("address", "more-addresses", "port", "nodes", "warm", "stateless"),
     after_remove=after_remove,
 )

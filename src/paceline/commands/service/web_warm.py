@@ -50,7 +50,8 @@ def choose(
         may_ask = not job.is_configured and not job.request.has("warm") and not obstacle
         return may_ask and ask_yes_no(job.request, "warm", _QUESTION, default=False)
     if obstacle:
-        job.error(CANNOT_BE_WARM, obstacle, "Use --warm=no, which runs it on one node at a time.")
+        options = "--stateless=no " * bool(job.answers["stateless"]) + "--warm=no"
+        job.error(CANNOT_BE_WARM, obstacle, f"Use {options}, which runs it on one node at a time.")
     return True
 
 
@@ -79,7 +80,8 @@ def switch(job: Job, *, is_warm: bool) -> Sequence[Words]:
     """Return the commands that make a configured service warm or cold. Its server keeps running."""
     root, server, clone = read_cib(job.ports), f"{job.name}-server", clone_of(job)
     ban = f"location-{clone}-ending"
-    if has_id(root, clone) == is_warm or not job.request.has("warm"):
+    is_implied = job.request.has("stateless") and job.answers["stateless"]
+    if has_id(root, clone) == is_warm or not (job.request.has("warm") or is_implied):
         # A killed command of release 0.4.0 may have left its ban.
         return (("constraint", "delete", ban),) if has_id(root, ban) else ()
     if is_warm:

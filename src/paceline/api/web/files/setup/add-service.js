@@ -135,6 +135,7 @@ function changeForm({ options, changeable }, { name, options: present }) {
   const none = {
     "more-addresses": "none",
     warm: "no",
+    stateless: "no",
     nodes: members.map((each) => each.name).join(","),
   };
   return commandForm({

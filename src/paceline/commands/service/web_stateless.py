@@ -1,0 +1,145 @@
+"""The option `--stateless` of a web service: its addresses move without fencing (ADR 26).
+
+The mark on the group is the only state. `model.stateless` says when it counts.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+from ipaddress import ip_interface
+
+from paceline.cib.parse.document import read_configuration
+from paceline.commands.peers.checks import read_facts
+from paceline.commands.request.contract import Request
+from paceline.commands.request.questions import ask_yes_no
+from paceline.commands.service.addresses import find_interface
+from paceline.commands.service.lookup import narrow_job
+from paceline.commands.service.recipe import Job, Option, OptionType, Words, addresses_in
+from paceline.model.corosync.platforms import CLOUDS
+from paceline.model.errors import refusal
+from paceline.model.resource_tree import with_inner
+from paceline.model.stateless import STATELESS, is_marked, why_not_stateless
+from paceline.ports.host_calls import InspectHost, RunProgram
+
+OPTION = Option(
+    name="stateless",
+    label="Move the address without waiting for fencing",
+    help="Move the address of a lost node in about 1 s, without waiting for fencing; two nodes can "
+    "then hold it after a pause or a network split. It implies --warm",
+    type=OptionType.SWITCH,
+)
+LEVEL_MIN = 6
+"""The feature level from which all members probe an address before they start it."""
+_CANNOT = "cannot-be-stateless"
+_QUESTION = (
+    "Move the address of a lost node in about 1 s, without waiting for fencing, although two nodes "
+    "can then hold it after a pause or a network split?"
+)
+_GATEWAY = re.compile(r"\bvia (?:inet6? )?\S+ dev (\S+)")
+
+
+def refuse_for_kind(request: Request, kind: str) -> None:
+    """Raise InvalidRequestError if the option is given for a service that is not `web`."""
+    if kind != "web" and request.has(OPTION.name):
+        raise refusal(
+            _CANNOT,
+            f"--stateless is only for web services: a service of the kind '{kind}' can have data, "
+            "and only fencing makes sure that a lost node no longer writes to it",
+            advice="  Repeat the command without --stateless.",
+        )
+
+
+def with_warm(job: Job) -> Job:
+    """Return the job with the `--warm` that a stateless service implies."""
+    if not job.answers[OPTION.name] or job.answers["warm"]:
+        return job
+    if job.request.has("warm") and job.request.has(OPTION.name):
+        message = "--stateless needs the server on all nodes, so it cannot be used with --warm=no"
+        job.error(_CANNOT, message, "Leave out one of the two options.")
+    elif job.request.has("warm"):
+        command = f"{job.request.program} service update {job.name} --stateless=no --warm=no"
+        message = f"service '{job.name}' is stateless, so its server must run on all nodes"
+        job.error(_CANNOT, message, f"To end both: {command}")
+    return narrow_job(job, job.name, {**job.answers, "warm": "yes"})
+
+
+def choose(job: Job, *, is_warm: bool) -> bool:
+    """Say whether the service is stateless. On a terminal a new warm one is offered that."""
+    request = job.request
+    if request.has(OPTION.name):
+        is_chosen = bool(job.answers[OPTION.name])
+        for why, advice in _obstacles(job) if is_chosen else ():
+            job.error(_CANNOT, f"service '{job.name}' cannot be stateless: {why}", advice)
+    elif job.is_configured:
+        return bool(job.answers[OPTION.name])
+    else:
+        may_ask = is_warm and request.is_terminal and not any(_obstacles(job))
+        is_chosen = may_ask and ask_yes_no(request, OPTION.name, _QUESTION, default=False)
+    if is_chosen:
+        _warn_without_gateway(job)
+    return is_chosen
+
+
+def _obstacles(job: Job) -> Iterator[tuple[str, str]]:
+    """Yield what rules it out on these nodes, each with the next step."""
+    if int(job.ports.daemon.internals().values.get("feature-level", LEVEL_MIN)) < LEVEL_MIN:
+        yield (
+            "a node runs a release before 0.5.0, which starts an address without a probe",
+            f"Upgrade all nodes first. To see their releases: {job.request.program} upgrade status",
+        )
+    facts = read_facts(job.request, job.ports.open_peers(), job.nodes)
+    if node := next((name for name, each in facts.items() if each.platform in CLOUDS), ""):
+        yield (
+            f"{node} runs on {CLOUDS[facts[node].platform].name}, whose network does not show "
+            "whether an address is in use",
+            "Repeat the command with --warm in place of --stateless.",
+        )
+
+
+def _warn_without_gateway(job: Job) -> None:
+    hosts = job.inspect(InspectHost(with_network=True))
+    for text in addresses_in(job.answers):
+        address, lacking = ip_interface(text).ip, []
+        routes = RunProgram(argv=("ip", f"-{address.version}", "route", "show", "table", "all"))
+        for node, host in hosts.items():
+            shown = job.hosts.query(node, routes)
+            if not shown.status and find_interface(text, host)[0] not in _GATEWAY.findall(
+                shown.out
+            ):
+                lacking.append(node)
+        if lacking:
+            job.request.findings.warn(
+                "no-gateway",
+                f"the network of {address} has no gateway on {', '.join(lacking)}. A node there "
+                "can check only its carrier: if it is cut off behind its switch port, it takes the "
+                "address too, although no client reaches it.",
+            )
+
+
+def mark(job: Job, *, is_stateless: bool) -> Words:
+    """Return the command that sets or removes the mark."""
+    return ("resource", "meta", job.name, f"{STATELESS}={'true' * is_stateless}")
+
+
+def switch(job: Job) -> Sequence[Words]:
+    """Return the command that marks a configured service as the option asks, if it is needed."""
+    resources = with_inner(read_configuration(job.ports.cib.read().document).resources)
+    has_mark = any(is_marked(each) for each in resources if each.id == job.name)
+    is_wanted = bool(job.answers[OPTION.name])
+    is_needed = job.request.has(OPTION.name) and has_mark != is_wanted
+    return (mark(job, is_stateless=is_wanted),) if is_needed else ()
+
+
+def check_result(job: Job, document: bytes) -> None:
+    """Raise InvalidRequestError if this command asks for a mark that would not count."""
+    if job.is_configured and not job.request.has(OPTION.name):
+        return
+    configuration = read_configuration(document)
+    for group in (each for each in with_inner(configuration.resources) if each.id == job.name):
+        if is_marked(group) and (why := why_not_stateless(configuration, group)):
+            raise refusal(
+                _CANNOT,
+                f"service '{job.name}' cannot be stateless: {why}. Only addresses that nothing "
+                "else depends on can move without fencing",
+                advice="  Change that, or use --warm in place of --stateless.\n"
+                "  To see the resources and constraints: pcs config",
+            )
