@@ -5,6 +5,7 @@ from contextlib import contextmanager
 import pytest
 from calm_cluster import calm_cluster
 
+from paceline.replica.member.copy_limits import read_limits
 from paceline.sim.client_network import GATEWAY
 from paceline.sim.faults import Fault
 
@@ -211,3 +212,12 @@ def test_start_fails_with_the_reason_if_a_foreign_host_has_the_address():
         cluster.change("pcs resource enable v")
         assert cluster.nodes_of("v1") == []
         assert f"{ADDRESS} cannot start here: another host answers" in cluster.do("pcs status")
+
+
+def test_interlock_makes_no_exception_for_an_address_that_something_depends_on():
+    with web() as cluster:
+        replica = cluster.machine("node1").daemon.replica
+        assert read_limits(replica.configuration).stateless == ("v1", "v2")
+        cluster.do("pcs constraint order v then data")
+        limits = read_limits(replica.configuration)
+        assert (limits.stateless, limits.allowance_of("v1").needs_fencing) == ((), True)

@@ -14,13 +14,19 @@ from paceline.cib.parse.attributes import number_or
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import Element, parse_cib
 from paceline.model.activation import Activation
-from paceline.model.configuration import AttributeSet, Bundle, Clone, Group, Primitive
+from paceline.model.configuration import (
+    AttributeSet,
+    Bundle,
+    Clone,
+    Configuration,
+    Group,
+    Primitive,
+)
 from paceline.model.errors import InvalidRequestError
 from paceline.model.identifiers import base_name
 from paceline.model.plan import Agent
-from paceline.model.resource_tree import primitives_in
 from paceline.model.service_identity import Service, fingerprint_of, is_redefined
-from paceline.model.stateless import ADDRESS_AGENT, STATELESS, is_marked
+from paceline.model.stateless import STATELESS, find_stateless
 from paceline.replica.log.interlock import Allowance, Limits
 from paceline.replica.member.side_by_side import find_news
 
@@ -156,7 +162,8 @@ def read_limits(document: bytes) -> Limits:
         return Limits()
     if b"id-ref" not in document:
         # This runs in the daemon's loop, and reading a thousand plain resources takes 50 ms.
-        for plain in root.xpath(f"{_PLAIN_RESOURCES} | configuration/constraints"):  # type: ignore[union-attr]  # this XPath selects elements
+        unread = "" if STATELESS.encode() in document else " | configuration/constraints"
+        for plain in root.xpath(_PLAIN_RESOURCES + unread):  # type: ignore[union-attr]  # this XPath selects elements
             plain.getparent().remove(plain)  # type: ignore[union-attr,arg-type]  # as above
     configuration = read_configuration(root)
     defaults = configuration.resource_defaults
@@ -182,10 +189,7 @@ def read_limits(document: bytes) -> Limits:
                     replicas = resource.replicas or resource.promoted_max or 1
                     promoted = max(1, resource.promoted_max)
                     by_name.update(_allowances(resource.child, outer, replicas, promoted))
-    marked = (
-        x for x in configuration.resources if isinstance(x, Primitive | Group) and is_marked(x)
-    )
-    stateless = tuple(each.id for each in primitives_in(marked) if each.agent == ADDRESS_AGENT)
+    stateless = _read_stateless(configuration)
     by_name.update(dict.fromkeys(stateless, Allowance(needs_fencing=False)))
     return Limits(
         stateless=stateless,
@@ -193,6 +197,14 @@ def read_limits(document: bytes) -> Limits:
         by_name={name: each for name, each in by_name.items() if each != default},
         by_prefix={prefix: each for prefix, each in by_prefix.items() if each != default},
     )
+
+
+def _read_stateless(configuration: Configuration) -> tuple[str, ...]:
+    """Return the stateless addresses. A constraint with a lifetime may not be in force."""
+    passing = dict(configuration.lifetimes)
+    lasting = tuple(each for each in configuration.constraints if each.id not in passing)
+    found = find_stateless(replace(configuration, constraints=lasting))
+    return tuple(name for addresses in found.values() for name in addresses)
 
 
 def _allowances(

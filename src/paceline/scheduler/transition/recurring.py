@@ -124,7 +124,8 @@ def _monitor_active(
         action.require("not running yet")
     elif (rsc.id, node.name, entry.entry_id) in expired:
         action.require(FAKE_RESCHEDULE)
-    if rsc.multiple_active == "stop_unexpected" and len(rsc.running_on) > 1:
+    is_doubled = len(rsc.running_on) > 1 and not rsc.stateless_address
+    if rsc.multiple_active == "stop_unexpected" and is_doubled:
         # The stops elsewhere may have hurt it: look again.
         action.require("unexpected activity elsewhere")
         for stop in rsc.actions_of("stop"):
