@@ -300,6 +300,9 @@ def test_more_seeds_pass():
         pytest.param(80298, id="port blocked on three warm nodes"),
         pytest.param(83466, id="port rejected just after one slow answer"),
         pytest.param(84854, id="lost route beside a standby whose port is rejected"),
+        pytest.param(91270, id="server answers between two freezes"),
+        pytest.param(91451, id="another node decides after a port was closed"),
+        pytest.param(91831, id="witness returns while load is shed"),
     ],
 )
 def test_seed_that_found_a_wrong_decision_passes(seed):

@@ -115,6 +115,8 @@ class Decision(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The node that it leaves may abort its connections, because no standby needs them."""
     had_route: bool = False
     """The service has had a default route, so a holder without one has lost it."""
+    has_served: bool = False
+    """The server has passed its checks since its last start, so a closed port is no slow start."""
     home: str = ""
     trouble: Condition | None = None
     tried: tuple[str, ...] = ()

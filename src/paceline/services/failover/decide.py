@@ -75,8 +75,9 @@ def recall(evidence: Evidence, last: Decision | None, now_ms: int) -> Memory:
     if last is not None and last.state in (State.LEAVING, State.MOVING):
         move = Move(decision=last, marks=marks, decided_ms=now_ms, active_ms=now_ms)
     stay = Stay()
-    if last is not None and last.had_route:
-        stay = Stay(holder=last.holder, excused_ms=now_ms, had_route=True)
+    if last is not None:
+        stay = Stay(holder=last.holder, condition_ms=now_ms, excused_ms=now_ms)
+        stay = replace(stay, had_route=last.had_route, has_served=last.has_served)
     return Memory(
         stay=stay,
         search=search,
@@ -297,7 +298,8 @@ def _leave(
 
 def _explain(memory: Memory, decision: Decision, now_ms: int) -> Decision:
     """Add what the active node and the next deciding node need to know."""
-    decision = structs.replace(decision, had_route=memory.stay.had_route)
+    stay = memory.stay
+    decision = structs.replace(decision, had_route=stay.had_route, has_served=stay.has_served)
     if (move := memory.move) and move.handover and decision.condition is not Condition.NO_ROUTE:
         may_abort = not move.handover.needs_stream(now_ms - move.decided_ms)
         decision = structs.replace(decision, may_abort=may_abort)

@@ -133,9 +133,11 @@ def _while_connected(seen: Sighting, link: Link) -> Sighting:
     """Timeouts from before a witness has got its network back say nothing about the server."""
     hears_address = link.hearing is not None and link.hearing.address
     back_ms = link.streak.first_ms if link.streak and hears_address else link.carrier_changed_ms
-    if back_ms is None or back_ms <= seen.changed_ms:
+    if back_ms is None or back_ms <= seen.streak.first_ms:
         return seen
-    return structs.replace(seen, changed_after_ms=back_ms - seen.streak.first_ms)
+    first_ms, changed_ms = sorted((back_ms, seen.changed_ms))
+    streak = _not_before(seen.streak, first_ms)
+    return structs.replace(seen, streak=streak, changed_after_ms=changed_ms - first_ms)
 
 
 def _qualify(evidence: Evidence, condition: Condition, seen: Sighting) -> Finding:

@@ -205,10 +205,16 @@ class Judge:
         return LONG_TRIAL_MS if is_deaf or is_again else TRIAL_MS + load_ms
 
     def _load_ms(self, at_ms: int, until_ms: int) -> int:
-        """Requests that pile up behind a hung backend look like load too."""
+        """A hung backend with many requests looks like load, as does a server that stalls twice."""
         kinds = (*SPIKES, Kind.STUCK) if self._layout.is_busy else SPIKES
         recent = self._between(at_ms - LOAD_MEMORY_MS, until_ms)
-        return LOAD_MS if any(x.kind in kinds for each in recent for x in each.troubles) else 0
+        is_stalling = any(
+            x.kind is Kind.FROZEN and x.until_ms <= at_ms
+            for each in self._between(at_ms - NOTICE_MS, at_ms)
+            for x in each.troubles
+        )
+        is_loaded = any(x.kind in kinds for each in recent for x in each.troubles)
+        return LOAD_MS if is_loaded or is_stalling else 0
 
     def _wait_ms(self, node: str, at_ms: int, until_ms: int) -> int:
         """Return how long clients may have to wait for a node that could serve them."""
