@@ -28,7 +28,7 @@ LOG = logging.getLogger("paceline.api")
 
 LOOK_S = 2.0
 PAUSE_S_MIN = 8.0
-"""Between two examinations, however often the cluster changes."""
+"""Between two examinations for changes of the cluster, and between two for changed routes."""
 ANSWER_S_MAX = 60.0
 """After this long, as on a file system that hangs, the last results no longer count."""
 
@@ -57,20 +57,23 @@ class ReadinessWatch:
         """Watch for ever. After the last service has gone, its results are removed."""
         seen = examined = ""
         examined_s, had_work, situation = -PAUSE_S_MIN, False, object()
-        routes = count_default_routes()
+        routes, rerouted_s = count_default_routes(), -PAUSE_S_MIN
         while True:
             time.sleep(LOOK_S)
             has_work = work.exists()
             before, seen = seen, watch(self._daemon, "", 0) if has_work or had_work else ""
             waited_s = time.monotonic() - examined_s
             has_settled = seen == before != examined and waited_s >= PAUSE_S_MIN
-            is_rerouted = has_work and waited_s >= PAUSE_S_MIN and routes != count_default_routes()
+            # Clients wait for this result, so only a route that flaps has to pause.
+            may_reroute = has_work and time.monotonic() - rerouted_s >= PAUSE_S_MIN
+            is_rerouted = may_reroute and routes != count_default_routes()
             is_due = waited_s >= INTERVAL_MS / 1000 or is_rerouted
             if seen and (has_settled or is_due):
                 examined, earlier, situation = seen, situation, self._situation()
                 if is_due or situation != earlier:
                     examined_s, had_work = time.monotonic(), has_work
                     routes = count_default_routes()
+                    rerouted_s = examined_s if is_rerouted else rerouted_s
                     self._examine_in_time()
 
     def _situation(self) -> object:
