@@ -235,6 +235,7 @@ class AgentHost:
         """Return the trouble that the state of the application causes."""
         home = self._services.homes.get(base_name(action.resource))
         if home is not None and dict(action.parameters).get("home") != home:
+            self._services.on_missing_application(action, self._node, home)
             return "missing"
         return "drain" if action.task == "stop" and self._services.are_stops_slow else ""
 
@@ -282,9 +283,6 @@ class AgentHost:
         on_end, action = run.on_end, run.operation.action
         if trouble in FAILURES:
             self._services.on_failure(action, self._node)
-        elif trouble == "missing":
-            home = self._services.homes.get(base_name(action.resource), "")
-            self._services.on_missing_application(action, self._node, home)
         if rc == OCF_ERROR or trouble == "missing":
             self._services.note_failure(action.resource, self._node, action.task)
         outcome = OperationOutcome.TIMED_OUT if is_hung else OperationOutcome.DONE

@@ -23,7 +23,7 @@ from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.status import NodeStatus
 from paceline.replica.effects import Effect, ExecuteFence
 from paceline.replica.events import EngineLost, Event, OperationFinished, Submitted
-from paceline.replica.requests import FenceNode, SetAttributes
+from paceline.replica.requests import ClearHistory, FenceNode, SetAttributes
 from paceline.sim.clock import MS, Clock
 from paceline.sim.copy_judge import FENCE_DEVICE
 from paceline.sim.daemon import Daemon
@@ -152,6 +152,8 @@ class HarmJudge:
         """Until when there was a reason to fence each node; it may lie in the future."""
         self._failed_stops: dict[NodeName, int] = {}
         """The boot in which a stop failed. That is a reason until the node boots again."""
+        self._refreshed_homes: set[str] = set()
+        """The places of upgraded applications that existed when a refresh was requested."""
         self._incomplete_since_ms: int | None = None
         """Since when some daemon has been away all the time."""
         self._starved_us = -1
@@ -197,16 +199,20 @@ class HarmJudge:
             self._failed_stops[node] = next((m.boots for m in self._machines if m.name == node), 0)
 
     def _saw_missing_application(self, action: PlannedAction, node: NodeName, home: str) -> None:
-        """An agent was run with another `home` than the real one: did the configuration say so?"""
-        for rulebook in self._ledger.of_action(node, action).rulebooks:
-            if rulebook.parameters_of(action.resource).get("home") != home:
-                self._saw_failure(action, node)
+        """Excuse a wrong `home` if the configuration has it, or no refresh has ended its use."""
+        rulebooks = self._ledger.of_action(node, action).rulebooks
+        if home not in self._refreshed_homes or any(
+            each.parameters_of(action.resource).get("home") != home for each in rulebooks
+        ):
+            self._saw_failure(action, node)
 
     def saw_event(self, machine: Machine, event: Event, effects: tuple[Effect, ...]) -> None:
         """Note an administrator's request, and check each request to a fence device."""
         if isinstance(event, Submitted) and not self._repeats_a_score(event):
             request = event.request
             self._note([request.target] if isinstance(request, FenceNode) else ())
+            if isinstance(request, ClearHistory) and not request.only_failed:
+                self._refreshed_homes.update(self._services.homes.values())
         elif isinstance(event, EngineLost):
             self._note([machine.name])
         elif isinstance(event, OperationFinished) and event.result.entry.interval_ms:

@@ -91,7 +91,7 @@ class Services:
         self.on_missing_application: Callable[[PlannedAction, NodeName, str], None] = (
             lambda action, node, home: None
         )
-        """Called, with the real one, when an agent was given a `home` that does not exist."""
+        """Called, with the real one, when an agent begins with a `home` that does not exist."""
         self.homes: dict[str, str] = {}
         """By primitive: where its application is since an upgrade removed the old version."""
         self.alike: set[str] = set()
