@@ -1,0 +1,84 @@
+"""A node counts as silent when none of its links has received anything for long enough."""
+
+from paceline.adapters.corosync.link_silence import PING_MARGIN_MS, RENEW_MS, LinkSilence
+from paceline.model.address_probe import SILENT_MS_MIN
+from paceline.model.corosync.ring_record import LinkSeen
+
+LOOK_MS = 100
+
+
+class Ring:
+    """A Corosync with two links to node 2, and one to node 3."""
+
+    def __init__(self, ping_ms=200):
+        self.now_ms, self.ping_ms, self.reports = 0, ping_ms, []
+        self.packets = {(2, 0): 0, (2, 1): 0, (3, 0): 0}
+        self.silence = LinkSilence(lambda: self.now_ms, lambda x: self.reports.append(x.silent))
+        self.silence.node_ids = (2,)
+        self.go(LOOK_MS)
+
+    def go(self, duration_ms, *, dead=()):
+        for _ in range(duration_ms // LOOK_MS):
+            self.now_ms += LOOK_MS
+            for link in self.packets.keys() - set(dead):
+                self.packets[link] += 1
+            self.silence.look(self)
+
+    def links(self):
+        return tuple(LinkSeen(node_id=node, link=link, pongs=1) for node, link in self.packets)
+
+    def timer_ms(self, name):
+        return self.ping_ms
+
+    def packets_received(self, link):
+        return lambda: self.packets[link.node_id, link.link]
+
+
+BOTH = ((2, 0), (2, 1))
+
+
+def test_silence_is_reported_once_with_its_beginning_and_ends_with_a_packet():
+    ring = Ring()
+    ring.go(SILENT_MS_MIN - LOOK_MS, dead=BOTH)
+    assert ring.reports == []
+    ring.go(LOOK_MS, dead=BOTH)
+    assert ring.reports == [((2, LOOK_MS),)]
+    ring.go(2 * RENEW_MS, dead=BOTH)
+    ring.go(LOOK_MS)
+    assert ring.reports == [((2, LOOK_MS),), ()]
+
+
+def test_one_dead_link_and_a_node_that_is_not_watched_do_not_count():
+    ring = Ring()
+    ring.go(2000, dead=((2, 0), (3, 0)))
+    assert ring.reports == []
+
+
+def test_slow_pings_lengthen_the_wait():
+    ring = Ring(ping_ms=750)
+    ring.go(750 + PING_MARGIN_MS - LOOK_MS, dead=BOTH)
+    assert ring.reports == []
+    ring.go(LOOK_MS, dead=BOTH)
+    assert len(ring.reports) == 1
+
+
+def test_node_without_known_links_is_never_silent():
+    ring = Ring()
+    ring.silence.node_ids = (4,)
+    ring.go(2000)
+    assert ring.reports == []
+
+
+def test_new_link_counts_after_the_renewal():
+    ring = Ring()
+    ring.packets[2, 2] = 0
+    ring.go(RENEW_MS)
+    ring.go(2000, dead=BOTH)
+    assert ring.reports == []
+
+
+def test_silence_ends_with_the_connection_to_corosync():
+    ring = Ring()
+    ring.go(1000, dead=BOTH)
+    ring.silence.forget()
+    assert ring.reports[-1] == ()

@@ -1,0 +1,109 @@
+"""Probes and announcements of stateless addresses, with the real kernel in network namespaces."""
+
+import asyncio
+
+import pytest
+from tests.harness.namespaces import hosts
+
+from paceline.adapters.host import address_probes
+from paceline.adapters.host.address_probes import AddressProbes
+from paceline.model.address_probe import AddressProbe, Obstacle
+
+pytestmark = pytest.mark.lab
+
+
+class Network:
+    """Two hosts at the ends of one cable. Threads inherit the namespace of their creator."""
+
+    def __init__(self, make_host, prefix, length):
+        self.make_host, self.node, self.other = make_host, make_host(), make_host()
+        self.address, self.gateway, self.length = f"{prefix}30", f"{prefix}1", length
+        self.other.connect("eth0", self.node)
+        self.give(self.node, f"{prefix}31")
+        self.give(self.other, f"{prefix}32")
+
+    def give(self, host, address, device="eth0"):
+        host.run(f"ip address add {address}/{self.length} dev {device}")
+
+    async def ask(self, host, *, has_rival=True, claim_ms=0, **more):
+        answers = asyncio.Queue()
+        self.probes = probes = AddressProbes(answers.put_nowait, asyncio.get_running_loop())
+        with host.entered():
+            probes.probe(AddressProbe(number=1, address=self.address, has_rival=has_rival, **more))
+        answer = await asyncio.wait_for(answers.get(), 20)
+        probes.claim(self.address, claim_ms)
+        return answer.obstacle
+
+    def probe(self, **more):
+        return asyncio.run(self.ask(self.node, **more))
+
+
+@pytest.fixture(params=[("198.51.100.", 24), ("fd00::", 64)], ids=["IPv4", "IPv6"])
+def net(request):
+    with hosts() as make_host:
+        yield Network(make_host, *request.param)
+
+
+def test_address_is_free_until_a_host_has_it(net):
+    assert net.probe() is Obstacle.NONE
+    net.give(net.other, net.address)
+    assert net.probe() is Obstacle.ANSWERED
+
+
+@pytest.mark.parametrize("setting", ["arp_ignore=1", "arp_ignore=2", "arp_filter=1", "rp_filter=1"])
+@pytest.mark.parametrize("net", [("198.51.100.", 32)], indirect=True, ids=["IPv4"])
+def test_holder_with_strict_arp_settings_answers(net, setting):
+    name, value = setting.split("=")
+    net.node.run("ip address add 198.51.100.33/24 dev eth0")
+    net.other.run(f"echo {value} >/proc/sys/net/ipv4/conf/all/{name}")
+    net.give(net.other, net.address)
+    assert net.probe() is Obstacle.ANSWERED
+
+
+def test_only_a_node_with_a_rival_needs_the_gateway(net):
+    net.node.run(f"ip route add default via {net.gateway}")
+    assert (net.probe(), net.probe(has_rival=False)) == (Obstacle.NO_GATEWAY, Obstacle.NONE)
+    net.give(net.other, net.gateway)
+    assert net.probe() is Obstacle.NONE
+
+
+def test_only_a_node_with_a_rival_needs_a_carrier(net):
+    net.other.run("ip link set eth0 down; ip link show eth0")
+    net.node.run("ip link show eth0")
+    assert (net.probe(), net.probe(has_rival=False)) == (Obstacle.CUT_OFF, Obstacle.NONE)
+
+
+@pytest.mark.parametrize("net", [("198.51.100.", 24)], indirect=True, ids=["IPv4"])
+def test_probe_gives_way_to_a_node_that_is_starting_the_address(net, monkeypatch):
+    monkeypatch.setattr(address_probes, "CLAIM_MS", 60_000)
+
+    async def story():
+        assert await net.ask(net.other, claim_ms=60_000) is Obstacle.NONE
+        first = net.probes
+        monkeypatch.setattr(address_probes, "REQUESTS", 200)  # The first may be slow to repeat.
+        try:
+            assert await net.ask(net.node) is Obstacle.CLAIMED
+        finally:
+            first.claim(net.address, 0)
+
+    asyncio.run(story())
+
+
+def test_announcement_replaces_the_hardware_address_that_a_client_knows(net, monkeypatch):
+    monkeypatch.setattr(address_probes, "ANNOUNCEMENT_PAUSES_S", (0.0,))
+    check_announcement(net)
+
+
+def check_announcement(net):
+    old = "02:00:00:00:00:09"
+    net.other.run(f"ip neighbor add {net.address} dev eth0 lladdr {old} nud stale")
+    net.node.run(f"ip address add {net.address} dev eth0")
+
+    async def story():
+        with net.node.entered():
+            AddressProbes(print, asyncio.get_running_loop()).announce(net.address)
+        async with asyncio.timeout(20):
+            while old in net.other.run("ip neighbor"):
+                await asyncio.sleep(0.05)
+
+    asyncio.run(story())
