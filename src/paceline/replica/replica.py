@@ -385,7 +385,7 @@ class Replica:
             self._fencing.go_on(is_quorate=is_quorate)
             yield from self._execution.release(is_quorate=is_quorate)
             self._successor.go_on(is_quorate=is_quorate)
-            self._execution.guard.announce()
+            self._execution.guard.announce(self._settings)
 
     # Entries, and what they meant
 

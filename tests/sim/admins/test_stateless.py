@@ -114,6 +114,17 @@ def test_holder_announces_itself_if_its_successor_died_before_the_log_heard_of_i
         assert (holders(cluster), clients_at(cluster)) == (["node1"], "node1")
 
 
+def test_old_holder_without_quorum_does_not_draw_the_clients_before_it_stops():
+    with web(3) as cluster:
+        cluster.world.devices.unplugged.add("node1")
+        cluster.machine("node1").freeze()
+        cluster.world.engine.cut([frozenset({1})])
+        cluster.wait(10)
+        cluster.machine("node1").thaw()
+        cluster.wait(15)
+        assert (holders(cluster), clients_at(cluster)) == (["node2"], "node2")
+
+
 def test_cut_links_never_give_two_holders_without_fencing():
     with web(2, "pcs property set stonith-enabled=false") as cluster:
         cluster.world.engine.cut([frozenset({1})])

@@ -19,6 +19,7 @@ from paceline.replica.log.apply_activations import is_lost, is_reachable
 from paceline.replica.log.log import Log
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.own_activations import OwnActivations
+from paceline.replica.member.settings import SettingsReader
 
 FRESH_MS = 300
 """How long an answer counts. It is less than `CLAIM_MS`, so that the claim has no gap."""
@@ -119,14 +120,17 @@ class AddressGuard:
         rank = sum(row.node_id < self._identity.node_id for row in self._state.nodes.values())
         return PAUSE_MS + rank * PAUSE_MS_PER_RANK
 
-    def announce(self) -> None:
+    def announce(self, settings: SettingsReader) -> None:
         """Announce this node's addresses if another node may have drawn their clients away.
 
         That node may have died before the log heard of it. So every new view and every fencing is a
         reason too. A rival that is still a member is waited for: the plan stops one of the two.
+        A node that is about to stop its addresses for lack of quorum must not draw the clients.
         """
         view, names = self._log.view, self._log.plans.limits.stateless
         if view is None or not names:
+            return
+        if not view.is_quorate and settings.read().no_quorum_policy not in ("ignore", "freeze"):
             return
         before, self._announced = self._announced, {}
         for record in (each for each in self._own.all() if each.resource in names):
