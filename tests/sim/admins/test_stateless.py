@@ -125,6 +125,17 @@ def test_old_holder_without_quorum_does_not_draw_the_clients_before_it_stops():
         assert (holders(cluster), clients_at(cluster)) == (["node2"], "node2")
 
 
+def test_new_daemon_announces_the_addresses_that_it_inherits():
+    with web() as cluster:
+        cluster.machine("node1").freeze()
+        cluster.wait(TAKEN_S)
+        unplug(cluster, "node2")
+        cluster.machine("node1").thaw()
+        cluster.machine("node1").kill_daemon()
+        cluster.wait(30)
+        assert (holders(cluster), clients_at(cluster)) == (["node1"], "node1")
+
+
 def test_cut_links_never_give_two_holders_without_fencing():
     with web(2, "pcs property set stonith-enabled=false") as cluster:
         cluster.world.engine.cut([frozenset({1})])

@@ -45,8 +45,9 @@ class AddressGuard:
         self._outlet, self._own = outlet, own
         self._questions: dict[str, _Question] = {}
         self._probes = 0
-        self._announced: dict[str, tuple[object, ...]] = {}
-        """By resource: the situation in which this node last knew itself the holder."""
+        self._announced: dict[str, tuple[object, ...]] = {x.resource: () for x in own.all()}
+        """By resource: the situation in which this node last knew itself the holder. That of an
+        earlier daemon is unknown, so its addresses are announced once."""
 
     def admits(self, start: PlannedAction, *, has_rival: bool) -> bool:
         """Say whether a start may begin, which it then must. If not, an event follows."""
