@@ -6,6 +6,7 @@ import pytest
 from calm_cluster import calm_cluster
 
 from paceline.replica.member.copy_limits import read_limits
+from paceline.sim.agents import Trouble
 from paceline.sim.client_network import GATEWAY
 from paceline.sim.faults import Fault
 
@@ -134,6 +135,22 @@ def test_new_daemon_announces_the_addresses_that_it_inherits():
         cluster.machine("node1").kill_daemon()
         cluster.wait(30)
         assert (holders(cluster), clients_at(cluster)) == (["node1"], "node1")
+
+
+def test_failed_takeover_does_not_ban_the_successor():
+    """An IPv6 address fails its duplicate address detection if a paused holder returns in time."""
+    with web() as cluster:
+        cluster.machine("node2").agents.troubles["v1", "start"] = Trouble("refuse", 1)
+        cluster.machine("node1").freeze()
+        cluster.wait(2)
+        cluster.machine("node1").thaw()
+        cluster.wait(10)
+        (holder,) = holders(cluster)
+        assert (clients_at(cluster), notes(cluster, "takeover-failed")) == (holder, ["node2"])
+        if holder == "node1":
+            unplug(cluster)
+            cluster.wait(TAKEN_S)
+        assert holders(cluster) == ["node2"]
 
 
 def test_cut_links_never_give_two_holders_without_fencing():
