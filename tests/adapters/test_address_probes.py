@@ -89,12 +89,23 @@ def test_probe_gives_way_to_a_node_that_is_starting_the_address(net, monkeypatch
     asyncio.run(story())
 
 
-def test_announcement_replaces_the_hardware_address_that_a_client_knows(net, monkeypatch):
+def test_probe_asks_on_the_configured_interface_and_not_on_another_in_the_network(net):
+    net.node.run("ip address flush dev eth0 scope global; ip link set eth0 down")
+    net.node.run("ip link set eth0 name eth1; ip link set eth1 up; ip link show eth1")
+    net.other.run("ip link show eth0")
+    net.make_host().connect("eth0", net.node)
+    net.give(net.node, net.gateway)
+    assert net.probe(interface="eth1") is Obstacle.NONE
+    net.give(net.other, net.address)
+    assert net.probe(interface="eth1") is Obstacle.ANSWERED
+    assert net.probe(interface="eth9") is Obstacle.CUT_OFF
+
+
+@pytest.mark.parametrize("is_in_own_network", [True, False])
+def test_announcement_replaces_the_mac_that_a_client_knows(net, monkeypatch, is_in_own_network):
     monkeypatch.setattr(address_probes, "ANNOUNCEMENT_PAUSES_S", (0.0,))
-    check_announcement(net)
-
-
-def check_announcement(net):
+    if not is_in_own_network:
+        net.node.run("ip address flush dev eth0 scope global")
     old = "02:00:00:00:00:09"
     net.other.run(f"ip neighbor add {net.address} dev eth0 lladdr {old} nud stale")
     net.node.run(f"ip address add {net.address} dev eth0")

@@ -30,8 +30,10 @@ class AddressProbe(Struct, frozen=True, gc=False, kw_only=True):
     """One probe. `has_rival`: another node may hold the address, so silence alone proves nothing.
 
     This node must then also have a carrier, and reach the gateway if the network has one.
+    `interface` is the one that the address is configured for, if any.
     """
 
     number: int
     address: str
     has_rival: bool
+    interface: str = ""

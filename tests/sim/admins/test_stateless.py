@@ -244,6 +244,15 @@ def test_successor_does_not_act_after_the_token_timeout():
         assert notes(cluster, "address-taken-over") == []
 
 
+def test_probe_names_the_configured_interface(monkeypatch):
+    with web() as cluster:
+        network, asked = cluster.world.network, set()
+        probe = network.probe
+        monkeypatch.setattr(network, "probe", lambda *x: asked.add(x[1].interface) or probe(*x))
+        cluster.change("pcs resource update v1 nic=eth1:web --force")
+        assert asked == {"eth1"}
+
+
 def test_start_fails_with_the_reason_if_a_foreign_host_has_the_address():
     with web() as cluster:
         cluster.change("pcs resource disable v")

@@ -5,6 +5,7 @@ agent adds the address (duplicate address detection).
 """
 
 import asyncio
+import socket
 import threading
 import time
 from collections.abc import Callable
@@ -50,7 +51,8 @@ class AddressProbes:
     def _probe(self, probe: AddressProbe) -> None:
         address, is_answered = ip_address(probe.address), False
         with suppress(OSError):
-            place = find_place(address, self._virtual)
+            index = socket.if_nametoindex(probe.interface) if probe.interface else 0
+            place = find_place(address, self._virtual, index=index)
             if place is not None and address in place.local:
                 self._answer(probe, Obstacle.NONE)
                 return
@@ -67,7 +69,7 @@ class AddressProbes:
 
     def _keep_claiming(self, link: Solicitor, address: Address) -> None:
         while address.version == 4 and time.monotonic() < self._claimed_until_s[address]:
-            if _is_local(address):
+            if _find_holding_device(address):
                 return
             link.ask(address, NO_SENDER)
             time.sleep(REQUEST_GAP_MS / 1000)
@@ -102,15 +104,17 @@ def _listen(
     return Obstacle.NO_GATEWAY if gateways else Obstacle.NONE, b""
 
 
-def _is_local(address: Address) -> bool:
-    return any(each.address == address for each in tables.read_addresses(address.version))
+def _find_holding_device(address: Address) -> int:
+    """Return the index of the interface that has the address; 0 if none has."""
+    local = tables.read_addresses(address.version)
+    return next((each.device for each in local if each.address == address), 0)
 
 
 def _announce(address: Address) -> None:
     for pause_s in ANNOUNCEMENT_PAUSES_S:
         time.sleep(pause_s)
         with suppress(OSError):
-            place = find_place(address, frozenset({address}))
+            place = find_place(address, frozenset({address}), index=_find_holding_device(address))
             if place is not None and address in place.local:
                 with closing(Solicitor(place.device, address.version)) as link:
                     link.announce(address)

@@ -5,7 +5,7 @@ import time
 from collections.abc import Iterator, Mapping, Sequence, Set
 from contextlib import closing, suppress
 from dataclasses import dataclass
-from ipaddress import IPv4Address
+from ipaddress import IPv4Address, ip_network
 
 from paceline.adapters.host import network_tables as tables
 from paceline.adapters.host.network_tables import Address, Device, LocalAddress, Network
@@ -241,10 +241,22 @@ class Neighbors:
         return hearing
 
 
-def find_place(address: Address, virtual: Set[Address]) -> Place | None:
-    """Return where this machine is connected to an address's network. Raises OSError."""
+def find_place(address: Address, virtual: Set[Address], *, index: int = 0) -> Place | None:
+    """Return where this machine is connected to an address's network. Raises OSError.
+
+    `index` names the interface, which then needs no address of its own in that network.
+    """
     local = tables.read_addresses(address.version)
     near = [x for x in local if address in x.network and x.network.num_addresses > 1]
+    if index:
+        alone = LocalAddress(
+            address=address,
+            network=ip_network(address),
+            device=index,
+            is_global=True,
+            is_preferred=False,
+        )
+        near = [each for each in near if each.device == index] or [alone]
     devices = {index: tables.read_device(index) for index in {x.device for x in near}}
     holding = {each.device for each in local if each.address == address}
     best = max(

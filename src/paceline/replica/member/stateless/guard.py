@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from paceline.model.address_probe import AddressProbe, Obstacle
+from paceline.model.health.node_report import interface_of
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import PlannedAction
 from paceline.replica.effects import AnnounceAddress, ClaimAddress, ProbeAddress
@@ -65,7 +66,10 @@ class AddressGuard:
             if question.answer.obstacle and age_ms < self._pause_ms():
                 return False
         self._probes += 1
-        probe = AddressProbe(number=self._probes, address=address, has_rival=has_rival)
+        interface = interface_of(dict(start.parameters).get("nic", ""))
+        probe = AddressProbe(
+            number=self._probes, address=address, has_rival=has_rival, interface=interface
+        )
         is_repeated = question is not None and question.probe.has_rival == has_rival
         since_ms = question.blocked_since_ms if question is not None and is_repeated else None
         self._questions[address] = _Question(probe=probe, blocked_since_ms=since_ms)
