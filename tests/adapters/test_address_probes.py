@@ -1,6 +1,7 @@
 """Probes and announcements of stateless addresses, with the real kernel in network namespaces."""
 
 import asyncio
+import threading
 
 import pytest
 from tests.harness.namespaces import hosts
@@ -87,6 +88,15 @@ def test_probe_gives_way_to_a_node_that_is_starting_the_address(net, monkeypatch
             first.claim(net.address, 0)
 
     asyncio.run(story())
+
+
+@pytest.mark.parametrize("net", [("198.51.100.", 24)], indirect=True, ids=["IPv4"])
+def test_probe_whose_thread_dies_is_answered(net, monkeypatch):
+    died = threading.Event()
+    monkeypatch.setattr(threading, "excepthook", lambda _: died.set())
+    monkeypatch.setattr(address_probes, "find_gateways", lambda *_: 1 / 0)
+    assert net.probe() is Obstacle.CUT_OFF
+    assert died.wait(20)
 
 
 def test_probe_asks_on_the_configured_interface_and_not_on_another_in_the_network(net):

@@ -50,13 +50,13 @@ class AddressProbes:
 
     def _probe(self, probe: AddressProbe) -> None:
         address, is_answered = ip_address(probe.address), False
-        with suppress(OSError):
+        try:
             index = socket.if_nametoindex(probe.interface) if probe.interface else 0
             place = find_place(address, self._virtual, index=index)
             if place is not None and address in place.local:
                 self._answer(probe, Obstacle.NONE)
-                return
-            if place is not None and place.device.has_carrier:
+                is_answered = True
+            elif place is not None and place.device.has_carrier:
                 with closing(Solicitor(place.device, address.version)) as link:
                     gateways = find_gateways(place, self._virtual) if probe.has_rival else []
                     obstacle, hardware = _listen(link, place, address, gateways)
@@ -64,8 +64,11 @@ class AddressProbes:
                     self._answer(probe, obstacle, hardware)
                     is_answered = True
                     self._keep_claiming(link, address)
-        if not is_answered:  # Without a rival, the agent reports what is wrong with the network.
-            self._answer(probe, Obstacle.CUT_OFF if probe.has_rival else Obstacle.NONE)
+        except OSError:
+            pass  # Without a rival, the agent reports what is wrong with the network.
+        finally:  # Without an answer, this daemon would never start the address again.
+            if not is_answered:
+                self._answer(probe, Obstacle.CUT_OFF if probe.has_rival else Obstacle.NONE)
 
     def _keep_claiming(self, link: Solicitor, address: Address) -> None:
         while address.version == 4 and time.monotonic() < self._claimed_until_s[address]:
