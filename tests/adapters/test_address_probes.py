@@ -5,6 +5,7 @@ import threading
 
 import pytest
 from tests.harness.namespaces import hosts
+from tests.harness.waiting import wait_until
 
 from paceline.adapters.host import address_probes
 from paceline.adapters.host.address_probes import AddressProbes
@@ -123,8 +124,6 @@ def test_announcement_replaces_the_mac_that_a_client_knows(net, monkeypatch, is_
     async def story():
         with net.node.entered():
             AddressProbes(print, asyncio.get_running_loop()).announce(net.address)
-        async with asyncio.timeout(20):
-            while old in net.other.run("ip neighbor"):
-                await asyncio.sleep(0.05)
 
     asyncio.run(story())
+    wait_until(lambda: old not in net.other.run("ip neighbor"), "the new MAC")
