@@ -83,9 +83,12 @@ def _why_not_address(primitive: Primitive) -> str:
         if given.get(name, "").lower() not in ("", "false", "no", "0"):
             return f"{primitive.id} sets {name}"
     try:
-        ip_address(given.get("ip", ""))
+        address = ip_address(given.get("ip", ""))
     except ValueError:
         return f"{primitive.id} has no valid address"
+    if address.version == 6 and is_true(given.get("nodad", "")):
+        # Only duplicate address detection keeps two nodes from adding it at the same moment.
+        return f"{primitive.id} sets nodad"
     return ""
 
 
