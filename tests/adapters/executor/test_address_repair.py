@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from tests.harness.namespaces import hosts
 
 from paceline.adapters.executor import address_repair
+from paceline.daemon.addresses import is_unanswered
 from paceline.model.plan import Agent
 
 pytestmark = pytest.mark.lab
@@ -18,7 +19,8 @@ AGENT = Agent(agent_class="ocf", provider="heartbeat", agent_type="IPaddr2")
 
 
 class Node:
-    def __init__(self, site, make_operation, host):
+    def __init__(self, site, make_operation, host, other):
+        self.other = other
         self.site, self.make, self.run = site, make_operation, host.run
         self.asked, self.allowed, self.restored = asyncio.Event(), asyncio.Queue(), asyncio.Queue()
 
@@ -39,7 +41,7 @@ class Node:
     async def holding(self, **monitor):
         self.executor = self.site.executor()
         policy = address_repair.RepairPolicy(
-            allows=self.allows, on_restored=self.restored.put_nowait
+            allows=self.allows, is_free=is_unanswered, on_restored=self.restored.put_nowait
         )
         following = asyncio.create_task(self.executor.addresses.follow(policy))
         self.execute("start")
@@ -62,10 +64,11 @@ class Node:
 def node(site, make_operation):
     site.folders.ocf_root.symlink_to("/usr/lib/ocf")
     with hosts() as make_host:
-        make_host().connect("eth0", host := make_host())
+        other, host = make_host(), make_host()
+        other.connect("eth0", host)
         host.run(ADD_OWN)
         with host.entered():
-            yield Node(site, make_operation, host)
+            yield Node(site, make_operation, host, other)
 
 
 def test_address_is_restored_at_once_and_fails_only_if_that_goes_on(node, monkeypatch):
@@ -82,6 +85,17 @@ def test_address_is_restored_at_once_and_fails_only_if_that_goes_on(node, monkey
         assert await node.results(1) == [7]
 
     node.play(story)
+
+
+def test_address_that_a_successor_has_taken_meanwhile_is_not_restored(node):
+    async def story():
+        node.allowed.put_nowait(True)
+        node.other.run(f"ip address add {ADDRESS}/24 dev eth0")
+        node.run(f"{FLUSH}; {ADD_OWN}")
+        assert await node.results(1) == [7]
+
+    node.play(story)
+    assert ADDRESS not in node.run("ip address")
 
 
 @pytest.mark.parametrize("task", ["stop", "monitor"])

@@ -6,7 +6,8 @@ address. Instead, the monitor runs at once, and runs the agent's `start` before 
 
 That cannot make a second copy. The cluster counts the address as active here from a successful
 monitor until it gets the result of another operation. The repair takes place within the monitor's
-turn, so any other operation comes after it, and one that is merely waiting prevents it.
+turn, so any other operation comes after it, and one that is merely waiting prevents it. Only a
+stateless address can be taken while it is missing here, so the policy asks the network for that.
 """
 
 import asyncio
@@ -23,6 +24,7 @@ from paceline.adapters.executor.virtual_ip import find_address
 from paceline.adapters.interfaces import Interface, InterfaceWatch, network_of
 from paceline.model.identifiers import ResourceId
 from paceline.model.operation import Operation
+from paceline.model.plan import PlannedAction
 from paceline.model.status import OperationOutcome
 
 NETWORK_S_MAX, LOOK_S = 3.0, 0.05
@@ -36,9 +38,13 @@ OnAnswer = Callable[[Answer], None]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RepairPolicy:
-    """Says whether an address may be restored now, and is told when it was."""
+    """Says whether an address may be restored now, and is told when it was.
+
+    `is_free` gets the monitor. It is asked last, when the node's network works again.
+    """
 
     allows: Callable[[ResourceId], Awaitable[bool]]
+    is_free: Callable[[PlannedAction], Awaitable[bool]]
     on_restored: Callable[[ResourceId], None]
 
 
@@ -138,7 +144,7 @@ class AddressRepair:
             if loop.time() - began_s > NETWORK_S_MAX:
                 return False
             await asyncio.sleep(LOOK_S)
-        if not is_wanted():
+        if not (is_wanted() and await policy.is_free(action) and is_wanted()):
             return False
         self._repaired_s.append((resource, began_s))
         started: asyncio.Future[Answer] = loop.create_future()
