@@ -5,7 +5,8 @@ from enum import StrEnum
 from msgspec import Struct
 
 REQUESTS, REQUEST_GAP_MS = 3, 70
-"""A probe sends so many requests, this far apart. ARP inspection on a switch allows 15 a second."""
+"""A probe sends so many requests, this far apart. That is just below the 15 a second that ARP
+inspection on a switch allows, but several addresses and the gateway add to it."""
 CLAIM_MS = 500
 """After a probe has found an address free, its requests go on for this long, and then for as long
 as the start takes. Another node's probe hears them, so two nodes never both find it free."""
