@@ -15,7 +15,7 @@ from paceline.model.plan import Agent
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
 from paceline.problems.finder import find_problems, known_from
-from paceline.replica.log.interlock import Allowance, find_refusal
+from paceline.replica.log.interlock import Allowance, Limits, allows_takeover, find_refusal
 from paceline.replica.member.copy_limits import read_limits
 from paceline.replica.requests import ClearHistory
 
@@ -220,3 +220,20 @@ def test_a_refusal_reaches_status_alerts_history_and_a_file_for_the_report(tmp_p
     again = real_scheduler(saved, (tmp_path / "cib.xml").read_bytes())
     assert {"reboot", "start"} <= {action.task for action in again.actions}
     assert all(b"hunter2" not in path.read_bytes() for path in tmp_path.iterdir())
+
+
+@pytest.mark.parametrize(
+    ("records", "stateless", "is_allowed"),
+    [
+        ([on("b")], ("R",), True),
+        ([on("b")], (), False),
+        ([], ("R",), False),
+        ([on("c")], ("R",), False),
+        ([on("b"), on("c")], ("R",), False),
+        ([on("b", interrupted="stop")], ("R",), False),
+        ([on("b", is_stranded=True)], ("R",), False),
+        ([on("b", parameters=(("ip", "old"),))], ("R",), False),
+    ],
+)
+def test_takeover_needs_the_silent_holder_to_have_the_only_record(records, stateless, is_allowed):
+    assert allows_takeover(on("a"), "b", records, Limits(stateless=stateless)) is is_allowed

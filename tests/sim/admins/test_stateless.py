@@ -5,6 +5,7 @@ from contextlib import contextmanager
 import pytest
 from calm_cluster import calm_cluster
 
+from paceline.replica.events import LinksChanged
 from paceline.replica.member.copy_limits import read_limits
 from paceline.sim.agents import Trouble
 from paceline.sim.client_network import GATEWAY
@@ -49,6 +50,13 @@ def unplug(cluster, node="node1"):
 
 def notes(cluster, code):
     return [node for _, node, text in cluster.world.trace.lines if text.startswith(f"{code}:")]
+
+
+def report_silence(cluster, since_ms=None):
+    """Tell node2 that node1 is silent, or heard again, while the ring goes on."""
+    daemon = cluster.machine("node2").daemon
+    silent = () if since_ms is None else ((1, daemon._around.boot_ms() - since_ms),)
+    daemon._post_local(LinksChanged(silent=silent))
 
 
 def most_holders(cluster, seconds):
@@ -237,10 +245,63 @@ def test_successor_that_would_have_no_quorum_stays_out():
 
 def test_successor_does_not_act_after_the_token_timeout():
     with web(3) as cluster:
-        cluster.world.engine.cut([frozenset({2})])
-        cluster.wait(1.2)
-        cluster.world.network.disconnect("node1", 600)
-        cluster.wait(0.6)
+        cluster.world.network.disconnect("node1", 5000)
+        for since_ms, expected in ((60_000, []), (500, ["node2", "node2"])):
+            report_silence(cluster, since_ms)
+            cluster.wait(0.4)
+            assert notes(cluster, "address-taken-over") == expected
+
+
+def test_change_withdraws_the_successor_before_the_next_plan_is_there():
+    with web(3) as cluster:
+        cluster.machine("node1").daemon.freeze()
+        cluster.do("pcs resource ban v node2", on="node2")
+        cluster.world.network.disconnect("node1", 1000)
+        report_silence(cluster, 500)
+        cluster.wait(0.4)
+        assert notes(cluster, "address-taken-over") == []
+
+
+def test_answer_of_a_probe_that_was_not_used_expires():
+    with web() as cluster:
+        cluster.world.network.disconnect("node1", 400)
+        report_silence(cluster, 500)
+        cluster.wait(0.1)
+        report_silence(cluster)
+        cluster.wait(2)
+        report_silence(cluster, 500)
+        cluster.wait(0.4)
+        assert notes(cluster, "address-taken-over") == []
+
+
+def test_address_stays_claimed_while_a_slow_agent_adds_it():
+    with web(2, "pcs property set stonith-enabled=false") as cluster:
+        cluster.change("pcs resource disable v")
+        cluster.machine("node1").agents.troubles["v1", "start"] = Trouble("linger", 1)
+        cluster.do("pcs resource enable v")
+        cluster.wait(1)
+        cluster.world.engine.cut([frozenset({1})])
+        assert (most_holders(cluster, 25), holders(cluster)) == (1, ["node1"])
+
+
+def test_lost_node_without_a_record_may_hold_the_address_too():
+    with web() as cluster:
+        cluster.change("pcs resource disable v")
+        cluster.world.network.disconnect(GATEWAY, 600_000)
+        unplug(cluster, "node2")
+        cluster.wait(10)
+        cluster.do("pcs resource enable v")
+        assert most_holders(cluster, 5) == 0
+
+
+def test_node_whose_server_is_still_starting_is_no_successor():
+    with web() as cluster:
+        cluster.change("pcs resource ban w-clone node2")
+        cluster.machine("node2").agents.troubles["w", "start"] = Trouble("linger", 1)
+        cluster.do("pcs resource clear w-clone")
+        cluster.wait(1)
+        unplug(cluster)
+        cluster.wait(TAKEN_S)
         assert notes(cluster, "address-taken-over") == []
 
 
