@@ -42,10 +42,10 @@ from paceline.replica.member.own_activations import OwnActivations
 from paceline.replica.member.remote_links import RemoteLinks
 from paceline.replica.member.remote_results import is_possible, report_deed
 from paceline.replica.member.results import (
-    RC_OK,
     report_cancelled,
     report_dropped,
     report_result,
+    report_takeover,
     unbegun_failure,
 )
 from paceline.replica.member.settings import SettingsReader
@@ -350,27 +350,13 @@ class Execution:
         if action.probed_address:
             self.guard.start_ended(action)
         if begun.taken_from:
-            report = self._as_takeover(report, begun, result.entry)
+            known = history.keys()
+            report, failure = report_takeover(report, result.entry, begun.taken_from, known)
+            if failure:
+                self._outlet.note("warning", "takeover-failed", failure)
         self._report(report, is_urgent=not (is_probe(action) and report.is_expected))
         if change is not None and change.step is HoldStep.TAKEN:
             self._report_inherited(self._inherited.find_on_remote(change))
-
-    def _as_takeover(self, report: Reported, begun: Begun, result: HistoryEntry) -> Reported:
-        """Return the report of a successor's start. A failure only has the address probed again.
-
-        It must not ban this node: an IPv6 address fails if a paused holder returns during its
-        duplicate address detection. A fault of this node shows again in the start of a plan.
-        """
-        if result.outcome is OperationOutcome.DONE and result.rc == RC_OK:
-            rows = tuple(replace(row, taken_from=begun.taken_from) for row in report.rows)
-            return replace(report, rows=rows, is_expected=False)
-        resource = begun.flight.action.resource
-        why = f" ({result.exit_reason})" if result.exit_reason else ""
-        message = f"could not take over {resource} from {begun.taken_from}: its start failed{why}"
-        self._outlet.note("warning", "takeover-failed", message)
-        history = self._log.state.history_of(self._identity.node)
-        forgets = tuple(key for key, _ in history.items() if key[0] == resource)
-        return replace(report, rows=(), forgets=forgets, failure=None, is_expected=False)
 
     def _report_inherited(self, reports: Iterable[Reported]) -> None:
         for report in reports:

@@ -4,6 +4,8 @@ The member that ran the operation decides this and sends it, so that the log nee
 its own (DESIGN 2).
 """
 
+from collections.abc import Iterable
+
 import msgspec
 
 from paceline.model.operation import Operation, OperationResult
@@ -85,6 +87,26 @@ def report_cancelled(flight: Flight) -> Reported:
 def report_dropped(flight: Flight) -> Reported:
     """Return the result of an action that was not begun."""
     return Reported(node=flight.action.node, ref=flight.ref, is_expected=False, was_begun=False)
+
+
+def report_takeover(
+    report: Reported, result: HistoryEntry, holder: str, known: Iterable[tuple[str, str]]
+) -> tuple[Reported, str]:
+    """Return the report of a successor's start, and a message if it has failed.
+
+    A failure only forgets the address's rows among the node's `known` ones, so it is probed again.
+    It must not ban the node: an IPv6 address fails if a paused holder returns during its duplicate
+    address detection. A fault of the node shows again in the start of a plan.
+    """
+    if result.outcome is OperationOutcome.DONE and result.rc == RC_OK:
+        rows = tuple(msgspec.structs.replace(row, taken_from=holder) for row in report.rows)
+        return msgspec.structs.replace(report, rows=rows, is_expected=False), ""
+    forgets = tuple(key for key in known if key[0] == result.resource)
+    why = f" ({result.exit_reason})" if result.exit_reason else ""
+    return (
+        msgspec.structs.replace(report, rows=(), forgets=forgets, failure=None, is_expected=False),
+        f"could not take over {result.resource} from {holder}: its start failed{why}",
+    )
 
 
 def unbegun_failure(operation: Operation, why: str, wall_ms: int) -> OperationResult:
