@@ -141,8 +141,17 @@ def test_new_daemon_announces_the_addresses_that_it_inherits():
         unplug(cluster, "node2")
         cluster.machine("node1").thaw()
         cluster.machine("node1").kill_daemon()
-        cluster.wait(30)
+        cluster.wait(15)
         assert (holders(cluster), clients_at(cluster)) == (["node1"], "node1")
+
+
+def test_clients_learn_of_a_move_that_they_have_missed():
+    with web() as cluster:
+        cluster.world.network.disconnect("node2", 10_000)
+        cluster.change("pcs node standby node1")
+        assert (holders(cluster), clients_at(cluster)) == (["node2"], "node1")
+        cluster.wait(30)
+        assert clients_at(cluster) == "node2"
 
 
 def test_failed_takeover_does_not_ban_the_successor():

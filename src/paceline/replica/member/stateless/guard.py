@@ -27,6 +27,8 @@ FRESH_MS = 300
 PAUSE_MS, PAUSE_MS_PER_RANK = 400, 300
 """The pause after an obstacle. It differs by node, so that two that have heard each other's
 requests do not meet again."""
+REFRESH_MS = 20_000
+"""How often a holder repeats its announcement. The clients miss one while its network is down."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -145,6 +147,12 @@ class AddressGuard:
             is_alone = not any(is_reachable(self._state, node) for node in others)
             if address and is_alone and before.get(record.resource, now) != now:
                 self._outlet.emit(AnnounceAddress(address=address))
+        if self._announced:
+            timer = Timer(name="announce addresses", owner=self._forget_announcements)
+            self._outlet.set_timer_once(timer, REFRESH_MS)
+
+    def _forget_announcements(self) -> None:
+        self._announced = dict.fromkeys(self._announced, ())
 
     def _other_holders(self, resource: str) -> tuple[NodeName, ...]:
         records = self._state.activations.get(resource) or ()
