@@ -70,6 +70,7 @@ def slow(*values):
         slow("content node1 0 15", {}, 8),
         slow("backend node1 0 10 1", {"checks": 2}, 5),
         slow("backend node1 0 20, api-down node1 3 4", {}, 12),
+        slow("spike all 0 30, backend node1 50 95", {}, 14),
     ],
 )
 def test_service_leaves_a_node_that_cannot_serve_and_stays_away(script, layout, downtime_s):

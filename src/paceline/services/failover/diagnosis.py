@@ -51,6 +51,8 @@ class Finding:
     """Of the witness's last request."""
     may_be_load: bool = False
     """Many requests are in progress, or the kernel cannot tell."""
+    is_uncrowded: bool = False
+    """The server answers with errors, and its kernel shows few requests in progress."""
     may_be_witness: bool = False
     """The only witness cannot be reached either, so its own firewall may be the cause."""
     may_be_harmless: bool = False
@@ -144,7 +146,8 @@ def _qualify(evidence: Evidence, condition: Condition, seen: Sighting) -> Findin
     """Return a finding with the reasons for which it may be mistaken."""
     traffic, holders = _traffic(evidence), evidence.observations.get(evidence.holder)
     is_hung = condition is Condition.HUNG
-    is_blind = is_hung and (holders is None or holders.traffic is None)
+    sees_traffic = holders is not None and holders.traffic is not None
+    is_blind = is_hung and not sees_traffic
     is_crowded = condition in (Condition.HUNG, Condition.ERRORS) and traffic.working >= CROWD
     has_clients = condition in (Condition.BLOCKED, Condition.HUNG) and _is_since(
         evidence, traffic.reply_age_ms, seen.changed_ms
@@ -155,6 +158,7 @@ def _qualify(evidence: Evidence, condition: Condition, seen: Sighting) -> Findin
         streak=_not_before(seen.streak, seen.changed_ms) if is_hung else seen.streak,
         outcome=seen.outcome,
         may_be_load=is_blind or is_crowded,
+        is_uncrowded=condition is Condition.ERRORS and sees_traffic and not is_crowded,
         may_be_harmless=is_blind or has_clients or seen.outcome is Outcome.MISSING,
     )
 

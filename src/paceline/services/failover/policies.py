@@ -160,6 +160,8 @@ def _patience_ms(memory: Memory, finding: Finding, began_ms: int) -> int:
             return LOAD_MS - REPLY_MS_MAX  # It has been silent for the rest of that time.
         case _ if finding.may_be_witness and memory.search is None:
             return LOAD_MS  # Any new client within this time clears the active node.
+        case _ if finding.is_uncrowded and is_recent(overloaded_ms):
+            return DOUBT_MS  # The load has gone, and may have killed the backend.
         case _ if finding.may_be_load or is_recent(overloaded_ms):
             return LOAD_MS
         case _:
