@@ -13,11 +13,12 @@ from scenarios import Row
 HEAD = "| compared with | event | settings | Paceline | the other |\n|---|---|---|---|---|\n"
 SERVICE_ROWS = (
     # Paceline's contender in web_service.py, the figure, the event, the settings.
-    ("virtual", "move", "planned move", "**the commands above**, virtual machines"),
-    ("virtual", "hang_second", "the second node hangs", ""),
+    ("stateless", "move", "planned move", "**the commands above**, virtual machines"),
+    ("stateless", "hang_second", "the second node hangs", ""),
+    ("stateless", "hang_first", "the first node hangs", ""),
+    ("stateless", "plug", "a node and its BMC lose power", ""),
+    ("virtual", "hang_second", "the second node hangs", "`--warm` in place of `--stateless`"),
     ("virtual", "hang_first", "the first node hangs (fence delay)", ""),
-    ("bare-metal", "hang_second", "the second node hangs", "**the commands above**, bare metal"),
-    ("bare-metal", "hang_first", "the first node hangs (fence delay)", ""),
 )  # fmt: skip
 PACEMAKER_ROWS = (
     # The scenario, its figure, the event, the settings.

@@ -70,7 +70,6 @@ class Paceline:
         """Make the cluster and the service."""
         first, names = lab.nodes[0], lab.spec.node_names
         set_password(lab)
-        lab.shell_everywhere(_GATEWAY)
         if self._is_bare_metal:
             # Only this step of `init` depends on the platform, and `init` goes on after it.
             stacks.Paceline().set_up(lab, "default")
@@ -80,8 +79,9 @@ class Paceline:
         first.write_text("/root/bmc", controller.PASSWORD)
         bmcs = ",".join(f"{name}={controller_of(name)}" for name in names)
         add = f"paceline service add web --address {VIRTUAL_IP}/24 {self._options}"
-        for line in (_INIT.format(nodes=" ".join(names), bmcs=bmcs), add):
-            first.shell(line, timeout_s=WAIT_S).check()
+        first.shell(_INIT.format(nodes=" ".join(names), bmcs=bmcs), timeout_s=WAIT_S).check()
+        lab.shell_everywhere(_GATEWAY)  # After the fencing test, whose reboot would remove it.
+        first.shell(add, timeout_s=WAIT_S).check()
         shown = "grep -E 'token:|consensus:' /etc/corosync/corosync.conf; pcs stonith config"
         print(first.shell(f"({shown}) | grep -E 'token|consensus|delay'").out, flush=True)
 
