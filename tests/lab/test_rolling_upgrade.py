@@ -24,9 +24,7 @@ def upgrade(commit: str, *options: str, capsys: pytest.CaptureFixture[str]) -> s
     return output
 
 
-@pytest.mark.parametrize(
-    "commit", [*RELEASES[:-1], pytest.param(RELEASES[-1], marks=pytest.mark.smoke)]
-)
+@pytest.mark.parametrize("commit", RELEASES)
 def test_upgrade_interrupts_only_the_node_that_is_stopped_or_lost(
     commit: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
