@@ -87,7 +87,8 @@ class StatelessJudge:
 
     def saw_start(self, copy: Copy) -> None:
         """A1: a second holder appears only if a pause or a cable hid the two from each other."""
-        address = address_of(copy)
+        if not (address := address_of(copy)):
+            return
         self._network.announce(copy.node, address)
         start = self._starts.pop((copy.node, address), None)
         if start is None:
