@@ -119,6 +119,19 @@ def test_service_returns_to_a_node_that_failed_earlier_when_it_needs_it():
     assert path(play("backend node1 0 10, backend node2 12 25")) == "node2 node1"
 
 
+@pytest.mark.parametrize("kind", ["no-route", slow("gateway")])
+def test_cold_node_that_failed_earlier_is_tried_when_other_networks_are_cut_off(kind):
+    assert path(play(f"backend node1 0 8, {kind} node2 15 45", **COLD)) == "node2 node1"
+
+
+@pytest.mark.long
+def test_trials_become_rarer_while_a_node_without_a_route_passes_the_check():
+    moves = play("backend node1 0 600, no-route node2 15 600", **COLD).moves
+    stays_s = [(x.until_ms - x.at_ms) // 1000 for x in moves if x.target == "node2"]
+    assert stays_s[1:4] == pytest.approx([30, 60, 120], abs=5)
+    assert len(stays_s) == 5
+
+
 def test_crash_loop_moves_the_service():
     assert path(play("deaf node1 0 3, deaf node1 8 11, deaf node1 16 19")) == "node2"
 
@@ -303,6 +316,7 @@ def test_more_seeds_pass():
         pytest.param(84854, id="lost route beside a standby whose port is rejected"),
         pytest.param(91270, id="server answers between two freezes"),
         pytest.param(91451, id="another node decides after a port was closed"),
+        pytest.param(92618, id="one witness has failed since long before the other"),
         pytest.param(91831, id="witness returns while load is shed"),
     ],
 )

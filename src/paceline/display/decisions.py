@@ -32,7 +32,8 @@ _REASONS = {
     Reason.TAKING_BACK: "Moving it has not helped, so the cluster {moves} it back to {targets}.",
 }
 _PROSPECTS = {
-    Prospect.DOUBTFUL: "{} is not ready, or has failed too.",
+    Prospect.FAILED_EARLIER: "The service has failed on {} before.",
+    Prospect.DOUBTFUL: "{} is not ready, or cannot be asked.",
     Prospect.UNASKED: "The server on {} has not been asked yet.",
     Prospect.FAILS: "The server on {} fails the check too.",
     Prospect.NO_NETWORK: "The network of {} is no better.",

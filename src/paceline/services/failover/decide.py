@@ -98,7 +98,7 @@ def decide(memory: Memory, evidence: Evidence, *, node: str, now_ms: int) -> Ver
         is_mute = server.condition in (Condition.NEVER_PASSED, Condition.CHECKER_FAILS)
         condition = Condition.SERVING if is_mute and server.is_partial else server.condition
         memory = replace(memory, stay=memory.stay.follow(evidence, condition, now_ms))
-        memory = forgive(_end_search(memory, now_ms), evidence, now_ms)
+        memory = forgive(_end_search(memory, evidence, now_ms), evidence, now_ms)
         memory, decision = _choose(memory, evidence, server, now_ms)
     marks = memory.move.marks if memory.move else standby_marks(memory, evidence, now_ms)
     return Verdict(
@@ -154,11 +154,13 @@ def _depart(memory: Memory, evidence: Evidence, decision: Decision, now_ms: int)
     return replace(memory, search=search, failures=failures)
 
 
-def _end_search(memory: Memory, now_ms: int) -> Memory:
-    search = memory.search
-    if search and memory.stay.served_ms(now_ms) >= SETTLED_MS + search.pause_ms:
-        return replace(memory, search=None)
-    return memory
+def _end_search(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
+    search, stay = memory.search, memory.stay
+    if search is None or stay.served_ms(now_ms) < SETTLED_MS + search.pause_ms:
+        return memory
+    # The check passes while only the clients of other networks are cut off.
+    is_cut_off = stay.unrouted_ms is not None or evidence.lost_addresses(evidence.holder)
+    return memory if is_cut_off else replace(memory, search=None)
 
 
 def _choose(
@@ -248,7 +250,9 @@ def _find_targets(
     refused = (now_ms - memory.move.decided_ms) // SCHEDULER_MS if memory.move else 0
     if len(ranks) <= refused and search and search.tried:
         next_round = replace(search, tried=frozenset(), rounds=search.rounds + 1)
-        factor = HARMLESS_FACTOR if finding.is_partial or finding.may_be_harmless else 1
+        # Without a route, the node's own network is served, but most clients are elsewhere.
+        is_partial = finding.is_partial and finding.condition is not Condition.NO_ROUTE
+        factor = HARMLESS_FACTOR if is_partial or finding.may_be_harmless else 1
         if now_ms - search.tried_ms >= factor * search.pause_ms:
             search, ranks = next_round, _rank(next_round, finding, prospects)
         elif not ranks and _rank(next_round, finding, prospects):
@@ -265,16 +269,19 @@ def _rank(
     """Return the groups of nodes to which the service may go, best first."""
     tried, home = (search.tried, search.home) if search else (frozenset(), "")
     left = {node: prospect for node, prospect in prospects.items() if node not in tried}
-    back = [home] if left.get(home) in (Prospect.READY, Prospect.DOUBTFUL) else []
+    doubts: tuple[Prospect, ...] = (Prospect.FAILED_EARLIER, Prospect.DOUBTFUL)
+    back = [home] if left.get(home) in (Prospect.READY, *doubts) else []
 
-    def having(wanted: Prospect) -> list[str]:
-        return [node for node, prospect in left.items() if prospect is wanted and node not in back]
+    def having(*wanted: Prospect) -> list[str]:
+        return [node for node, prospect in left.items() if prospect in wanted and node not in back]
 
     is_network = finding.condition in NETWORK_TROUBLES
+    if finding.is_partial:  # Only a better network is worth a risk for the clients still served.
+        doubts = (Prospect.FAILED_EARLIER,) if is_network else ()
     ranks = (
         (Reason.TARGET_IS_BETTER, having(Prospect.ANSWERS)),
         (Reason.TARGET_IS_BETTER if is_network else Reason.TRIAL, having(Prospect.READY)),
-        (Reason.TRIAL, [] if finding.is_partial else having(Prospect.DOUBTFUL)),
+        (Reason.TRIAL, having(*doubts)),
         (Reason.TAKING_BACK, back),
     )
     return [(reason, nodes) for reason, nodes in ranks if nodes]

@@ -5,7 +5,7 @@ The active node asks itself, which tells a failing server from a failing path or
 kernel shows whether real clients get answers, which tells a busy server from a dead one.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from http import HTTPStatus
 
@@ -23,6 +23,8 @@ CROWD = 10
 """With this many requests in progress, load may be the cause of a failing check."""
 QUICK_MS = 1_000
 """A server that answers its own node within this time is not short of capacity."""
+SPREAD_MS = 8_000
+"""Witnesses of the same failure begin to see it within this time of each other."""
 
 _NOT_CONNECTED = (Outcome.REFUSED, Outcome.UNREACHABLE)
 _PRECEDENCE = (
@@ -118,7 +120,7 @@ def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
         return Finding(condition=Condition.MAINTENANCE)
     if not evidence.has_ever_passed(check.key):
         return Finding(condition=Condition.NEVER_PASSED)
-    witness = min(able, key=lambda node: able[node].streak.first_ms)
+    witness = _choose_witness(able)
     seen = _while_connected(able[witness], evidence.link(witness, address))
     condition = _compare(evidence, seen, own, address)
     finding = _qualify(evidence, condition, seen)
@@ -129,6 +131,13 @@ def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
     if len(able) == 1 and own and own.outcome.passes and is_mutual:
         finding = replace(finding, may_be_witness=True, may_be_harmless=True)
     return _confirm_block(finding, evidence.link(witness, address)) if address else finding
+
+
+def _choose_witness(failing: Mapping[str, Sighting]) -> str:
+    """Return the first to fail, unless another went on being served for long after that."""
+    began_ms = {node: each.streak.first_ms for node, each in failing.items()}
+    since_ms = max(began_ms.values()) - SPREAD_MS
+    return min((x for x in began_ms if began_ms[x] >= since_ms), key=began_ms.__getitem__)
 
 
 def _while_connected(seen: Sighting, link: Link) -> Sighting:

@@ -44,7 +44,7 @@ def assess(
         return Prospect.READY if obstacles.isdisjoint(_BARRIERS) else Prospect.DOUBTFUL
     if prospect in (Prospect.ANSWERS, Prospect.READY) and node in evidence.standing.not_ready:
         return Prospect.DOUBTFUL
-    return Prospect.DOUBTFUL if prospect is Prospect.READY and has_failed else prospect
+    return Prospect.FAILED_EARLIER if prospect is Prospect.READY and has_failed else prospect
 
 
 def own_sightings(evidence: Evidence, node: str, *, with_holders: bool = True) -> list[Sighting]:
