@@ -339,7 +339,9 @@ def test_node_that_alone_noticed_an_outage_lets_the_other_use_its_usual_delay_an
         has_higher_id=False,
         question_ms=20_000,
     )
-    other = Delays(usual_ms=6000, race=replace(race, own_ms=6000, other_ms=0, has_higher_id=True))
+    assert Delays(usual_ms=0, race=race).after_outage_ms(3000) == 12_000
+    race = replace(race, other_ms=0, priority_ms=6000)
+    other = Delays(usual_ms=6000, race=replace(race, has_priority_delay=True, has_higher_id=True))
     latest_ms = other.usual_ms + other.grace_ms()
     assert (latest_ms, Delays(usual_ms=0, race=race).after_outage_ms(3000)) == (12_000, 18_000)
 

@@ -31,6 +31,8 @@ SETUPS = {
 FAVOUR_NODE2 = ("agent", "priority")
 NOTICED_S = 3
 """An outage that ends before both nodes have asked their BMCs is an ordinary fence race."""
+RETRY_S = 2
+"""A node with a long delay takes one retry of its question for a lost packet, not for an outage."""
 long = pytest.mark.long
 
 
@@ -106,7 +108,8 @@ def test_every_kind_of_delay_keeps_its_lead(setup, outages):
         for seconds, agent in zip(outages, cycle(RETRY_GAPS_MS)):
             fenced = partition_after_outage(cluster, seconds, agent)
             # If only the favoured node notices a short outage, the other one goes first.
-            assert fenced == [loser] or (seconds <= NOTICED_S and len(fenced) == 1), seconds
+            short_s = NOTICED_S + (RETRY_S if setup == "priority" else 0)
+            assert fenced == [loser] or (seconds <= short_s and len(fenced) == 1), seconds
         assert (len(cluster.nodes_of("R")), cluster.violations()) == (1, [])
 
 

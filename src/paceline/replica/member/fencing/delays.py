@@ -27,9 +27,10 @@ answer. The device is asked throughout the delay, and once more at its end (`gat
    until the other's usual delay and the lead have passed, so by then it has been fenced, or the
    other is not going to do that.
 6. A second outage starts the wait again, so the cases above apply to the last one.
-7. An answer is only late, as after a lost packet. The node that certainly has the longer delay
-   adds twice that answer's time to its wait, which covers a retry of the other's command. If that
-   would exceed its `grace_ms`, it is an outage. In case 5 the other node waits for that grace too.
+7. With `priority-fencing-delay`, the wait after an outage takes minutes, so an answer that is only
+   late is none. The node that certainly has the longer delay adds twice that answer's time to its
+   wait, which covers a retry of the other's command. If that would exceed its `grace_ms`, it is an
+   outage. In case 5 the other node waits for that grace too.
 
 `pcmk_delay_base`, `pcmk_delay_max`, an agent's own `delay` and the default delay follow from the
 configuration, so each node can compute the other's. `priority-fencing-delay` depends on the other
@@ -97,6 +98,8 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
             return 0
         if race is None:
             return self.usual_ms
+        if not race.priority_ms:
+            return 0
         priority_ms = race.priority_ms if race.has_priority_delay else -race.priority_ms
         return max(0, race.own_ms - race.other_ms + priority_ms)
 
@@ -111,7 +114,7 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
         turns = 1 if is_second else 0
         if race.has_priority_delay:
             turns += 3  # The other node may take a turn, and its gap may be twice as long as ours.
-        if self._covers_rejoin(longest_ms):
+        if race.priority_ms and self._covers_rejoin(longest_ms):
             longest_ms += abs(race.own_ms - race.other_ms) + race.priority_ms  # The longest grace.
         first_ms = max(self.rejoin_ms, longest_ms + lead_ms)
         return first_ms + turns * (_gap_ms(race, elapsed_ms) + lead_ms)

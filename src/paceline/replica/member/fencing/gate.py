@@ -123,7 +123,7 @@ class Gate:
         if self._backoff or watch.response is None:
             return Verdict.WAIT
         if watch.response is Response.SILENT or (
-            watch.response is Response.REFUSES and not self._may_guess()
+            watch.response is Response.REFUSES and not self._may_guess(watch)
         ):
             return Verdict.SKIP
         if watch.is_asking or (self._is_counting and not watch.has_news):
@@ -138,14 +138,16 @@ class Gate:
         effects.append(self._pause(watch, pause_ms))
         return Verdict.WAIT
 
-    def _may_guess(self) -> bool:
+    def _may_guess(self, watch: LevelWatch) -> bool:
         """Say whether to send the command although both questions have failed at once.
 
         The agent may be able to do nothing but fence, and it does not retry inside. In a race the
-        backoffs undo the lead, so after the first attempt that is the last resort.
+        backoffs undo the lead, so after the first attempt that is a last resort. It is none for a
+        device that used to answer: without a route, its agent fails at once too.
         """
         failures = self._incident.failures
-        return self._delays.race is None or not 0 < failures < FAILURES_BEFORE_GUESSING
+        is_last_resort = failures >= FAILURES_BEFORE_GUESSING and watch.may_only_fence
+        return self._delays.race is None or not failures or is_last_resort
 
     def _count_down(self, watch: LevelWatch, own_delay_ms: int) -> int:
         """Return what is left of the wait after a round of questions."""

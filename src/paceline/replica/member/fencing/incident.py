@@ -20,6 +20,8 @@ class Incident:
     """A device has switched the target or cut it off, so its return does not end the fencing."""
     troubled: set[str] = field(default_factory=set)
     """The devices that were unreachable, and have not got a command since."""
+    answered_before: set[str] = field(default_factory=set)
+    """The devices that had passed their start or monitor when they were first asked."""
     without_status: set[str] = field(default_factory=set)
     """The devices that answer `monitor`, but not `status`."""
     rest_ms: int | None = None
@@ -31,4 +33,5 @@ class Incident:
         """The devices were reconfigured, so their failures say nothing about the next attempt."""
         self.failures, self.rest_ms, self.restarts = 0, None, 0
         self.troubled.clear()
+        self.answered_before.clear()
         self.without_status.clear()

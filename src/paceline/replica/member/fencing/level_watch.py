@@ -72,6 +72,7 @@ class LevelWatch:
         self.failures: dict[str, str] = {}
         """What each device said that did not answer in the last round, as text for the record."""
         self._incident, self._question, self._usual_ms = incident, question, usual_ms
+        incident.answered_before.update(each.id for each in self.devices if usual_ms(each))
         self._grace_ms = 0 if incident.failures else grace_ms
         self._asked: dict[OperationId, tuple[FenceDevice, str]] = {}
         self._answers: list[tuple[Response, int]] = []
@@ -87,6 +88,11 @@ class LevelWatch:
         """Whether the level answers after an outage."""
         was_troubled = any(device.id in self._incident.troubled for device in self.devices)
         return was_troubled and self.response is not None and self.response >= Response.ANSWERS
+
+    @property
+    def may_only_fence(self) -> bool:
+        """Whether a device that fails its questions is not known to have ever answered one."""
+        return not self._incident.answered_before.issuperset(self.failures)
 
     def ask_if_due(self) -> list[Effect]:
         """Begin the next round, if its time has come."""
