@@ -317,6 +317,8 @@ def test_more_seeds_pass():
         pytest.param(91270, id="server answers between two freezes"),
         pytest.param(91451, id="another node decides after a port was closed"),
         pytest.param(92618, id="one witness has failed since long before the other"),
+        pytest.param(94858, id="hang ends just as the service leaves"),
+        pytest.param(95175, id="one page is missing during a long spike"),
         pytest.param(91831, id="witness returns while load is shed"),
     ],
 )

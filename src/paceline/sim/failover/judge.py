@@ -18,6 +18,8 @@ ALL = 100
 
 NOTICE_MS = 8_000
 """A change may be unknown for this long: a check's interval and timeout, and publishing."""
+RECOVERY_MS = 2_000
+"""A server that recovers this shortly before a move cannot have been seen to do so."""
 WARM_MOVE_MS, COLD_MOVE_MS = 3_000, 7_000
 """The stops and starts of one move. A slow server's own start is added."""
 CABLE_MS, OUTAGE_MS = 4_000, 17_000
@@ -183,7 +185,9 @@ class Judge:
     def _dropped_ms(self, move: Move) -> int:
         """Return the server's time for the dropped requests, if it would have answered them."""
         first, last = self._before(move)[0], self._before(move)[-1]
-        dropped = last.dropped - first.dropped if move.source in last.intact else 0
+        since = self._between(move.at_ms - RECOVERY_MS, move.at_ms)
+        was_serving = all(move.source in each.intact for each in since)
+        dropped = last.dropped - first.dropped if was_serving else 0
         return dropped * 1000 // REQUESTS_PER_S
 
     def _trial_ms(self, move: Move) -> int:
@@ -255,6 +259,8 @@ class Judge:
             return not layout.has_gateway and len(heard) < 2
         if len(layout.wrong_checks) >= layout.checks:
             return True
+        if sample.served > 0 and _has(sample, holder, *SPIKES):
+            return True  # A busy server that still completes requests has to stay.
         is_blocked = _has(sample, holder, Kind.PORT_DROPS, Kind.PORT_REJECTS)
         return _has(sample, holder, Kind.MAINTENANCE, Kind.DNS) or (
             is_blocked and _has(sample, node, Kind.DNS)
