@@ -319,6 +319,9 @@ def test_more_seeds_pass():
         pytest.param(92618, id="one witness has failed since long before the other"),
         pytest.param(94858, id="hang ends just as the service leaves"),
         pytest.param(95175, id="one page is missing during a long spike"),
+        pytest.param(95352, id="active node's API service returns during a spike"),
+        pytest.param(95730, id="standby's API service fails while its cable is out"),
+        pytest.param(95963, id="port stays closed after a restart in place"),
         pytest.param(91831, id="witness returns while load is shed"),
     ],
 )

@@ -62,6 +62,8 @@ class Stay:
         if condition is Condition.OVERLOADED and now_ms - stay.condition_ms >= LASTING_MS:
             stay = replace(stay, long_overload_ms=now_ms)
         is_excused = condition not in (*TROUBLES, Condition.UNCONFIRMED, Condition.SERVING)
+        # Only the node's own observations tell a busy server from a dead one.
+        is_excused = is_excused or evidence.holder not in evidence.observations
         return replace(
             stay.follow_route(evidence.standing.routes, now_ms),
             has_served=stay.has_served or condition is Condition.SERVING,

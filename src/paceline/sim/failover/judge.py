@@ -227,6 +227,11 @@ class Judge:
         wait_ms = CABLE_MS if is_cable else OUTAGE_MS + self._load_ms(at_ms, until_ms)
         if any(len(each.possible) < layout.size for each in waiting):
             wait_ms += NOTICE_MS  # The service may first be offered to a node that is forbidden.
+        holder = waiting[0].holder
+        if not layout.is_warm and all(
+            any(_has(each, holder, kind) for each in waiting) for kind in (Kind.CRASH, Kind.DEAF)
+        ):
+            wait_ms += LONG_TRIAL_MS  # After a restart, a closed port may be a slow start.
         detours = [
             each
             for each in self._moves
@@ -237,6 +242,15 @@ class Judge:
         if any(each.target == node and each.until_ms < until_ms for each in self._moves):
             wait_ms += PAUSE_MS + max(0, at_ms - self._moves[0].at_ms)
         return wait_ms + self._move_ms
+
+    def _was_last_seen_cut_off(self, sample: Sample, node: str) -> bool:
+        """Say whether a node's API service failed while the node was off the network."""
+        return any(
+            _has(each, node, *PATHS)
+            for down in sample.troubles
+            if (down.kind, down.node) == (Kind.API_DOWN, node)
+            for each in self._between(down.at_ms, down.at_ms)
+        )
 
     def _is_excused(self, sample: Sample, node: str) -> bool:
         """Say whether the service should not go to a better node, or no node can know that."""
@@ -250,7 +264,7 @@ class Judge:
         if has_clients and not layout.is_warm and _has(sample, node, Kind.NOT_READY):
             return True  # By all that is known, a trial would break the first rule.
         if _has(sample, holder, Kind.CABLE):
-            return False
+            return self._was_last_seen_cut_off(sample, node)
         if _has(sample, node, Kind.API_DOWN):
             return True
         if _has(sample, holder, *PATHS, Kind.GATEWAY, Kind.NO_ROUTE):
