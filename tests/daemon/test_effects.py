@@ -11,13 +11,16 @@ from paceline.adapters.process.loop_turns import LoopTurns
 from paceline.daemon import driver as driver_module
 from paceline.daemon.driver import Driver
 from paceline.daemon.loop import StallMeter, make_loop
+from paceline.model.address_probe import AddressProbe
 from paceline.model.identifiers import ActionId, NodeName, OperationId, RequestId, ResourceId
 from paceline.model.operation import FenceOperation, Operation
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import ClusterStatus
 from paceline.replica.effects import (
+    AnnounceAddress,
     CancelRecurring,
     CancelTimer,
+    ClaimAddress,
     ComputePlan,
     Dial,
     Effect,
@@ -31,12 +34,14 @@ from paceline.replica.effects import (
     KeepVolatile,
     Leave,
     Note,
+    ProbeAddress,
     RaiseAlert,
     Reply,
     Say,
     Send,
     SetTimer,
     WaitFenceDelay,
+    WatchLinks,
     WriteCib,
     WriteJournal,
 )
@@ -66,6 +71,12 @@ ON_LINES = (
     Say(line=1, message=Beat()),
     HangUp(line=1),
 )
+ON_ADDRESSES = (
+    ProbeAddress(probe=AddressProbe(number=1, address="192.0.2.1", has_rival=True)),
+    ClaimAddress(address="192.0.2.1", lasts_ms=5),
+    AnnounceAddress(address="192.0.2.1"),
+    WatchLinks(node_ids=()),
+)
 EXPECTED: tuple[tuple[Effect, str, tuple[object, ...]], ...] = (
     (Send(payload=b"x"), "send", (b"x",)),
     (JOURNAL, "write", (JOURNAL,)),
@@ -83,6 +94,7 @@ EXPECTED: tuple[tuple[Effect, str, tuple[object, ...]], ...] = (
     (PLAN, "compute", (PLAN,)),
     (ALERT, "on_alert", (ALERT,)),
     *((effect, "on_line", (effect,)) for effect in ON_LINES),
+    *((effect, "on_address", (effect,)) for effect in ON_ADDRESSES),
 )  # fmt: skip
 
 
@@ -116,7 +128,7 @@ def driven(*effects: Effect) -> SimpleNamespace:
         on_note=hands.notes.append, on_alert=hands.on_alert, on_standing=hands.on_standing,
         on_feed=hands.on_feed, on_plan_input=hands.on_plan_input, on_volatile=hands.on_volatile,
     )  # fmt: skip
-    driver.on_line = hands.on_line
+    driver.on_line, driver.on_address = hands.on_line, hands.on_address
     driver.attach(engine=hands, executor=hands, journal=hands, planner=hands)  # type: ignore[arg-type]  # one for four
     return SimpleNamespace(driver=driver, hands=hands, loop=loop, clock=clock, replica=replica)
 

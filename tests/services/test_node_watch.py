@@ -97,15 +97,17 @@ def test_errors_in_a_crowd_are_load_only_while_waiting_clients_get_answers(
     assert bool(still.seconds_until_marked(36)) is moves
 
 
-@pytest.mark.parametrize(("crowded_s", "moves"), [(7, True), (15, False)])
+@pytest.mark.parametrize(("crowded_s", "is_patient"), [(7, False), (15, True)])
 def test_proxy_that_briefly_retries_a_dead_backend_gets_no_further_patience(
-    still, crowded_s, moves
+    still, crowded_s, is_patient
 ):
     still.answer = lambda *_: Answer(outcome=Outcome.ERROR, text="HTTP status 503", status=503)
     still.traffic = Traffic(reply_age_ms=10, working=30)
     assert verdict(still.wait(crowded_s)).doubt is Condition.OVERLOADED
     still.traffic = Traffic(reply_age_ms=10)
-    assert bool(still.seconds_until_marked(10)) is moves
+    waited_s = still.seconds_until_marked(12)
+    assert waited_s
+    assert (waited_s >= 8) is is_patient
 
 
 def test_clients_are_counted_at_the_port_to_which_the_site_redirects(still):

@@ -23,5 +23,6 @@ Begin with `primitives` and `ordering`. Roughly in the order in which they run:
     in_flight             orders also wait for a running start that is no longer wanted
     notifications         clones notify their instances
     break_cycles          ordering cycles are broken and reported
+    successors            who takes a stateless address if its holder falls silent
     plan                  the result, as values
 """
