@@ -24,7 +24,7 @@ def old_watch():
         pytest.param(17, "spike", Rule.NEEDLESS_MOVE, "node2", "", id="moves in a spike"),
         pytest.param(122, "backend", Rule.NOT_SERVED, "node1", "", id="never returns"),
         pytest.param(635, "island", Rule.NEEDLESS_MOVE, "node2", "", id="trusts a guest"),
-        pytest.param(187, "cable not-ready", Rule.NOT_SERVED, "node1 node1", "node2", id="loops"),
+        pytest.param(187, "cable not-ready", Rule.NOT_SERVED, "node1", "node2", id="loops"),
     ],
 )
 def test_seed_fails_only_with_the_old_decision(old_watch, seed, kinds, rule, old_path, new_path):
@@ -33,6 +33,12 @@ def test_seed_fails_only_with_the_old_decision(old_watch, seed, kinds, rule, old
     assert rule in {each.rule for each in old.violations}
     assert path(old).startswith(old_path)
     assert (new.violations, path(new)) == ((), new_path)
+
+
+def test_old_decision_restarts_the_server_again_and_again_when_both_nodes_have_a_mark(old_watch):
+    old, new = (format_story(run_seed(187, each)) for each in (old_watch, real_watch))
+    assert old.count("stop web-server") > 10
+    assert new.count("stop web-server") == 1
 
 
 def play_mixed(old_watch, old_node, script, layout):
