@@ -7,6 +7,7 @@ import msgspec
 
 from paceline.commands.peers.dry_run import ring_of
 from paceline.commands.peers.members import read_cluster_conf
+from paceline.commands.peers.running_votes import with_daemons
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.design import design_of
 from paceline.commands.request.output_format import JSON, as_json, output_format, wants_json
@@ -14,7 +15,7 @@ from paceline.commands.request.snapshots import cluster_of, timings_of
 from paceline.foresight.input import snapshot_of_input
 from paceline.foresight.survey.faults import RACK_ATTRIBUTES, FaultKind, all_faults, find_racks
 from paceline.foresight.survey.report import survey_page, survey_record, survey_text
-from paceline.foresight.survey.ring import Ring, assumed_ring, find_ring
+from paceline.foresight.survey.ring import Ring, assumed_ring, find_ring, present_ring
 from paceline.foresight.survey.steady import Steady, come_to_rest, members_of
 from paceline.foresight.survey.survey import Spread, survey
 from paceline.foresight.survey.table import table_record, table_text
@@ -114,6 +115,8 @@ def read_steady(
     ring = _find_ring(ports, snapshot, has_conf=has_conf) or assumed_ring(members_of(snapshot))
     if ports.cib.is_live:
         ring = ring_of(ports, snapshot)
+    elif any(node.is_online for node in snapshot.status.nodes):
+        ring = with_daemons(present_ring(snapshot, ring), snapshot.status)
     if not ring.votes:
         advice = "  specify a corosync.conf that lists them:  --corosync_conf FILE"
         raise refusal("no-nodes", "the configuration has no nodes", advice=advice)

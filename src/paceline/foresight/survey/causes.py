@@ -233,10 +233,14 @@ def _no_quorum(steady: Steady, played: Played, main: Partition) -> Reason:
             else "Make sure that the links share no switch, cable or network card.",
             is_mistake=False,
         )
+    idle = [name for name in main.left if name in ring.without_daemon]
+    held = ring.held(main.left) - ring.held(idle)
     why = (
-        f"There is no quorum: the partition of {', '.join(main.left)} has {ring.held(main.left)}"
+        f"There is no quorum: the partition of {', '.join(main.left)} has {held}"
         f" of {ring.expected_votes} votes (no-quorum-policy={steady.options.no_quorum_policy})."
     )
+    if idle:
+        why += f" Votes count only with a running daemon, and there is none on {', '.join(idle)}."
     if [fault.kind for fault in played.faults] in ([FaultKind.RACK], [FaultKind.RACK_CUT]):
         advice = (
             "No single location should hold half of the votes. Spread the nodes over three"
@@ -244,7 +248,7 @@ def _no_quorum(steady: Steady, played: Played, main: Partition) -> Reason:
             " add`)."
         )
         return Reason(code="rack-holds-quorum", why=why, advice=advice)
-    down = [name for name in ring.votes if name not in steady.online]
+    down = [name for name in ring.votes if name not in steady.online or name in ring.without_daemon]
     advice = (
         "Add nodes."
         if ring.device_votes

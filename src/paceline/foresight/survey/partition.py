@@ -117,7 +117,7 @@ class Partition:
         self._count_votes()
 
     def _count_votes(self) -> None:
-        is_quorate = self._steady.ring.is_quorate(self.left, has_device=self._has_device)
+        is_quorate = self._steady.ring.may_run(self.left, has_device=self._has_device)
         status = replace(self.snapshot.status, is_quorate=is_quorate)
         if self.left and status.coordinator not in self.left:
             status = replace(status, coordinator=self.left[0])

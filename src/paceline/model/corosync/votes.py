@@ -68,20 +68,23 @@ class Votes(Struct, frozen=True, kw_only=True):
         return self.has_quorum and is_half and not may_others_win and decider in side
 
     def keeps_quorum(self, gone: Collection[str] = (), idle: Collection[str] = ()) -> bool:
-        """Say whether resources can run when nodes are `gone`, and the daemons of `idle` stop.
+        """Say whether resources can run when nodes are `gone`, and the daemons of `idle` stop."""
+        return self.may_run(tuple(name for name in self.members if name not in gone), idle)
+
+    def may_run(self, side: Side, idle: Collection[str] = (), *, has_device: bool = True) -> bool:
+        """Say whether resources can run if these nodes become the membership.
 
         Corosync must have quorum, and the nodes with a daemon must hold the votes for it.
         """
-        side = tuple(name for name in self.members if name not in gone)
         active = [name for name in side if name not in idle and name not in self.without_daemon]
         needed = daemon_votes_needed(
-            total=self.held(side, has_device=True),
+            total=self.held(side, has_device=has_device),
             expected=self.expected_votes,
             needed=self.needed_votes,
             breaks_ties=bool(self.tie_breakers),
         )
-        is_held = bool(active) and self.held(active, has_device=True) >= needed
-        return self.is_quorate(side) and is_held
+        is_held = bool(active) and self.held(active, has_device=has_device) >= needed
+        return self.is_quorate(side, has_device=has_device) and is_held
 
     def loses_quorum(self, gone: Collection[str] = (), idle: Collection[str] = ()) -> bool:
         """Say whether this takes quorum from nodes that have it and go on running."""
