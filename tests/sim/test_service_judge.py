@@ -7,7 +7,7 @@ from paceline.cib.parse.document import read_configuration
 from paceline.model.resource_tree import own_meta, with_inner
 from paceline.services.questions import Publish
 from paceline.services.survey import read_watched
-from paceline.sim.failover.judge import Judge, Rule
+from paceline.sim.failover.judge import TICK_MS, Judge, Rule
 from paceline.sim.failover.layout import Layout, configure
 from paceline.sim.failover.run import run_history
 from paceline.sim.failover.site import Sample
@@ -59,6 +59,60 @@ def test_judge_limits_the_trials_that_interrupt_clients():
 
     assert judged("node1", "node2", "node1") == []
     assert judged("node1", "node2", "node1", "node2") == [Rule.RESTLESS]
+
+
+def samples_of(*phases):
+    """Each phase has seconds, the holder, what each node would serve, and troubles with nodes."""
+    found = []
+    for seconds, holder, shares, *kinds in phases:
+        at_ms, possible = len(found) * TICK_MS, dict(zip(("node1", "node2"), shares, strict=True))
+        troubles = tuple(
+            Trouble(kind=kind, node=node, at_ms=at_ms, until_ms=at_ms + seconds * 1000)
+            for kind, node in kinds
+        )
+        intact = frozenset(node for node, share in possible.items() if share == 100)
+        facts = {"possible": possible, "intact": intact, "troubles": troubles, "dropped": 0}
+        sample = Sample(holder=holder, served=possible[holder], **facts)
+        found += [sample] * (seconds * 1000 // TICK_MS)
+    return found
+
+
+def is_neglect(*phases, **layout):
+    return any(Judge(Layout(**layout), samples_of(*phases)).find_neglect())
+
+
+def test_spike_excuses_staying_but_not_a_move_to_a_worse_node():
+    def history(holder):
+        return samples_of(
+            (5, "node1", (0, 50), (Kind.BACKEND, "node1")),
+            (200, holder, (100, 50), (Kind.SPIKE, "")),
+        )
+
+    judge = Judge(Layout(is_warm=False), history("node2"))
+    assert not any(judge.find_neglect())
+    assert [each.rule for each in judge.find_harm(history("node1"))] == [Rule.WORSE_OFF]
+
+
+def test_spike_does_not_excuse_a_server_that_serves_nobody():
+    assert is_neglect((60, "node1", (0, 100), (Kind.SPIKE, ""), (Kind.BACKEND, "node1")))
+
+
+@pytest.mark.parametrize(
+    ("frozen", "then", "is_excused"),
+    [("node1", Kind.FROZEN, True), ("node2", Kind.FROZEN, False), ("node1", Kind.BACKEND, False)],
+)
+def test_only_a_second_hang_of_the_active_node_looks_like_load(frozen, then, is_excused):
+    shares = (0, 100) if frozen == "node1" else (100, 0)
+    first = (5, "node1", shares, (Kind.FROZEN, frozen))
+    later = (40, "node1", (0, 100), (then, "node1"))
+    assert is_neglect(first, (1, "node1", (100, 100)), later) is not is_excused
+
+
+@pytest.mark.parametrize(("crash_s", "is_excused"), [(5, True), (40, False)])
+def test_restart_excuses_a_closed_port_only_if_the_move_was_not_yet_due(crash_s, is_excused):
+    deaf = ("node1", (0, 100), (Kind.DEAF, "node1"))
+    phases = (crash_s, *deaf), (1, *deaf, (Kind.CRASH, "node1")), (40, *deaf)
+    assert is_neglect(*phases, is_warm=False) is not is_excused
 
 
 def without_ids(value):

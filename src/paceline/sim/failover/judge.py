@@ -107,7 +107,8 @@ class Judge:
         """Rule 2: clients are served if one node could serve them all for long enough."""
         for node in self._layout.nodes:
             is_wanted = (
-                each.served < ALL == each.possible.get(node) and not self._is_excused(each, node)
+                each.served < ALL == each.possible.get(node)
+                and not (self._is_excused(each, node) or _is_busy(each))
                 for each in self._samples
             )
             until_ms = 0
@@ -209,28 +210,31 @@ class Judge:
         return LONG_TRIAL_MS if is_deaf or is_again else TRIAL_MS + load_ms
 
     def _load_ms(self, at_ms: int, until_ms: int) -> int:
-        """A hung backend with many requests looks like load, as does a server that stalls twice."""
+        """Requests that pile up behind a hung backend look like load too."""
         kinds = (*SPIKES, Kind.STUCK) if self._layout.is_busy else SPIKES
         recent = self._between(at_ms - LOAD_MEMORY_MS, until_ms)
-        is_stalling = any(
-            x.kind is Kind.FROZEN and x.until_ms <= at_ms
+        return LOAD_MS if any(x.kind in kinds for each in recent for x in each.troubles) else 0
+
+    def _hangs_again(self, at_ms: int) -> bool:
+        """Say whether the active server has answered between two hangs, as if it were busy."""
+        now = self._samples[at_ms // TICK_MS]
+        return _has(now, now.holder, Kind.FROZEN, Kind.STUCK) and any(
+            (x.kind, x.node) == (Kind.FROZEN, now.holder) and x.until_ms <= at_ms
             for each in self._between(at_ms - NOTICE_MS, at_ms)
             for x in each.troubles
         )
-        is_loaded = any(x.kind in kinds for each in recent for x in each.troubles)
-        return LOAD_MS if is_loaded or is_stalling else 0
 
     def _wait_ms(self, node: str, at_ms: int, until_ms: int) -> int:
         """Return how long clients may have to wait for a node that could serve them."""
         layout, waiting = self._layout, self._between(at_ms, until_ms - TICK_MS)
         is_cable = all(_has(each, waiting[0].holder, Kind.CABLE) for each in waiting)
-        wait_ms = CABLE_MS if is_cable else OUTAGE_MS + self._load_ms(at_ms, until_ms)
+        load_ms = LOAD_MS if self._hangs_again(at_ms) else self._load_ms(at_ms, until_ms)
+        wait_ms = CABLE_MS if is_cable else OUTAGE_MS + load_ms
         if any(len(each.possible) < layout.size for each in waiting):
             wait_ms += NOTICE_MS  # The service may first be offered to a node that is forbidden.
         holder = waiting[0].holder
-        if not layout.is_warm and all(
-            any(_has(each, holder, kind) for each in waiting) for kind in (Kind.CRASH, Kind.DEAF)
-        ):
+        has_crashed = any(_has(each, holder, Kind.CRASH) for each in waiting[: wait_ms // TICK_MS])
+        if not layout.is_warm and has_crashed and any(_has(x, holder, Kind.DEAF) for x in waiting):
             wait_ms += LONG_TRIAL_MS  # After a restart, a closed port may be a slow start.
         detours = [
             each
@@ -273,12 +277,17 @@ class Judge:
             return not layout.has_gateway and len(heard) < 2
         if len(layout.wrong_checks) >= layout.checks:
             return True
-        if sample.served > 0 and _has(sample, holder, *SPIKES):
-            return True  # A busy server that still completes requests has to stay.
         is_blocked = _has(sample, holder, Kind.PORT_DROPS, Kind.PORT_REJECTS)
         return _has(sample, holder, Kind.MAINTENANCE, Kind.DNS) or (
             is_blocked and _has(sample, node, Kind.DNS)
         )
+
+
+def _is_busy(sample: Sample) -> bool:
+    """A server that completes requests in a spike has to stay, also if one of its pages fails."""
+    holder = sample.holder
+    is_reached = bool(holder) and not _has(sample, holder, *PATHS, Kind.GATEWAY, Kind.NO_ROUTE)
+    return sample.served > 0 and is_reached and _has(sample, holder, *SPIKES)
 
 
 def _has(sample: Sample, node: str, *kinds: Kind) -> bool:
