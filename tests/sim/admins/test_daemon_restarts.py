@@ -213,3 +213,25 @@ def test_remote_node_is_not_fenced_because_all_its_possible_holders_are_in_maint
             restart(cluster, node1=1, node2=1)
             cluster.wait(30)
             cluster.change("pcs node unmaintenance node1 node2")
+
+
+def test_remote_node_is_not_fenced_if_the_only_node_outside_maintenance_is_in_standby():
+    with calm_cluster(nodes=2, is_empty=True, remotes=1) as cluster:
+        create(cluster, "remote1")
+        cluster.change("pcs node standby node2")
+        cluster.change("pcs node maintenance node1")
+        with nothing_happens(cluster):
+            restart(cluster, node1=1)
+            cluster.wait(30)
+            cluster.change("pcs node unmaintenance node1")
+
+
+def test_remote_node_is_connected_again_by_a_node_outside_maintenance():
+    with calm_cluster(nodes=2, is_empty=True, remotes=1) as cluster:
+        create(cluster, "remote1")
+        cluster.change("pcs constraint location remote1 prefers node1")
+        cluster.change("pcs node maintenance node2")
+        restart(cluster, node1=1)
+        cluster.wait(30)
+        cluster.change("pcs resource disable R")
+        assert (cluster.nodes_of("R"), cluster.fenced()) == ([], [])

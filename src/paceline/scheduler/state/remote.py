@@ -78,7 +78,9 @@ def settle_remote_node(work: Work, node: Node) -> None:
 
 
 def _is_all_in_maintenance(work: Work) -> bool:
-    members = [node for node in work.nodes if node.is_online and not node.is_remote]
+    """Say whether all members that could hold a connection are. One in standby could not."""
+    online = (node for node in work.nodes if node.is_online and not node.is_remote)
+    members = [node for node in online if node.in_maintenance or not node.is_standby]
     return bool(members) and all(node.in_maintenance for node in members)
 
 
