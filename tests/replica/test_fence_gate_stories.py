@@ -2,7 +2,7 @@
 
 import pytest
 from msgspec.structs import replace
-from replica_plans import fence
+from replica_plans import action, fence
 from test_fence_device_stories import NAMES, asked, device, fencing, reply
 
 from paceline.cib.fencing.devices import FenceDevice
@@ -80,6 +80,20 @@ def test_one_of_two_nodes_sends_a_command_without_an_answer_first_and_as_a_last_
         bus.tick(10_000)
         commands.append(len(asked(bus)))
     assert commands == [1, 1, 1, 2]
+
+
+def test_last_resort_is_not_for_a_device_that_has_passed_its_start():
+    bus = fencing(device(pcmk_reboot_retries="1"), names=NAMES[:2])
+    agent = Agent(agent_class="stonith", provider="", agent_type="fence_lab")
+    bus.plan(replace(action(1, "start", "power", "worker1"), agent=agent))
+    bus.answer_question = lambda _: 1
+    bus.lose("worker2")
+    bus.plan(fence(1, "worker2"))
+    reply(bus, 1)
+    for _ in range(5):
+        bus.plan(fence(1, "worker2"))
+        bus.tick(20_000)
+    assert (asked(bus), states(bus)) == (["power reboot"], ["failed"] * 6)
 
 
 def seconds_until_command(delay_s, late, *, target="worker2"):
@@ -344,6 +358,18 @@ def test_node_that_alone_noticed_an_outage_lets_the_other_use_its_usual_delay_an
     other = Delays(usual_ms=6000, race=replace(race, has_priority_delay=True, has_higher_id=True))
     latest_ms = other.usual_ms + other.grace_ms()
     assert (latest_ms, Delays(usual_ms=0, race=race).after_outage_ms(3000)) == (12_000, 18_000)
+
+
+def test_one_of_two_nodes_has_no_grace_without_priority_delay():
+    race = Race(
+        own_ms=6000,
+        other_ms=0,
+        priority_ms=0,
+        has_priority_delay=False,
+        has_higher_id=True,
+        question_ms=20_000,
+    )
+    assert Delays(usual_ms=6000, race=race).grace_ms() == 0
 
 
 def test_level_with_two_power_supplies_gets_no_command_while_one_switch_is_silent():

@@ -124,6 +124,21 @@ def test_cold_node_that_failed_earlier_is_tried_when_other_networks_are_cut_off(
     assert path(play(f"backend node1 0 8, {kind} node2 15 45", **COLD)) == "node2 node1"
 
 
+def test_cold_node_that_failed_earlier_is_not_tried_for_one_page():
+    assert path(play("deaf node1 0 8, backend node2 15 32 1", checks=2, **COLD)) == "node2"
+
+
+def test_lost_route_gets_its_second_trial_after_the_usual_pause():
+    moves = play("backend node1 0 80, no-route node2 15 80", **COLD).moves
+    assert [each.target for each in moves if each.at_ms < 80_000].count("node1") == 2
+
+
+@pytest.mark.parametrize(("kind", "moves"), [("backend", 1), ("stuck", 0)])
+def test_errors_after_a_spike_move_the_service_soon_unless_requests_pile_up(kind, moves):
+    result = play(f"spike all 0 20, {kind} node1 35 55", proxy_timeout_ms=2_000)
+    assert sum(each.at_ms < 55_000 for each in result.moves) == moves
+
+
 @pytest.mark.long
 def test_trials_become_rarer_while_a_node_without_a_route_passes_the_check():
     moves = play("backend node1 0 600, no-route node2 15 600", **COLD).moves
@@ -246,6 +261,7 @@ def test_shared_fault_of_one_page_causes_one_round_of_trials():
     [
         ("stall node1 0 45, cable node2 5 40", {"size": 3, "first": "node2"}, 15),
         ("stall node2 0 55, backend node1 5 50", {"size": 3}, 40),
+        ("stuck node1 0 120, api-down node3 25 27", {"size": 3}, 65),
         ("stuck node1 0 120", {"proxy_timeout_ms": 30_000}, 100),
     ],
 )
