@@ -338,6 +338,7 @@ def test_more_seeds_pass():
         pytest.param(95352, id="active node's API service returns during a spike"),
         pytest.param(95730, id="standby's API service fails while its cable is out"),
         pytest.param(95963, id="port stays closed after a restart in place"),
+        pytest.param(96091, id="both servers start slowly, one after a reboot"),
         pytest.param(91831, id="witness returns while load is shed"),
     ],
 )

@@ -43,6 +43,8 @@ class StatelessJudge:
         self._ledger, self._accuse = ledger, accuse
         self._probed_us: dict[tuple[NodeName, str], int] = {}
         self._starts: dict[tuple[NodeName, str], _Start] = {}
+        self._guarded: set[str] = set()
+        """The addresses that had a guarded start. A fence device has a parameter `ip` too."""
         self._unclaimed_us: dict[str, int] = {}
         """When each address was last added by an agent that had outlived its daemon."""
         self._versions: dict[NodeName, tuple[str, int]] = {}
@@ -71,6 +73,7 @@ class StatelessJudge:
 
     def _check_start(self, machine: Machine, action: PlannedAction) -> None:
         place = machine.name, action.probed_address
+        self._guarded.add(action.probed_address)
         probed_us = self._probed_us.pop(place, self._clock.now_us)
         self._starts[place] = _Start(probed_us=probed_us, machine=machine, daemon=machine.daemon)
         rulebooks = self._ledger.of_action(machine.name, action).rulebooks
@@ -87,7 +90,7 @@ class StatelessJudge:
 
     def saw_start(self, copy: Copy) -> None:
         """A1: a second holder appears only if a pause or a cable hid the two from each other."""
-        if not (address := address_of(copy)):
+        if (address := address_of(copy)) not in self._guarded:
             return
         self._network.announce(copy.node, address)
         start = self._starts.pop((copy.node, address), None)

@@ -203,11 +203,26 @@ class Judge:
                 or _has(each, move.target, Kind.API_DOWN)
                 for each in self._before(move)
             )
-            return OUTAGE_MS + load_ms if is_blind or self._is_preferred(move) else 0
+            is_trial = is_blind or self._is_preferred(move) or self._is_untried(move)
+            return OUTAGE_MS + load_ms if is_trial else 0
         stay = self._between(move.at_ms, move.until_ms)
         is_deaf = any(_has(each, move.target, Kind.DEAF) for each in stay)
         is_again = any(x.target == move.target and x.at_ms < move.at_ms for x in self._moves)
         return LONG_TRIAL_MS if is_deaf or is_again else TRIAL_MS + load_ms
+
+    def _is_untried(self, move: Move) -> bool:
+        """Say whether no client is served, and the target has not served since it booted.
+
+        Its server then looks like one that listens only at the virtual IP.
+        """
+        if any(each.served for each in self._before(move)):
+            return False
+        for each in reversed(self._between(0, move.at_ms)):
+            if _has(each, move.target, Kind.POWER):
+                return True
+            if each.possible.get(move.target):
+                break
+        return False
 
     def _load_ms(self, at_ms: int, until_ms: int) -> int:
         """Requests that pile up behind a hung backend look like load too."""
