@@ -137,11 +137,12 @@ def find_next(
 ) -> Job | None:
     """Return the first waiting job that may start now.
 
-    In-process jobs get a processor each. When the last has ended, real-node jobs start while their
-    loads fit on the processors.
+    In-process jobs get a processor each, and one more job uses the time in which they wait. When
+    the last has ended, real-node jobs start while their loads fit on the processors.
     """
     if not all(job.is_real for job in (*waiting, *running)):
-        return next((job for job in waiting if not job.is_real and len(running) < processors), None)
+        has_room = len(running) <= processors
+        return next((job for job in waiting if has_room and not job.is_real), None)
     room = processors * LOAD_PER_PROCESSOR - sum(job.load for job in running)
     for job in waiting:
         if not running or (len(running) < labs_max and job.load <= room):

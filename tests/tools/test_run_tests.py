@@ -84,8 +84,8 @@ def test_lab_that_never_fits_runs_alone() -> None:
 def test_no_lab_starts_before_the_last_in_process_job_has_ended() -> None:
     first, second = job("first", 0.1, is_real=False), job("second", 0.1, is_real=False)
     lab = job("lab", 0.1)
-    assert find_next([lab, second], [first], processors=2, labs_max=2) == second
-    assert find_next([lab, second], [first], processors=1, labs_max=2) is None
+    assert find_next([lab, second], [first], processors=1, labs_max=2) == second
+    assert find_next([lab, second], [first, first], processors=1, labs_max=2) is None
     assert find_next([lab], [first], processors=8, labs_max=2) is None
     assert find_next([lab], [], processors=2, labs_max=2) == lab
 
