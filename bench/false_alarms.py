@@ -30,6 +30,7 @@ from paceline.model.corosync.ring_timers import (
     as_tuned,
     read_timers,
     with_step,
+    without_timers,
 )
 
 if TYPE_CHECKING:
@@ -117,7 +118,7 @@ def _set_up(pair: "tuple[Member, ...]", step: Step | None) -> str:
     first.shell(f"pcs cluster setup of-{first.name} {names}").check()
     conf = parse_corosync_conf(first.read_text(CONF).replace("sched_rr: no", "sched_rr: yes"))
     # Without the mark of `tune`, disabling fencing would restore Corosync's default timers.
-    conf = conf if step is None else as_tuned(with_step(conf, step))
+    conf = without_timers(conf) if step is None else as_tuned(with_step(conf, step))
     for node in pair:
         node.write_text(CONF, render_corosync_conf(conf))
     first.shell("pcs cluster start --all --wait && pcs property set stonith-enabled=false").check()
