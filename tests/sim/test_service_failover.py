@@ -339,6 +339,8 @@ def test_more_seeds_pass():
         pytest.param(95730, id="standby's API service fails while its cable is out"),
         pytest.param(95963, id="port stays closed after a restart in place"),
         pytest.param(96091, id="both servers start slowly, one after a reboot"),
+        pytest.param(96620, id="busy server denies the page to its witness"),
+        pytest.param(96931, id="node without a route replaces a lost one"),
         pytest.param(91831, id="witness returns while load is shed"),
     ],
 )

@@ -51,7 +51,11 @@ class Stay:
         """Return the stay with the present condition of the server."""
         stay = self
         if evidence.holder != self.holder:
-            stay = Stay(holder=evidence.holder, condition_ms=now_ms, excused_ms=now_ms)
+            # Nobody has chosen the node that replaces a lost one, so it needs the route too.
+            had_route = self.had_route and self.holder not in evidence.standing.marks
+            stay = Stay(
+                holder=evidence.holder, condition_ms=now_ms, excused_ms=now_ms, had_route=had_route
+            )
         if not evidence.standing.is_up:
             # The cluster counts the restarts that it makes by itself.
             stay = replace(stay, condition=condition, has_served=False, excused_ms=now_ms)
