@@ -340,12 +340,14 @@ class FenceOrders:
         """Another view while a watchdog has its time: go on, begin anew, or give up.
 
         The time counts only where nobody can have seen the target meanwhile: where all come here
-        straight from the view before.
+        straight from the view before. A target that has been a member all along knows of its
+        fencing, and no longer feeds its watchdog.
         """
-        is_direct = all(hello.last_view == self._last_view for hello in view.proposal.hellos)
+        direct = {each.node for each in view.proposal.hellos if each.last_view == self._last_view}
+        is_direct = len(direct) == len(view.proposal.hellos)
         if self._has_booted(run):
             run.was_reset()
-        elif run.target in view.nodes:
+        elif run.target in view.nodes and (run.is_for_loss or run.target not in direct):
             is_needless = run.is_for_loss and not run.is_committed
             run.abandon(f"{run.target} came back", is_needless=is_needless)
         elif not excludes_others(view):
@@ -353,7 +355,7 @@ class FenceOrders:
         elif not is_direct:
             return run.await_reset()
         elif run.is_paused:
-            run.was_reset()
+            self._reset_is_over(run, view)
         return ()
 
     def _has_booted(self, run: FenceRun) -> bool:
