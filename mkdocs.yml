@@ -88,6 +88,7 @@ nav:
           - guide/web-certificate.md
       - Larger setups:
           - guide/services.md
+          - guide/own-service-kinds.md
           - guide/shared-storage.md
           - guide/postgresql.md
           - guide/multi-site.md
@@ -148,7 +149,6 @@ nav:
           - internals/adr/0024-temporary-changes-have-an-owner.md
           - internals/adr/0025-an-upgrade-in-place-is-planned-work.md
           - internals/adr/0026-a-stateless-address-does-not-wait-for-fencing.md
-      - internals/recipes.md
       - internals/web-ui.md
       - internals/simulator.md
       - internals/campaign.md

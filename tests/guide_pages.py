@@ -27,7 +27,7 @@ _PART = re.compile(
 _RUN = re.compile(r"run: (file|host|worker\d(?: worker\d)*)(?:, exit (\d+))?")
 _NOT_RUN = re.compile(r"not run: \w.+")
 _SECTION_CALL = re.compile(r'\bsection\(\s*"([a-z-]+)",\s*"([^"]+)"')
-_NOT_SHELL = frozenset({"text", "yaml", "json", "xml", "ini", "python", "dockerfile"})
+_NOT_SHELL = frozenset({"text", "yaml", "json", "xml", "ini", "toml", "python", "dockerfile"})
 _COMMAND = re.compile(r"^\s*(?:pcs|paceline|cibadmin|crm_\w+) [a-z-]", re.MULTILINE)
 
 

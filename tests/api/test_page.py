@@ -21,7 +21,7 @@ from paceline.api.web.commands import ACTIONS, find_action
 from paceline.api.web.site import AT_ONCE_MAX, CHANGE_BYTES_MAX, PageSite
 from paceline.commands.dispatch.reading import own_options
 from paceline.commands.dispatch.table import all_commands
-from paceline.commands.service.kinds import RECIPES
+from paceline.commands.service.kinds import BUILT_IN
 from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import Daemon
 from paceline.runtime.overview_client import Listener, Onlooker, Said
@@ -177,7 +177,7 @@ def test_unlisted_command_or_option_is_not_run(node: Served, line: str) -> None:
 
 def test_listed_actions_exist_and_run_in_the_service() -> None:
     commands = {each.words: each for each in all_commands()}
-    recipes = {f"service add {kind}": ACTIONS["service add"] for kind in RECIPES}
+    recipes = {f"service add {kind}": ACTIONS["service add"] for kind in BUILT_IN}
     assert all(find_action(words.split()) for words in recipes)
     for words, options in {**ACTIONS, **recipes}.items():
         if words == "service add":

@@ -13,6 +13,7 @@ from paceline.commands.dispatch.reading import implied_options
 from paceline.commands.dispatch.table import all_commands
 from paceline.commands.request.contract import Command, Needs, Outcome, Request
 from paceline.commands.request.options import option_name
+from paceline.commands.service.kinds import built_in_recipes
 from paceline.model.rights import Right
 
 PACKAGE = "paceline.commands"
@@ -54,6 +55,8 @@ def parts_of(value):
 def unread_options(command):
     """Return the options whose names appear nowhere in the code that the handler can reach."""
     reached, seen = [command.handler], set()
+    if command.words.startswith(("service add", "service update")):  # They load recipes by name.
+        reached += built_in_recipes()
     for value in reached:
         if id(value) not in seen:
             seen.add(id(value))

@@ -3,13 +3,18 @@
 The tests share one cluster and run in order: the first adds the service that others look at.
 """
 
+import base64
+import shutil
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 from browser import Browser
+from tests.cache_recipe import install_cache_recipe
 from tests.harness.labs import CheckedLab
 from web_ui import signed_in, web_lab
 
+from paceline.commands.service.plugins import FOLDER
 from paceline.lab import cluster
 from paceline.lab.lab import Lab
 
@@ -232,3 +237,20 @@ def test_service_is_removed(lab: Lab, browser: Browser) -> None:
     confirm(browser, "resource delete shop")
     browser.sees(".empty", "no services")
     assert "shop" not in run(lab, "pcs resource config")
+
+
+def test_kind_of_another_package_gets_a_form(lab: Lab, browser: Browser, tmp_path: Path) -> None:
+    archive = shutil.make_archive(str(tmp_path / "all"), "gztar", install_cache_recipe(tmp_path))
+    packed = base64.b64encode(Path(archive).read_bytes()).decode()
+    run(lab, f"mount -t tmpfs -o mode=755 recipes /usr/local/lib; mkdir -p -m 755 {FOLDER}")
+    try:
+        run(lab, f"echo {packed} | base64 -d | tar -C {FOLDER} --no-same-owner -xz")
+        browser.go("#add-service")
+        browser.click(".recipes a", "^cache")
+        browser.fill("[name=address]", "192.168.222.70/24")
+        browser.fill("[name=interval]", "20s")
+        browser.click("button", "Add the service")
+        # The recipe has run: these nodes have no memcached.
+        browser.sees("#view", "memcached is not installed on worker2")
+    finally:
+        run(lab, "umount /usr/local/lib")

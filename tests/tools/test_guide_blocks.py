@@ -38,6 +38,7 @@ def test_commands_that_are_not_run_exist_and_have_their_options() -> None:
     scripts = [
         block.text.replace("\\\n", " ")
         for page in pages()
+        if page != "own-service-kinds"  # Its commands need its package; test_plugins.py runs them.
         for block in parse(read(page))
         if block.language == "sh" and not block.places
     ]

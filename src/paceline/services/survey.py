@@ -61,7 +61,7 @@ def read_watched(configuration: Configuration) -> list[Watched]:
             is_promotable=(
                 checked[name].is_promotable if checks else bool(database_in(configuration, name))
             ),
-            is_warm=bool(service and service.answers.get("warm")),
+            is_warm=bool(service and service.is_warm),
             may_move=name in rules,
         )
         found.append(watched)

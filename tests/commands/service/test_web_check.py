@@ -6,7 +6,7 @@ import pytest
 from tests.commands.service.hosts_with_servers import RUNNING
 from tests.commands.service.test_add import NODES, WEB, Cluster
 
-from paceline.commands.service.web_sites import read_sites
+from paceline.commands.service.builtin.web.sites import read_sites
 from paceline.model.service.observation import Answer, Outcome
 from paceline.ports.host_calls import Listener
 

@@ -7,7 +7,8 @@ import pytest
 from tests.commands.service.hosts_with_servers import RUNNING
 from tests.commands.service.test_add import NODES, STATUS_PAGE, WEB, Cluster
 
-from paceline.commands.service.web_servers import is_reached_at, read_backends, read_listens
+from paceline.commands.service.addresses import is_reached_at
+from paceline.commands.service.builtin.web.servers import read_backends, read_listens
 from paceline.ports.host_calls import Listener, PathKind, PathState
 
 V4, V6 = "192.0.2.1", "fd00::1"

@@ -37,7 +37,9 @@ def read_words(argv: Sequence[str]) -> tuple[ParsedWords, Route | None]:
     if found := _read_for(route, argv):
         return found
     try:
-        parsed = replace(parse_words(argv, all_options()), typed=tuple(guess.options))
+        # The options of another package's command are not among those of all commands.
+        known = (own_options(route.command) if route else {}) | all_options()
+        parsed = replace(parse_words(argv, known), typed=tuple(guess.options))
     except UsageError as error:
         if meant := route and _find_option_meant(route.command, guess):
             raise UsageError(error.message, hint=f"Did you mean --{meant}?") from error
@@ -67,7 +69,7 @@ def _read_for(route: Route | None, argv: Sequence[str]) -> tuple[ParsedWords, Ro
 
 def _route(parsed: ParsedWords) -> Route | None:
     module = find_module(parsed.words)
-    return None if module is None else find_route(parsed.words, commands_in(module))
+    return None if module is None else find_route(parsed.words, commands_in(module, parsed.words))
 
 
 def own_options(command: Command) -> dict[str, Takes]:

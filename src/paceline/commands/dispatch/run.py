@@ -128,14 +128,14 @@ def _run(
     try:
         return _run_command(route, parsed, session, terminal, make_ports)
     except UsageError as error:
-        chosen, commands = route.command.words.split(), commands_of(route.words[0])
+        chosen, commands = route.command.words.split(), commands_of(route.words[0], route.words)
         usage = usage_of(session.program, chosen, commands, route.words)
         return _show_usage_error(error, terminal, usage)
 
 
 def _help_text(words: Sequence[str], program: str) -> str:
     """Return the help of the commands that begin so, or the commands for the task they name."""
-    commands = commands_of(words[0])
+    commands = commands_of(words[0], words)
     if prefix := known_prefix(words, commands):
         return usage_of(program, prefix, commands)
     return _pointer(words[:1], program) or overview(program)
@@ -455,7 +455,7 @@ def _show_unknown(words: Sequence[str], session: Session, terminal: Terminal) ->
     """Say that there is no such command, what is near, and what there is; return 1."""
     from textwrap import fill  # only this error needs it
 
-    commands = commands_of(words[0])
+    commands = commands_of(words[0], words)
     prefix = known_prefix(words, commands)
     if pointer := _pointer(words[: len(prefix) + 1], session.program):
         terminal.err(f"{pointer}\n")

@@ -203,11 +203,11 @@ MODULES: Mapping[str, str] = {
     "service restart": "service.control",
     "service start": "service.control",
     "service stop": "service.control",
-    "service rejoin": "service.postgresql.roles",
+    "service rejoin": "service.builtin.postgresql.roles",
     "service remove": "service.remove",
     "service repair": "service.verify",
-    "service set": "service.postgresql.tuning",
-    "service switchover": "service.postgresql.roles",
+    "service set": "service.builtin.postgresql.tuning",
+    "service switchover": "service.builtin.postgresql.roles",
     "service update": "service.update",
     "service verify": "service.verify",
     "why": "why",
@@ -224,6 +224,8 @@ MODULES: Mapping[str, str] = {
 }
 """Words that begin commands -> the module in `paceline.commands` whose COMMANDS has them."""
 ROW_WORDS_MAX = 3
+EXTENSIBLE = ("service.add", "service.update")
+"""Modules to whose commands other packages contribute, through `installed_commands(words)`."""
 
 GROUPS: Mapping[str, Mapping[str, str]] = {
     "Check and troubleshoot": {
@@ -309,16 +311,23 @@ def find_module(words: Sequence[str]) -> str | None:
     return None
 
 
-def commands_in(module: str) -> tuple[Command, ...]:
-    """Return the commands that a module declares."""
-    declared: tuple[Command, ...] = import_module(f"paceline.commands.{module}").COMMANDS
-    return declared
+def commands_in(module: str, typed: Sequence[str] = ()) -> tuple[Command, ...]:
+    """Return the commands that a module declares.
+
+    Other packages are loaded only if the `typed` words lead to it. Then it may raise UsageError.
+    """
+    loaded = import_module(f"paceline.commands.{module}")
+    is_extended = module in EXTENSIBLE and find_module(typed) == module
+    found: tuple[Command, ...] = (
+        loaded.installed_commands(typed) if is_extended else loaded.COMMANDS
+    )
+    return found
 
 
-def commands_of(first_word: str) -> tuple[Command, ...]:
+def commands_of(first_word: str, typed: Sequence[str] = ()) -> tuple[Command, ...]:
     """Return the commands whose words begin with `first_word`; empty where there are none."""
     modules = (at for words, at in MODULES.items() if words.partition(" ")[0] == first_word)
-    found = (command for module in dict.fromkeys(modules) for command in commands_in(module))
+    found = (command for module in dict.fromkeys(modules) for command in commands_in(module, typed))
     return tuple(command for command in found if _begins_with(command, first_word))
 
 
@@ -328,6 +337,6 @@ def _begins_with(command: Command, first_word: str) -> bool:
 
 
 def all_commands() -> tuple[Command, ...]:
-    """Return every command, in the order of the table."""
+    """Return every command of Paceline itself, in the order of the table."""
     modules = dict.fromkeys(MODULES.values())
     return tuple(command for module in modules for command in commands_in(module))

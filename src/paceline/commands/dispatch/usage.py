@@ -58,7 +58,8 @@ def usage_of(
     for command in commands:
         if command.is_hidden or command.words.split()[:size] != list(prefix):
             continue
-        lines += ["", *command_lines(command), "        Example:"]
+        lines += ["", *command_lines(command)]
+        lines += ["        Example:"] if examples[command.words] else []
         for example in examples[command.words]:
             lines += [f"            {line}" for line in example.as_typed(program)]
     return "\n".join(lines)

@@ -1,7 +1,8 @@
 """`service add KIND`: check every node, prepare them, and configure the service in one change."""
 
+from collections.abc import Sequence
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
 
 from paceline.cib.names import check_id_form
 from paceline.cib.parse.document import read_configuration
@@ -14,8 +15,17 @@ from paceline.commands.request.waiting import check_wait
 from paceline.commands.service.addresses import with_interfaces
 from paceline.commands.service.answers import NODES, declaration, read_answers
 from paceline.commands.service.firewall import offer_ports
-from paceline.commands.service.kinds import RECIPES
+from paceline.commands.service.kinds import (
+    BUILT_IN,
+    built_in_recipes,
+    check_options,
+    installed_kinds,
+    refused_options,
+    why_unavailable,
+)
 from paceline.commands.service.lookup import make_job
+from paceline.commands.service.parts import render
+from paceline.commands.service.plugins import Kinds
 from paceline.commands.service.preflight import check_nodes
 from paceline.commands.service.preparing import disable_units, prepare_nodes
 from paceline.commands.service.recipe import Job, Plan, Recipe, addresses_in
@@ -41,8 +51,6 @@ from paceline.commands.service.take_over import (
     was_serving,
 )
 from paceline.commands.service.verify import examine_standbys
-from paceline.commands.service.web_stateless import OPTION as STATELESS
-from paceline.commands.service.web_stateless import refuse_for_kind
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
 from paceline.model.service.services import Service
@@ -51,7 +59,7 @@ from paceline.services.records import check_unambiguous, present_answers, read_s
 
 def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
     """Add a service, or finish adding it."""
-    refuse_for_kind(request, recipe.kind)
+    check_options(recipe, request)
     check_wait(request, ports)
     job = _make_job(recipe, request, ports)
     if not job.is_configured:
@@ -137,7 +145,7 @@ def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
     hosts = check_nodes(job, plan)
     job.request.findings.stop_if_errors()
     commands = (
-        *plan.commands,
+        *render(*plan.parts),
         *bans(job, plan),
         *group_settings(job, plan),
         *failover(job, plan),
@@ -178,7 +186,7 @@ def _undo(
 
 def _command(recipe: Recipe) -> Command:
     options = (*recipe.options, NODES)
-    refused = () if STATELESS in options else (STATELESS,)  # Declared to say why not.
+    refused = refused_options(recipe)  # Declared to say why not.
     described = (
         f"--{each.name}: {each.help}{f' (default: {each.default})' if each.default else ''}."
         for each in options
@@ -205,4 +213,22 @@ def _command(recipe: Recipe) -> Command:
     )
 
 
-COMMANDS = tuple(map(_command, RECIPES.values()))
+COMMANDS = tuple(map(_command, built_in_recipes()))
+
+
+def installed_commands(words: Sequence[str]) -> tuple[Command, ...]:
+    """Return COMMANDS, and those of other packages unless the words name a built-in kind.
+
+    Raises UsageError if they name a kind that cannot be used.
+    """
+    kind = words[2] if len(words) > 2 else ""
+    if kind in BUILT_IN:
+        return COMMANDS
+    if kind in (kinds := installed_kinds()).problems:
+        raise UsageError(why_unavailable(kind))
+    return _commands_of(kinds)
+
+
+@lru_cache(maxsize=1)
+def _commands_of(kinds: Kinds) -> tuple[Command, ...]:
+    return tuple(map(_command, kinds.recipes.values()))

@@ -7,7 +7,7 @@ from ipaddress import ip_interface
 
 from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job
-from paceline.ports.host_calls import HostInspected, InspectHost
+from paceline.ports.host_calls import HostInspected, InspectHost, Listener
 
 _parse_own = lru_cache(maxsize=1024)(ip_interface)
 """A node has an address for each service, and each service's examination reads them all."""
@@ -45,6 +45,12 @@ def find_own_address(job: Job, host: HostInspected) -> str:
     moving = {str(wanted), *(parameter_of(each, "ip").lower() for each in agents)}
     fixed = (_parse_own(each) for each in host.addresses if each.partition("/")[0] not in moving)
     return next((str(each.ip) for each in fixed if wanted in each.network), "")
+
+
+def is_reached_at(socket: Listener, address: str) -> bool:
+    """Say whether a socket takes connections to this address."""
+    is_any = socket.address == "*" and socket.version in (0, 6 if ":" in address else 4)
+    return is_any or socket.address == address
 
 
 def _is_usable(job: Job, text: str, hosts: Mapping[str, HostInspected]) -> bool:

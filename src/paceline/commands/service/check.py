@@ -16,7 +16,7 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.named_resources import unknown_resource
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
-from paceline.commands.service.recipe import Words
+from paceline.commands.service.parts import Words
 from paceline.commands.service.settings import keep_choice
 from paceline.model.configuration import Configuration
 from paceline.model.errors import refusal

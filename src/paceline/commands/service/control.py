@@ -13,7 +13,7 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps, step_failure
 from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
-from paceline.commands.service.kinds import RECIPES
+from paceline.commands.service.kinds import find_recipe
 from paceline.commands.service.lookup import find_job, unknown_service
 from paceline.commands.service.marks import clear_mark, read_marks
 from paceline.commands.service.state import retry_failed_starts
@@ -55,7 +55,7 @@ def restart(request: Request, ports: Ports) -> Outcome:
     A service without either is held there by a temporary constraint.
     """
     service = _find(request, ports)
-    if (recipe := RECIPES.get(service.kind)) and recipe.restart:
+    if (recipe := find_recipe(service.kind)) and recipe.restart:
         if request.is_forced:
             raise UsageError(f"--force is not supported for a {service.kind} service")
         return Outcome(text=recipe.restart(find_job(request, ports, service.name)[0]))
@@ -63,7 +63,7 @@ def restart(request: Request, ports: Ports) -> Outcome:
     (main, *_) = find_resources(view.resources, service.resources[0])
     if not request.is_forced:
         _check_can_start(request, ports, service, serving_nodes(view, service.resources[-1:]))
-    if service.answers.get("warm"):
+    if service.is_warm:
         return _restart_warm(request, ports, service, view)
     members = main.children if main.kind == "group" else ()
     servers = (each.id for each in members if each.agent_type not in ("IPaddr2", "Filesystem"))
@@ -151,7 +151,7 @@ def move(request: Request, ports: Ports) -> Outcome:
     if is_disabled(view, main):
         advice = f"  To start it: {request.program} service start {service.name}"
         raise refusal("service-not-running", f"'{service.name}' is stopped", advice=advice)
-    if service.answers.get("warm"):
+    if service.is_warm:
         standbys = {*serving_nodes(view, service.resources[-1:])} - {*serving_nodes(view, (main,))}
         _check_answers(request, ports, service, target or sorted(standbys))
     elif Mark.NOT_READY in read_marks(ports, main).values():

@@ -14,15 +14,15 @@ from paceline.commands.service.addresses import (
     find_interface,
     find_network_problem,
     find_own_address,
+    is_reached_at,
 )
 from paceline.commands.service.answers import plan_recorded
-from paceline.commands.service.kinds import RECIPES
+from paceline.commands.service.kinds import BUILT_IN, find_recipe, why_unavailable
 from paceline.commands.service.lookup import configured_primitives, parameter_of
+from paceline.commands.service.plugins import recipe_failure
 from paceline.commands.service.preflight import check_software, check_unused_ports
 from paceline.commands.service.preparing import find_missing_files
 from paceline.commands.service.recipe import Job, Plan, address_of
-from paceline.commands.service.web_servers import is_reached_at
-from paceline.commands.service.web_warm import CANNOT_BE_WARM
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, find_resources, places, primitives
 from paceline.model.errors import InvalidRequestError
@@ -45,8 +45,6 @@ from paceline.ports.host_calls import HostInspected, RunProgram
 OBSTACLES_MAX, LINES_MAX, LINE_LENGTH_MAX = 10, 5, 300
 """A result must stay one small message."""
 _DEFAULT_ROUTES = ("default", "0.0.0.0/0", "0/0", "::/0")
-_GUESSES = (CANNOT_BE_WARM, "not-listening")
-"""These errors rest only on the text of a configuration, so they are hints."""
 _FROM_A_MOVE = ("running-outside", "port-in-use", BAD_ADDRESS, SERVER_SILENT)
 """The service itself causes these while it starts or stops."""
 
@@ -61,26 +59,35 @@ def examine(job: Job, service: Service, node: str, view: StatusView) -> Readines
     """Return what keeps a node from running the service, or why that is unknown."""
     job, main = for_one_node(job, node), service.resources[0]
     result = Readiness(resource=main, node=node, is_active=node in serving_nodes(view, (main,)))
+    if (recipe := find_recipe(service.kind)) is None:
+        why = why_unavailable(service.kind, node)
+        return structs.replace(result, unchecked=masked_output(why)[:LINE_LENGTH_MAX])
     found, unchecked = list[Obstacle](), ""
     try:
-        plan = plan_recorded(RECIPES[service.kind], job)
+        plan = plan_recorded(recipe, job)
         host = check_software(job, plan)[node]
         result = _with_facts(result, job, plan, host)
         found += () if result.is_outdated else _missing_files(job, plan)
         # A warm server runs on every node, so only the addresses tell a standby.
-        is_warm = bool(service.answers.get("warm"))
-        parts = _parts(view, (main,) if is_warm else service.resources)
+        parts = _parts(view, (main,) if service.is_warm else service.resources)
         if not _has_part(parts, node):
-            found += () if is_warm else _rivals(job, plan, host)
+            found += () if service.is_warm else _rivals(job, plan, host)
             found += _addresses(job, parts, host)
     except InvalidRequestError as error:
         unchecked = "; ".join(each.message.partition("\n")[0] for each in error.reports)
+    except Exception as error:
+        if service.kind in BUILT_IN:
+            raise
+        # A malformed plan of another package must not end the examination of other services.
+        unchecked = str(recipe_failure(service.kind, error))
     errors = [_obstacle(x) for x in job.request.findings.reports if x.severity is Severity.ERROR]
-    obstacles = (*(each for each in errors if each.code not in _GUESSES), *found)[:OBSTACLES_MAX]
+    obstacles = (*(each for each in errors if each.code not in recipe.hint_codes), *found)[
+        :OBSTACLES_MAX
+    ]
     return structs.replace(
         result,
         obstacles=obstacles,
-        hints=tuple(each for each in errors if each.code in _GUESSES),
+        hints=tuple(each for each in errors if each.code in recipe.hint_codes),
         unchecked="" if obstacles else masked_output(unchecked)[:LINE_LENGTH_MAX],
     )
 
@@ -125,8 +132,13 @@ def _obstacle(report: Report) -> Obstacle:
 
 
 def _parts(view: StatusView, resources: Sequence[str]) -> list[ResourceState]:
-    states = tuple(each for name in resources for each in find_resources(view.resources, name))
-    return [x for x in primitives(states) if not x.is_promotable or x.agent_type != "drbd"]
+    """A promotable clone beside the main resource, such as DRBD's, runs on the standbys too."""
+    return [
+        each
+        for name in resources
+        for each in primitives(tuple(find_resources(view.resources, name)))
+        if name == resources[0] or not each.is_promotable
+    ]
 
 
 def _is_on(part: ResourceState, node: str) -> bool:

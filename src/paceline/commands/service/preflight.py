@@ -5,8 +5,10 @@ from collections.abc import Collection
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.edit import read_cib
+from paceline.commands.service.kinds import find_recipe
 from paceline.commands.service.lookup import configured_primitives
-from paceline.commands.service.recipe import Job, Plan, address_of, addresses_in, report_missing
+from paceline.commands.service.parts import resources_in
+from paceline.commands.service.recipe import Job, Plan, address_of, report_missing
 from paceline.display.problems import advice_text
 from paceline.model.health.problem import flattened
 from paceline.ports.host_calls import HostInspected, InspectHost
@@ -60,12 +62,10 @@ def refuse_if_managed(job: Job, types: Collection[str]) -> None:
 
 def _advice_for_second(job: Job, resource: str) -> str:
     services = read_services(read_configuration(read_cib(job.ports))).values()
-    for each in (x for x in services if x.kind == "web" and resource == f"{x.name}-server"):
-        addresses = ",".join((*addresses_in(each.answers)[1:], job.answers["address"]))
-        return (
-            f"One server has all sites. To give it this address too: {job.request.program} "
-            f"service update {each.name} --more-addresses {addresses}"
-        )
+    for each in services:
+        recipe = find_recipe(each.kind)
+        if recipe and (advice := recipe.advise_second(job, each, resource)):
+            return advice
     return f"To see it: pcs resource config {resource}"
 
 
@@ -80,11 +80,10 @@ def _check_cluster(job: Job) -> None:
 
 def _agent_paths(plan: Plan) -> dict[str, tuple[str, str]]:
     found = {}
-    for words in plan.commands:
-        if words[:2] == ("resource", "create") and words[3].startswith("ocf:"):
-            _, provider, name = words[3].split(":")
-            if provider in _AGENT_PACKAGES:
-                found[f"{AGENT_FOLDER}/{provider}/{name}"] = words[3], _AGENT_PACKAGES[provider]
+    for agent in (each.agent for each in resources_in(plan.parts).values()):
+        match agent.split(":"):
+            case ["ocf", provider, name] if provider in _AGENT_PACKAGES:
+                found[f"{AGENT_FOLDER}/{provider}/{name}"] = agent, _AGENT_PACKAGES[provider]
     return found
 
 

@@ -2,7 +2,7 @@
 
 `service add` asks for the options, lets the recipe inspect the nodes and return a `Plan`, checks
 the plan's ports, address and units on every node, and only then changes anything.
-docs/internals/recipes.md shows how to add one.
+docs/guide/own-service-kinds.md shows how to write one, and names the fields that are public.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -13,15 +13,22 @@ from typing import NamedTuple
 from paceline.commands.peers.hosts import Hosts
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.steps import Steps
+from paceline.commands.service.parts import Operation, Part, Resource, Words, resources_in, top_ids
+from paceline.model.errors import InvalidRequestError
 from paceline.model.service.check_settings import PAGE_MISSING
 from paceline.model.service.readiness import Setup
 from paceline.model.service.services import Service
 from paceline.model.values.json import Json
-from paceline.ports.host_calls import HostChange, HostInspected, InspectHost
+from paceline.ports.host_calls import (
+    HostChange,
+    HostChanged,
+    HostInspected,
+    InspectHost,
+    RunProgram,
+)
 
-Words = tuple[str, ...]
-"""A pcs command without `pcs`."""
-UNIT_MONITOR = ("op", "monitor", "interval=10s", "timeout=100s")
+ADDRESS_AGENT = "ocf:heartbeat:IPaddr2"
+UNIT_MONITOR = Operation(name="monitor", interval="10s", timeout="100s")
 
 
 class OptionType(StrEnum):
@@ -89,11 +96,12 @@ class OwnFile(NamedTuple):
 
 
 class Check(NamedTuple):
-    """The URL of an end-to-end check, with two settings of `ServiceCheck`."""
+    """The URL of an end-to-end check, with three settings of `ServiceCheck`."""
 
     url: str
     host: str = ""
     is_strict: bool = False
+    timeout: str = ""
 
     def find_problem(self, job: "Job", node: str) -> str:
         """Ask once from a node. Return what is wrong, or ""."""
@@ -128,9 +136,26 @@ class Job:
         """Look at all nodes of the service. Raises InvalidRequestError."""
         return self.hosts.inspect(self.nodes, wanted)
 
+    def query(self, node: str, *argv: str) -> HostChanged:
+        """Run a program that changes nothing on a node, as root. Raises InvalidRequestError."""
+        return self.hosts.query(node, RunProgram(argv=argv))
+
     def error(self, code: str, message: str, advice: str = "") -> None:
         """Record a reason to refuse. All are shown together, before anything is changed."""
         self.request.findings.error(code, message, advice=f"  {advice}" if advice else "")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MovePolicy:
+    """What moves in a failover. By default, the main resource stops and starts elsewhere.
+
+    It is stored with the service, so nodes follow it without loading the recipe.
+    """
+
+    is_warm: bool = False
+    """The last top-level resource is a clone of the server. Only the addresses move."""
+    database: str = ""
+    """The resource inside the main one whose primary moves."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -142,26 +167,21 @@ class Plan:
     2. `units` that are enabled or running are disabled and stopped, if the user agrees.
     3. `files` are written, `changes` are made, each on its node, and then `prepare` runs. The
        last two are repeated after an interruption, so they must skip what is done.
-    4. `commands` are applied as one change, with the record of the service and its check.
+    4. `parts` are created in one change, with the record of the service and its check.
     5. Once all `resources` run, `finish` runs, and `find_check` may correct the check.
 
     For a configured service, `changes` are made again, for new nodes, and `finish` runs.
     `service update` applies the difference between two plans. If there is `adjust`, it may refuse
     that or return further commands, and `finish` runs afterwards. `service verify` plans for one
     node and calls `examine`; the errors of both say why that node is not ready.
-
-    `resources` are the top-level ids that `commands` create, main one first. `check` is the
-    end-to-end check, such as `http://192.168.222.30:80/`, `tcp://...` or `postgresql://...`.
     """
 
-    resources: tuple[str, ...]
-    commands: tuple[Words, ...]
-    check: str = ""
-    check_host: str = ""
-    is_check_strict: bool = False
-    check_timeout: str = ""
-    database: str = ""
-    """The resource inside the main one whose primary the check moves."""
+    parts: tuple[Part, ...]
+    resources: tuple[str, ...] = ()
+    """The top-level ids, main one first. They follow from `parts`."""
+    check: Check | None = None
+    """The end-to-end check: `http://192.168.222.30:80/`, `tcp://...` or `postgresql://...`."""
+    move: MovePolicy = field(default_factory=MovePolicy)
     find_check: Callable[[str], Check | None] | None = None
     """Ask the server, on the node where it now runs, which check it answers."""
     detected: Mapping[str, str] = field(default_factory=dict)
@@ -182,6 +202,21 @@ class Plan:
     notes: tuple[str, ...] = ()
     """Lines for the end of the output: how to use the service."""
 
+    def __post_init__(self) -> None:
+        """Set `resources`. Raises TypeError or ValueError for a plan that cannot be carried out."""
+        if not all(isinstance(each, Part) for each in self.parts):
+            raise TypeError("the parts of a plan must be resources and constraints")
+        if not isinstance(self.check, Check | None):
+            raise TypeError("the check of a plan must be a Check")
+        if not all(isinstance(each, int) for each in self.ports):
+            raise TypeError("the ports of a plan must be numbers")
+        if not (tops := top_ids(self.parts)):
+            raise ValueError("a plan needs a resource")
+        clones = {each.top_id for each in resources_in(self.parts).values() if each.clone}
+        if self.move.is_warm and (len(tops) < 2 or tops[-1] not in clones):
+            raise ValueError("a warm service needs its addresses first, and a clone last")
+        object.__setattr__(self, "resources", self.resources or tops)
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Details:
@@ -191,7 +226,7 @@ class Details:
     json: Mapping[str, Json]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(frozen=True, slots=True, kw_only=True, eq=False)
 class Recipe:
     """A kind of service.
 
@@ -206,6 +241,16 @@ class Recipe:
     plan: Callable[[Job], Plan]
     changeable: tuple[str, ...] = ()
     """The options that `service update` can change."""
+    fixed_options: Callable[[Mapping[str, str]], Sequence[str]] = lambda _answers: ()
+    """Those of them that it cannot change for a service with these answers."""
+    refusals_elsewhere: Mapping[Option, Callable[[str], InvalidRequestError]] = field(
+        default_factory=dict
+    )
+    """Options that users may try on another kind, each with the error for that kind."""
+    hint_codes: tuple[str, ...] = ()
+    """Errors that are only guesses. An examination shows them as hints, and the node is ready."""
+    advise_second: Callable[[Job, Service, str], str] = lambda _job, _service, _resource: ""
+    """What to do instead of a new service that would run a resource of this one again."""
     default_name: Callable[[Mapping[str, str]], str] | None = None
     """The service's name from the answers; without it, the kind."""
     has_fixed_nodes: bool = False
@@ -233,22 +278,16 @@ def addresses_in(answers: Mapping[str, str]) -> list[str]:
     return [each for each in listed if each]
 
 
-def create_address(job: Job, *more: str) -> Words:
-    """Return the command that creates the main virtual IP as `NAME-ip`."""
-    return create_addresses(job, *more)[0]
-
-
-def create_addresses(job: Job, *more: str) -> list[Words]:
-    """Return the commands that create `NAME-ip`, and `NAME-ip-ADDRESS` for each further one."""
-    commands: list[Words] = []
+def address_resources(job: Job, *, group: str = "") -> tuple[Resource, ...]:
+    """Return the virtual IPs: `NAME-ip`, and `NAME-ip-ADDRESS` for each further one."""
+    found: list[Resource] = []
     for text in addresses_in(job.answers):
         address, _, prefix = text.partition("/")
         nic, length = job.interfaces.get(text, ("", 0))
-        values = {"ip": address, "cidr_netmask": prefix or length, "nic": nic}
-        name = f"{job.name}-ip" + (f"-{address.replace(':', '-')}" if commands else "")
-        pairs = (f"{key}={value}" for key, value in values.items() if value)
-        commands.append(("resource", "create", name, "ocf:heartbeat:IPaddr2", *pairs, *more))
-    return commands
+        values = {"ip": address, "cidr_netmask": prefix or str(length or ""), "nic": nic}
+        name = f"{job.name}-ip" + (f"-{address.replace(':', '-')}" if found else "")
+        found.append(Resource(id=name, agent=ADDRESS_AGENT, parameters=values, group=group))
+    return tuple(found)
 
 
 def ban(resource: str, node: str) -> Words:

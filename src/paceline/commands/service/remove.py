@@ -12,7 +12,7 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
-from paceline.commands.service.kinds import RECIPES
+from paceline.commands.service.kinds import find_recipe, why_unavailable
 from paceline.commands.service.lookup import find_job
 from paceline.commands.service.recipe import Job
 from paceline.display.status.view import find_resources, places, primitives
@@ -32,7 +32,10 @@ def remove(request: Request, ports: Ports) -> Outcome:
     if is_asked and not ask_yes_no(request, "yes", question, default=False):
         raise refusal("not-confirmed", "nothing was changed")
     job.steps.run("resource", "delete", *service.resources)
-    recipe = RECIPES.get(service.kind)
+    recipe = find_recipe(service.kind)
+    if recipe is None:
+        message = f"the nodes were not cleaned up, because {why_unavailable(service.kind)}"
+        request.findings.warn("cleanup-skipped", message)
     kept: list[str] = []
     try:
         kept += recipe.after_remove(job) if recipe and recipe.after_remove else ()

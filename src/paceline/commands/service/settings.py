@@ -11,18 +11,10 @@ from paceline.commands.peers.members import cluster_names
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.service.answers import NODES
-from paceline.commands.service.recipe import (
-    Check,
-    Job,
-    Plan,
-    Recipe,
-    Words,
-    addresses_in,
-    ban,
-    ban_id,
-)
+from paceline.commands.service.parts import Words, pairs, resources_in
+from paceline.commands.service.recipe import Check, Job, Plan, Recipe, addresses_in, ban, ban_id
 from paceline.display.services import serving_nodes
-from paceline.model.service.services import Service
+from paceline.model.service.services import WARM, Service
 from paceline.services.checks.configured import (
     find_lacking_failover,
     is_failover_chosen,
@@ -56,20 +48,20 @@ def group_settings(job: Job, plan: Plan) -> list[Words]:
     """Keep the service's group where it runs, unless it keeps failing. The user's defaults win."""
     configuration = read_configuration(read_cib(job.ports))
     given = {name for each in configuration.resource_defaults for name, _ in each.pairs}
-    pairs = [] if has_default_stickiness(configuration) else [f"{STICKINESS}={GROUP_STICKINESS}"]
-    pairs += [f"{name}={value}" for name, value in _AFTER_FAILURES.items() if name not in given]
-    return [("resource", "meta", job.name, *pairs)] if pairs and _is_group(job, plan) else []
+    meta = {} if has_default_stickiness(configuration) else {STICKINESS: str(GROUP_STICKINESS)}
+    meta |= {name: value for name, value in _AFTER_FAILURES.items() if name not in given}
+    return [("resource", "meta", job.name, *pairs(meta))] if meta and _is_group(job, plan) else []
 
 
 def failover(job: Job, plan: Plan) -> list[Words]:
     """Let the service's group, or its primary, go where clients reach it, unless that is off."""
     main, configuration = plan.resources[0], read_configuration(read_cib(job.ports))
-    can_move = plan.database or (main == job.name and _is_group(job, plan))
+    can_move = plan.move.database or (main == job.name and _is_group(job, plan))
     if not can_move or not addresses_in(job.answers):
         return []
     if why_check_cannot_move(configuration, main) or is_failover_chosen(configuration, main):
         return []
-    return [failover_rule(main, plan.database), *([] if plan.check else [keep_choice(main)])]
+    return [failover_rule(main, plan.move.database), *([] if plan.check else [keep_choice(main)])]
 
 
 def keep_choice(resource: str) -> Words:
@@ -86,25 +78,22 @@ def add_missing_failover(job: Job, service: Service) -> None:
 
 
 def _is_group(job: Job, plan: Plan) -> bool:
-    return any(words[-2:] == ("group", job.name) for words in plan.commands)
+    return any(each.group == job.name for each in resources_in(plan.parts).values())
 
 
 def record(recipe: Recipe, job: Job, plan: Plan, of_checks: Mapping[str, str]) -> Words:
     """Return the command that records the service, and sets these attributes of its checks."""
     names = (each.name for each in (*recipe.options, NODES) if each.is_saved)
     answers = {name: plan.detected.get(name, job.answers[name]) for name in names}
+    answers[WARM] = "yes" if plan.move.is_warm else ""
     service = Service(name=job.name, kind=recipe.kind, resources=plan.resources, answers=answers)
-    return ("resource", "meta", plan.resources[0], *record_of(service), *_pairs(of_checks))
-
-
-def _pairs(meta: Mapping[str, str]) -> list[str]:
-    return [f"{name}={value}" for name, value in meta.items()]
+    return ("resource", "meta", plan.resources[0], *record_of(service), *pairs(of_checks))
 
 
 def planned_check(plan: Plan) -> dict[str, str]:
     """Return the meta attributes of the check that a service begins with."""
-    check = Check(plan.check, plan.check_host, plan.is_check_strict)
-    meta = _meta_of(check) | {check_attributes().timeout: plan.check_timeout}
+    check = plan.check or Check("")
+    meta = _meta_of(check) | {check_attributes().timeout: check.timeout}
     return {name: value for name, value in meta.items() if value}
 
 
@@ -121,8 +110,8 @@ def correct_check(job: Job, plan: Plan) -> None:
     if present is None or present.name or plan.find_check is None or not nodes:
         return
     found = plan.find_check(nodes[0])
-    if found and found != (present.url, present.host, present.is_strict):
+    if found and _meta_of(found) != _meta_of(Check(present.url, present.host, present.is_strict)):
         meta = _meta_of(found)
         if present.url.startswith("http") and not (present.is_strict or present.becomes_strict):
             del meta[check_attributes().strict]  # The user has said --no-strict.
-        job.steps.configure([("resource", "meta", main, *_pairs(meta))])
+        job.steps.configure([("resource", "meta", main, *pairs(meta))])

@@ -17,7 +17,7 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.service.answers import NODES
-from paceline.commands.service.kinds import RECIPES
+from paceline.commands.service.kinds import find_recipe, installed_kinds, why_unavailable
 from paceline.commands.service.lookup import make_job, unknown_service
 from paceline.display.checks import caveat_text, check_state, check_text
 from paceline.display.dates import length_text
@@ -151,6 +151,7 @@ def service_record(shown: Shown) -> dict[str, Json]:
         "state": shown.state,
         "nodes": list(shown.nodes),
         "resources": list(service.resources),
+        "is_replicated": any(x.is_promotable for x in shown.states if x.id == service.resources[0]),
         "options": dict(service.answers),
         "failover": {**shown.failover._asdict(), "text": shown.failover.text}
         if shown.failover
@@ -216,7 +217,10 @@ def show(request: Request, ports: Ports) -> Outcome:
     is_json, shown = wants_json(request), _read(ports).get(request.arguments[0])
     if shown is None:
         raise unknown_service(request, request.arguments[0])
-    service, recipe, details = shown.service, RECIPES.get(shown.service.kind), None
+    service, details = shown.service, None
+    recipe = find_recipe(service.kind) if service.kind else None
+    if service.kind and recipe is None:
+        request.findings.warn("unknown-kind", why_unavailable(service.kind))
     if recipe is not None and recipe.details is not None:
         job = make_job(request, ports, service.name, service.answers, is_configured=True)
         details = recipe.details(job, service)
@@ -273,8 +277,11 @@ def list_kinds(request: Request, _ports: Ports) -> Outcome:
     """Show the recipes; as JSON with their options, from which a form can be made."""
     if request.arguments:
         raise UsageError()
+    installed = installed_kinds()
     if not wants_json(request):
-        lines = [f"{each.kind:<12}{each.help}" for each in RECIPES.values()]
+        for kind, problem in installed.problems.items():
+            request.findings.warn("unusable-recipe", f"a recipe for '{kind}' is ignored: {problem}")
+        lines = [f"{each.kind:<11} {each.help}" for each in installed.recipes.values()]
         return Outcome(
             text="\n".join(
                 (*lines, "", f"To see the options: {request.program} service add KIND --help")
@@ -290,9 +297,10 @@ def list_kinds(request: Request, _ports: Ports) -> Outcome:
             ],
             "changeable": list(each.changeable),
         }
-        for each in RECIPES.values()
+        for each in installed.recipes.values()
     ]
-    return as_json({"kinds": kinds})
+    unusable: list[Json] = [{"kind": kind, "problem": x} for kind, x in installed.problems.items()]
+    return as_json({"kinds": kinds, "unusable": unusable})
 
 
 COMMANDS = (

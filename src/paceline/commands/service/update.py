@@ -4,9 +4,9 @@ The recipe plans the service as it was recorded and as it shall be, and only the
 applied. So what the user has changed with `pcs` is kept.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from itertools import pairwise, takewhile
+from functools import lru_cache
 from urllib.parse import urlsplit
 
 import msgspec
@@ -16,6 +16,7 @@ from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
+from paceline.commands.request.options import EVERYWHERE, option_name
 from paceline.commands.request.own_reads import OVERTAKEN
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
@@ -23,10 +24,18 @@ from paceline.commands.request.waiting import check_wait
 from paceline.commands.service.addresses import find_network_problem, with_interfaces
 from paceline.commands.service.answers import NODES, declaration, plan_recorded, read_answers
 from paceline.commands.service.control import check_managed
+from paceline.commands.service.differences import has_same_structure, resource_changes
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.firewall import offer_ports
-from paceline.commands.service.kinds import RECIPES
-from paceline.commands.service.lookup import configured_primitives, find_job, make_job, parameter_of
+from paceline.commands.service.kinds import (
+    built_in_recipes,
+    check_options,
+    get_recipe,
+    installed_kinds,
+)
+from paceline.commands.service.lookup import configured_primitives, find_job, make_job
+from paceline.commands.service.parts import Words
+from paceline.commands.service.plugins import Kinds
 from paceline.commands.service.preflight import check_nodes, check_unused_ports
 from paceline.commands.service.preparing import prepare_nodes
 from paceline.commands.service.recipe import (
@@ -36,7 +45,6 @@ from paceline.commands.service.recipe import (
     Job,
     Plan,
     Recipe,
-    Words,
     address_of,
     addresses_in,
 )
@@ -44,7 +52,6 @@ from paceline.commands.service.settings import bans, correct_check, failover, pl
 from paceline.commands.service.state import wait_for_check, wait_until_running
 from paceline.commands.service.take_over import Found, agree_on_units, taking_over
 from paceline.commands.service.verify import examine_standbys
-from paceline.commands.service.web_stateless import refuse_for_kind
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
@@ -53,22 +60,9 @@ from paceline.model.service.services import Service
 from paceline.ports.host_calls import InspectHost
 from paceline.services.checks.configured import make_check, read_all_checks
 
-_OPTIONS = {
-    declared.partition("=")[0]: declared
-    for declared in (
-        declaration(ADDRESS),
-        declaration(MORE_ADDRESSES),
-        "port=<port>",
-        declaration(NODES),
-        *(
-            declaration(option)
-            for recipe in RECIPES.values()
-            for option in recipe.options
-            if option.name in recipe.changeable and option.name != "port"
-        ),
-    )
-}
-_ADDRESS_PARAMETERS = ("ip", "cidr_netmask", "nic")
+_COMMON = ("check=<url>", "take-over[=yes|no]", "open-ports[=yes|no]", "wait", "dry-run", "force")
+"""The options that are no answers of a recipe."""
+_ADD_AGAIN = "  Remove the service, which keeps its data, and add it again."
 
 
 def update(request: Request, ports: Ports) -> Outcome:
@@ -108,18 +102,21 @@ def update(request: Request, ports: Ports) -> Outcome:
 
 
 def _find_recipe(request: Request, service: Service) -> Recipe:
-    recipe = RECIPES.get(service.kind)
-    if recipe is None:
-        raise refusal("unknown-kind", f"this release does not know the kind '{service.kind}'")
-    refuse_for_kind(request, recipe.kind)
-    for name in filter(request.has, _OPTIONS):
-        if name not in recipe.changeable or (name == "nodes" and service.answers.get("drbd")):
+    recipe = get_recipe(service.kind)
+    check_options(recipe, request)
+    for name in _changed_options(request):
+        if name not in recipe.changeable or name in recipe.fixed_options(service.answers):
             raise refusal(
                 "not-changeable",
                 f"--{name} of service '{service.name}' cannot be changed",
-                advice="  Remove the service, which keeps its data, and add it again.",
+                advice=_ADD_AGAIN,
             )
     return recipe
+
+
+def _changed_options(request: Request) -> list[str]:
+    others = {*map(option_name, _COMMON), *EVERYWHERE}
+    return [name for name in request.options if name not in others]
 
 
 def _check_changes(job: Job, plan: Plan, before: Job, *, is_port_new: bool) -> list[str]:
@@ -138,40 +135,16 @@ def _check_changes(job: Job, plan: Plan, before: Job, *, is_port_new: bool) -> l
     return added
 
 
-def _created(plan: Plan) -> dict[str, Words]:
-    return {words[2]: words for words in plan.commands if words[:2] == ("resource", "create")}
-
-
-def _parameters(words: Words) -> dict[str, str]:
-    pairs = (word.partition("=") for word in takewhile(lambda word: "=" in word, words[4:]))
-    return {name: value for name, _, value in pairs}
-
-
 def _resource_changes(job: Job, old: Plan, new: Plan) -> Iterator[Words]:
+    if new.adjust is None and not has_same_structure(old.parts, new.parts):
+        raise refusal(
+            "not-changeable",
+            f"this change of service '{job.name}' needs other agents, operations, groups, clones "
+            "or constraints, which an update cannot apply",
+            advice=_ADD_AGAIN,
+        )
     present = {str(each.id): each for each in configured_primitives(job)}
-    were, wanted = _created(old), _created(new)
-    grouped = [name for name, words in wanted.items() if "group" in words[-2:-1]]
-    following = dict(pairwise(grouped))
-    # From the last to the first, so that a new member of the group has its successor.
-    for name, words in reversed(wanted.items()):
-        if name not in present and name not in were:
-            yield (*words, *(("before", following[name]) if name in following else ()))
-        elif name in present:
-            earlier, later = _parameters(were.get(name, words)), _parameters(words)
-            names = [x for x in {**earlier, **later} if earlier.get(x) != later.get(x)]
-            if words[3].endswith(":IPaddr2"):
-                is_moved = later["ip"].lower() != parameter_of(present[name], "ip").lower()
-                names = [x for x in _ADDRESS_PARAMETERS if is_moved or x in later]
-            values = {each: later.get(each, "") for each in names}
-            if pairs := _differing(values, {x: parameter_of(present[name], x) for x in names}):
-                yield ("resource", "update", name, *pairs)
-    for name in were:
-        if name in present and name not in wanted:
-            yield ("resource", "delete", name)
-
-
-def _differing(wanted: Mapping[str, str], present: Mapping[str, str]) -> list[str]:
-    return [f"{name}={value}" for name, value in wanted.items() if value != present[name]]
+    return resource_changes(old.parts, new.parts, present)
 
 
 def _change_checks(job: Job, plan: Plan, old: Plan, before: Job, recorded: Job) -> dict[str, str]:
@@ -198,7 +171,7 @@ def _carry_along(check: ServiceCheck, job: Job, plan: Plan, before: Job, recorde
     host, port, scheme = target.host if stays else address_of(job), parts.port, parts.scheme
     is_at_port = not check.name or str(target.port) == before.answers["port"]
     if plan.check and is_at_port and job.answers["port"] != before.answers["port"]:
-        planned = parse_target(plan.check)
+        planned = parse_target(plan.check.url)
         port = planned.port
         if scheme.startswith("http") and planned.scheme.startswith("http"):
             scheme = planned.scheme
@@ -223,7 +196,7 @@ def _try_check(job: Job, main: str, check: Check) -> None:
     """Refuse a check that the running service fails: it is probably a typing mistake."""
     request = job.request
     nodes = serving_nodes(view_of_snapshot(job.ports.cib.read(), job.ports.now_ms()), (main,))
-    can_try = nodes and not request.is_forced and not any(map(request.has, _OPTIONS))
+    can_try = nodes and not request.is_forced and not _changed_options(request)
     if can_try and (problem := check.find_problem(job, nodes[0])):
         raise refusal(
             "check-failed",
@@ -272,17 +245,19 @@ def _advice(job: Job) -> str:
     return f"  To undo the change: {job.request.program} config undo"
 
 
-COMMANDS = (
-    Command(
+def _command(recipes: Iterable[Recipe]) -> Command:
+    own = (x for each in recipes for x in each.options if x.name in each.changeable)
+    options: dict[str, str] = {}
+    first = (declaration(ADDRESS), declaration(MORE_ADDRESSES), "port=<port>", declaration(NODES))
+    for declared in (*first, *map(declaration, own)):
+        options.setdefault(option_name(declared), declared)
+    return Command(
         words="service update",
         handler=update,
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
         arguments="<name>",
-        options=(
-            *_OPTIONS.values(), "check=<url>", "take-over[=yes|no]", "open-ports[=yes|no]", "wait",
-            "dry-run", "force",
-        ),
+        options=(*options.values(), *_COMMON),
         help="Change the addresses, port, nodes, replication or end-to-end check of a service.",
         details="All that depends on the change follows in the same step, such as the checks and "
         "the address that a database's standbys connect to. --more-addresses replaces the list of "
@@ -291,5 +266,17 @@ COMMANDS = (
         "URL of --check fails now. "
         "The other options are as for 'service add'. A database takes them without a restart. "
         "Without options, the other parts follow an address that was changed with pcs.",
-    ),
-)  # fmt: skip
+    )
+
+
+COMMANDS = (_command(built_in_recipes()),)
+
+
+def installed_commands(_words: Sequence[str]) -> tuple[Command, ...]:
+    """Return the command with the options of other packages' kinds too."""
+    return _commands_of(installed_kinds())
+
+
+@lru_cache(maxsize=1)
+def _commands_of(kinds: Kinds) -> tuple[Command, ...]:
+    return (_command(kinds.recipes.values()),)

@@ -13,7 +13,7 @@ from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.answers import plan_recorded
 from paceline.commands.service.examination_round import examine_services
 from paceline.commands.service.examining import for_one_node
-from paceline.commands.service.kinds import RECIPES
+from paceline.commands.service.kinds import find_recipe, get_recipe, why_unavailable
 from paceline.commands.service.lookup import find_job, make_job, narrow_job, unknown_service
 from paceline.commands.service.preparing import disable_units, write_files
 from paceline.commands.service.recipe import Job
@@ -44,13 +44,15 @@ MARKS_MS_MAX, LOOK_MS = 5_000, 100
 
 def verify(request: Request, ports: Ports) -> Outcome:
     """Examine the online nodes now, and publish the results."""
-    is_json, services = wants_json(request), list(_services(request, ports))
+    is_json, asked = wants_json(request), list(_services(request, ports))
+    # A node without a recipe publishes that for itself, but cannot judge the others.
+    services = asked if request.has("local") else _with_recipes(request, asked)
     results = examine_services(services)
     known = _status(ports) if request.has("local") else _wait_for_marks(ports, results)
     if request.has("local") and not request.arguments:
         _withdraw_others(ports, known, results)
     results = [_judged(each, known.readiness) for each in results]
-    status = int(any(each.obstacles or each.unchecked for each in results))
+    status = int(len(services) < len(asked) or any(x.obstacles or x.unchecked for x in results))
     if is_json:
         return as_json(
             {"results": msgspec.json.decode(msgspec.json.encode(results))}, status=status
@@ -60,7 +62,7 @@ def verify(request: Request, ports: Ports) -> Outcome:
         main = service.resources[0]
         lines += _lines(service, [x for x in results if x.resource == main], known, ports.now_ms())
         lines += (f"  {each}" for each in caveat_lines(now, main))
-    return Outcome(text="\n".join(lines) or "No services.", status=status)
+    return Outcome(text="\n".join(lines) if asked else "No services.", status=status)
 
 
 def _judged(result: Readiness, published: Sequence[Readiness]) -> Readiness:
@@ -152,11 +154,11 @@ def _obstacle_lines(obstacle: Obstacle, label: str = "") -> Iterator[str]:
 
 def repair(request: Request, ports: Ports) -> Outcome:
     """Write the missing files of services, and keep their units from starting at boot."""
-    for service, whole in _services(request, ports):
+    for service, whole in _with_recipes(request, list(_services(request, ports))):
         add_missing_failover(whole, service)
         for job in (for_one_node(whole, node) for node in whole.nodes):
             try:
-                plan = plan_recorded(RECIPES[service.kind], job)
+                plan = plan_recorded(get_recipe(service.kind), job)
                 write_files(job, plan, replaces=False)
                 disable_units(job, plan)
             except InvalidRequestError as error:
@@ -168,13 +170,27 @@ def repair(request: Request, ports: Ports) -> Outcome:
     return Outcome(text=DRY_RUN_NOTICE if request.has("dry-run") else "")
 
 
+def _with_recipes(
+    request: Request, services: Sequence[tuple[Service, Job]]
+) -> list[tuple[Service, Job]]:
+    """Return the services that have a recipe here. Raises InvalidRequestError for a named one."""
+    found = []
+    for service, job in services:
+        if get_recipe(service.kind) if request.arguments else find_recipe(service.kind):
+            found.append((service, job))
+        else:
+            message = f"service '{service.name}' was skipped: {why_unavailable(service.kind)}"
+            request.findings.warn("unknown-kind", message)
+    return found
+
+
 def _services(request: Request, ports: Ports) -> Iterator[tuple[Service, Job]]:
     """Yield the named service or all, each with a job for the nodes that were asked for."""
     if len(request.arguments) > 1:
         raise UsageError()
     now = cluster_of(ports.cib.read(), ports.now_ms())
     configuration, everywhere = now.configuration, None
-    services = {n: x for n, x in read_services(configuration).items() if x.kind in RECIPES}
+    services = {n: x for n, x in read_services(configuration).items() if x.kind}
     for name in request.arguments or services:
         if name not in services:
             raise unknown_service(request, name)

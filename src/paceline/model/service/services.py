@@ -3,6 +3,9 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+WARM = "warm"
+"""The answer that records a warm move policy, for every kind."""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Service:
@@ -12,3 +15,8 @@ class Service:
     kind: str
     resources: tuple[str, ...]
     answers: Mapping[str, str]
+
+    @property
+    def is_warm(self) -> bool:
+        """Its last resource is a server that runs on all nodes, so only the addresses move."""
+        return bool(self.answers.get(WARM))

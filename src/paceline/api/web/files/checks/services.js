@@ -23,6 +23,7 @@ import { setting } from "./setting.js";
  * @property {"running" | "disabled" | "down"} state
  * @property {string[]} nodes
  * @property {string[]} resources
+ * @property {boolean} is_replicated Its main resource is promotable.
  * @property {Record<string, string>} options
  * @property {Check & {finding: string, results: {problem: string, text: string}[]} | null} check The first, with the results of all.
  * @property {Check[]} checks
@@ -178,7 +179,7 @@ function openOne(place, name, words, tabs) {
   /** @type {(report: Report, notes: string[]) => Child} */
   function draw(report, notes) {
     const [service] = report.services;
-    isDatabase = service.kind === "postgresql";
+    isDatabase = service.is_replicated;
     title.hidden = false;
     tabs.toggleAttribute("hidden", false);
     show(actions, [service.kind, service.state, !service.check], () => serviceButtons(service));

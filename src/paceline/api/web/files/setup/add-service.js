@@ -1,5 +1,6 @@
 // #add-service[/KIND][?change=NAME]: forms for `service add` and `update`, from a recipe's declaration.
 
+import { warnings } from "../checks/parts.js";
 import { showRecord, withValues } from "../checks/reading.js";
 import { make } from "../core/dom.js";
 import { live } from "../core/live.js";
@@ -12,6 +13,7 @@ import { commandForm, optionsOf, readOnly } from "./form.js";
 /** @import { Values } from "../edit/values.js" */
 /** @typedef {{name: string, label: string, help: string, type: string, is_required: boolean, is_advanced: boolean, default: string, choices: string[]}} Option */
 /** @typedef {{kind: string, help: string, options: Option[], changeable: string[]}} Recipe See commands/service/recipe.py. */
+/** @typedef {{kind: string, problem: string}} Unusable */
 
 /** What `service add` would ask on a terminal. The preview shows the steps that they permit. */
 const PERMISSIONS = {
@@ -28,10 +30,14 @@ export function open(place, { name: kind, query }) {
   showRecord(
     result,
     ["service", "kinds", "--json"],
-    (/** @type {{kinds: Recipe[]}} */ { kinds }) => {
-      if (!kind) return choices(kinds);
+    (/** @type {{kinds: Recipe[], unusable: Unusable[]}} */ { kinds, unusable }) => {
+      const ignored = unusable.map(
+        (each) => `A recipe for '${each.kind}' is ignored: ${each.problem}`,
+      );
+      if (!kind) return [warnings(ignored), choices(kinds)];
       const recipe = kinds.find((each) => each.kind === kind);
-      if (!recipe) return [failure([`There is no recipe '${kind}'.`]), choices(kinds)];
+      if (!recipe)
+        return [failure([`This node has no recipe '${kind}'.`, ...ignored]), choices(kinds)];
       if (!changed) return recipeForm(recipe);
       const form = make("div");
       const words = withValues(["service", "show", "--json"], changed);
@@ -131,25 +137,21 @@ function recipeForm({ kind, help, options }) {
 function changeForm({ options, changeable }, { name, options: present }) {
   const shown = options.filter((each) => changeable.includes(each.name));
   const members = live.overview?.columns.filter((each) => each.kind === "member") ?? [];
-  /** @type {Record<string, string>} What an emptied field means. */
-  const none = {
-    "more-addresses": "none",
-    warm: "no",
-    stateless: "no",
-    nodes: members.map((each) => each.name).join(","),
+  /** What an emptied field means. */
+  const emptied = (/** @type {Option} */ { name, type }) => {
+    if (name === "nodes") return members.map((each) => each.name).join(",");
+    return type === "switch" ? "no" : type === "addresses" ? "none" : "";
   };
   return commandForm({
     label: "Change the service",
     back: linkTo("services", name),
     fields: [shown.map((each) => optionField(each, present[each.name])), permissionFields()],
     action: (values) => {
-      const given = shown
-        .map((each) => [
-          each.name,
-          isFlag(each) && values[each.name] ? "yes" : values[each.name].trim(),
-        ])
-        .filter(([option, value]) => value !== (present[option] ?? ""))
-        .map(([option, value]) => `--${option}=${value || (none[option] ?? "")}`);
+      const given = shown.flatMap((each) => {
+        const value = isFlag(each) && values[each.name] ? "yes" : values[each.name].trim();
+        const isChanged = value !== (present[each.name] ?? "");
+        return isChanged ? [`--${each.name}=${value || emptied(each)}`] : [];
+      });
       const words = withValues(["service", "update", ...given, ...permissionsOf(values)], name);
       return { title: `Change ${name}`, words };
     },

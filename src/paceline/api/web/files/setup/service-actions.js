@@ -10,7 +10,7 @@ import { duration } from "../core/time.js";
 
 /** @typedef {{node: string, role: string, state: string, lag_bytes: number | null, lag_ms: number | null, problem: string, activity: string, pending_restart: string[]}} Member */
 /**
- * @typedef {object} Database See commands/service/postgresql/replication.py.
+ * @typedef {object} Database See commands/service/builtin/postgresql/replication.py.
  * @property {string} name
  * @property {string | null} primary
  * @property {string} mode
@@ -18,8 +18,8 @@ import { duration } from "../core/time.js";
  * @property {string[]} warnings
  */
 
-/** @param {{name: string, kind: string | null, state: string, nodes: string[], check: unknown}} service */
-export function serviceButtons({ name, kind, state, nodes, check }) {
+/** @param {{name: string, kind: string | null, state: string, nodes: string[], check: unknown, is_replicated: boolean}} service */
+export function serviceButtons({ name, kind, state, nodes, check, is_replicated }) {
   if (!mayChange() || !(kind || check)) return null;
   /** @type {(label: string, verb: string, isHarsh?: boolean, ...more: string[]) => HTMLElement} */
   const button = (label, verb, isHarsh = true, ...more) => {
@@ -31,7 +31,7 @@ export function serviceButtons({ name, kind, state, nodes, check }) {
   return [
     state === "disabled" && button("Start", "start", false),
     isUp && button("Restart", "restart"),
-    isUp && kind !== "postgresql" && nodes.length === 1 && button("Move", "move"),
+    isUp && !is_replicated && nodes.length === 1 && button("Move", "move"),
     state !== "disabled" && button("Stop", "stop"),
     kind && button("Examine nodes", "verify", false),
     kind && make("a.button", { href: linkTo("add-service", kind, { change: name }) }, "Change"),
@@ -57,6 +57,7 @@ function removeButton(name) {
 
 /** @param {Database} database */
 export function replication(database) {
+  if (!database.members) return []; // Its recipe gives no such details.
   return [
     make("h2", `Replication (${database.mode})`),
     warnings(database.warnings),

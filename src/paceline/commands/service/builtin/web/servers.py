@@ -98,12 +98,6 @@ class Listen(NamedTuple):
     is_tls: bool
 
 
-def is_reached_at(socket: Listener, address: str) -> bool:
-    """Say whether a socket takes connections to this address."""
-    is_any = socket.address == "*" and socket.version in (0, 6 if ":" in address else 4)
-    return is_any or socket.address == address
-
-
 def read_listens(server: str, text: str) -> list[Listen]:
     """Return the TCP sockets of a configuration that has no comments."""
     return [each for words in _LISTEN.findall(text) for each in _listens(server, *words.split())]

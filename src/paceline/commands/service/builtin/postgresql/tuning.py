@@ -11,7 +11,7 @@ from paceline.commands.request.snapshots import status_of
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
 from paceline.commands.request.waiting import wait_for_resources
-from paceline.commands.service.postgresql.replication import (
+from paceline.commands.service.builtin.postgresql.replication import (
     PROMOTE_WAIT_MS,
     STREAM_WAIT_MS,
     Replication,
@@ -20,7 +20,7 @@ from paceline.commands.service.postgresql.replication import (
     see_show,
     wait_for_standbys,
 )
-from paceline.commands.service.postgresql.roles import find_database_job
+from paceline.commands.service.builtin.postgresql.roles import find_database_job
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import refusal
 from paceline.model.identifiers import base_name

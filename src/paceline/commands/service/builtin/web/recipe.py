@@ -1,32 +1,50 @@
 """The recipe `web`: Apache, nginx or haproxy in a group with a virtual IP.
 
 The server runs as its systemd unit, so that log rotation and reloads keep working. Without one,
-its OCF agent runs it (`web_status_page`). With `--warm` it runs on all nodes (`web_warm`),
-and with `--stateless` its addresses do not wait for fencing (`web_stateless`).
+its OCF agent runs it (`status_page`). With `--warm` it runs on all nodes (`warm`),
+and with `--stateless` its addresses do not wait for fencing (`stateless`).
 """
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
-from msgspec.structs import replace
+from msgspec import structs
 
 from paceline.commands.request.questions import ask_value
-from paceline.commands.service import web_servers as servers
-from paceline.commands.service import web_stateless as stateless
-from paceline.commands.service import web_warm as warm
+from paceline.commands.service.addresses import is_reached_at
+from paceline.commands.service.builtin.web import servers, stateless, warm
+from paceline.commands.service.builtin.web.check import choose_check
+from paceline.commands.service.builtin.web.files import (
+    INVALID,
+    ServerFiles,
+    check_apache_files,
+    read_files,
+)
+from paceline.commands.service.builtin.web.running import find_listening, read_served_certificates
+from paceline.commands.service.builtin.web.servers import HTTP_PORT, HTTPS_PORT, LAYOUTS, Layout
+from paceline.commands.service.builtin.web.status_page import (
+    STATUS_FILE,
+    agent_resource,
+    status_page,
+    status_port,
+)
 from paceline.commands.service.cleanup import remove_files
+from paceline.commands.service.parts import Part, Resource
 from paceline.commands.service.preflight import refuse_if_managed
 from paceline.commands.service.recipe import (
     ADDRESS,
     MORE_ADDRESSES,
     UNIT_MONITOR,
     Job,
+    MovePolicy,
     Option,
     OptionType,
     OwnFile,
     Plan,
     Recipe,
     address_of,
-    create_addresses,
+    address_resources,
+    addresses_in,
     report_missing,
 )
 from paceline.commands.service.setups import (
@@ -36,17 +54,8 @@ from paceline.commands.service.setups import (
     read_unit,
 )
 from paceline.commands.service.unit_settings import UnitSettings, read_settings
-from paceline.commands.service.web_check import choose_check
-from paceline.commands.service.web_files import INVALID, ServerFiles, check_apache_files, read_files
-from paceline.commands.service.web_running import find_listening, read_served_certificates
-from paceline.commands.service.web_servers import HTTP_PORT, HTTPS_PORT, LAYOUTS, Layout
-from paceline.commands.service.web_status_page import (
-    STATUS_FILE,
-    agent_of,
-    status_page,
-    status_port,
-)
 from paceline.model.service.readiness import Setup
+from paceline.model.service.services import Service
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
 CHECK_TIMEOUT = "4s"
@@ -99,37 +108,30 @@ def plan(job: Job) -> Plan:
     is_tls = port == HTTPS_PORT or any(
         x.is_tls for x in listens[job.nodes[0]] if x.socket.port == port
     )
+    name = f"{job.name}-server"
     if is_unit:
-        agent: tuple[str, ...] = (f"systemd:{layout.unit}", *UNIT_MONITOR)
+        server = Resource(id=name, agent=f"systemd:{layout.unit}", operations=(UNIT_MONITOR,))
         is_older = job.is_configured and not job.answers["run-as"]  # haproxy, before 0.4.0
         files = [] if is_older else list(_drop_ins(layout, hosts))
     else:
         own_port, path = status_port(port, is_tls=is_tls), f"{layout.folder}/{STATUS_FILE}"
-        agent = agent_of(layout, own_port)
+        server = agent_resource(name, layout, own_port)
         files = [OwnFile(x, path, status_page(layout, own_port, listens[x])) for x in hosts]
     check, find_check = choose_check(job, layout, hosts, text, port)
-    group, is_warm = ("group", job.name), warm.choose(job, whole, listens, port)
+    is_warm = warm.choose(job, whole, listens, port)
     is_stateless = stateless.choose(job, is_warm=is_warm)
 
     def examine(node: str) -> Setup | None:
         is_serving = is_warm and warm.check_answers(job, node, hosts[node], check)
         setup = _examine(job, layout, node, hosts[node], configs[node], port)
-        return setup and replace(setup, is_serving=is_serving)
+        return setup and structs.replace(setup, is_serving=is_serving)
 
-    server = ("resource", "create", f"{job.name}-server", *agent)
     return Plan(
-        resources=(job.name, *[warm.clone_of(job)] * is_warm),
-        commands=(
-            *create_addresses(job, *group),
-            *((server, *warm.warm_commands(job)) if is_warm else ((*server, *group),)),
-            *[stateless.mark(job, is_stateless=True)] * is_stateless,
-        ),
+        parts=tuple(_parts(job, server, is_warm=is_warm, is_stateless=is_stateless)),
+        move=MovePolicy(is_warm=is_warm),
         adjust=lambda: (*warm.switch(job, is_warm=is_warm), *stateless.switch(job)),
         check_result=lambda document: stateless.check_result(job, document),
-        check=check.url,
-        check_host=check.host,
-        is_check_strict=check.is_strict,
-        check_timeout=CHECK_TIMEOUT,
+        check=check._replace(timeout=CHECK_TIMEOUT),
         find_check=find_check,
         detected={
             "server": layout.server,
@@ -146,6 +148,17 @@ def plan(job: Job) -> Plan:
         examine=examine,
         notes=("Keep the server's configuration and content the same on all nodes.",),
     )
+
+
+def _parts(job: Job, server: Resource, *, is_warm: bool, is_stateless: bool) -> Iterator[Part]:
+    yield from address_resources(job, group=job.name)
+    if is_warm:
+        yield replace(server, clone=warm.CLONE)
+        yield from warm.constraints(job)
+    else:
+        yield replace(server, group=job.name)
+    if is_stateless:
+        yield stateless.mark(job, is_stateless=True)
 
 
 def _choose_layout(job: Job) -> Layout:
@@ -235,7 +248,7 @@ def _usual_ports(job: Job, layout: Layout, host: HostInspected, text: str) -> se
     has_tls = layout.server != "apache" or "sslcertificatefile" in text.lower()
     configured = (each.socket for each in servers.read_listens(layout.server, text))
     sockets += (each for each in configured if has_tls or each.port != HTTPS_PORT)
-    reached = {each.port for each in sockets if servers.is_reached_at(each, address_of(job))}
+    reached = {each.port for each in sockets if is_reached_at(each, address_of(job))}
     return reached & {HTTP_PORT, HTTPS_PORT}
 
 
@@ -255,7 +268,7 @@ def _choose_port(
             *running,
             *(x for x in configured if not running or job.is_configured or x.address != "*"),
         )
-        ports[node] = [x.port for x in sockets if servers.is_reached_at(x, address_of(job))]
+        ports[node] = [x.port for x in sockets if is_reached_at(x, address_of(job))]
     first = ports[job.nodes[0]]
     usual = next((each for each in (HTTP_PORT, HTTPS_PORT, *first) if each in first), HTTP_PORT)
     port = int(job.answers["port"] or usual)
@@ -299,7 +312,7 @@ def _examine(
         certificates=servers.read_certificates(text),
     )
     listens = servers.read_listens(layout.server, text)
-    reached = [each for each in listens if servers.is_reached_at(each.socket, address_of(job))]
+    reached = [each for each in listens if is_reached_at(each.socket, address_of(job))]
     tls_ports = [x.socket.port for x in reached if x.is_tls or x.socket.port == HTTPS_PORT]
     names = servers.read_site_names(text)[:NAMES_MAX] or [""]
     served: list[tuple[str, int]] = []
@@ -308,7 +321,7 @@ def _examine(
     backends = servers.read_backends(layout.server, text)
     is_named = any(each.socket.port == port for each in reached)
     is_known = is_named or not (files.is_partial or servers.has_unclear_listen(text))
-    return replace(
+    return structs.replace(
         setup,
         is_partial=files.is_partial,
         pages=read_pages(job, node, servers.read_user(text), servers.read_folders(text)),
@@ -326,6 +339,16 @@ def after_remove(job: Job) -> Sequence[str]:
     drop_ins = (path.format(each.unit) for each in layouts for path in (_DROP_IN, _OLD_DROP_IN))
     remove_files(job, (*pages, *drop_ins))
     return (f"The configuration and content of {server} were kept. It does not start at boot.",)
+
+
+def _advise_second(job: Job, service: Service, resource: str) -> str:
+    if resource != f"{service.name}-server":
+        return ""
+    addresses = ",".join((*addresses_in(service.answers)[1:], job.answers["address"]))
+    return (
+        f"One server has all sites. To give it this address too: {job.request.program} "
+        f"service update {service.name} --more-addresses {addresses}"
+    )
 
 
 RECIPE = Recipe(
@@ -364,5 +387,9 @@ RECIPE = Recipe(
     ),
     plan=plan,
     changeable=("address", "more-addresses", "port", "nodes", "warm", "stateless"),
+    refusals_elsewhere={stateless.OPTION: stateless.refusal_for_kind},
+    # These rest only on the text of a configuration.
+    hint_codes=(warm.CANNOT_BE_WARM, "not-listening"),
+    advise_second=_advise_second,
     after_remove=after_remove,
 )

@@ -9,13 +9,13 @@ from ipaddress import ip_interface
 
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.checks import read_facts
-from paceline.commands.request.contract import Request
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.service.addresses import find_interface
 from paceline.commands.service.lookup import narrow_job
-from paceline.commands.service.recipe import Job, Option, OptionType, Words, addresses_in
+from paceline.commands.service.parts import Meta, Words, render
+from paceline.commands.service.recipe import Job, Option, OptionType, addresses_in
 from paceline.model.corosync.platforms import CLOUDS
-from paceline.model.errors import refusal
+from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.resource_tree import with_inner
 from paceline.model.stateless import STATELESS, is_marked, why_not_stateless
 from paceline.ports.host_calls import InspectHost, RunProgram
@@ -37,15 +37,14 @@ _QUESTION = (
 _GATEWAY = re.compile(r"\bvia (?:inet6? )?\S+ dev (\S+)")
 
 
-def refuse_for_kind(request: Request, kind: str) -> None:
-    """Raise InvalidRequestError if the option is given for a service that is not `web`."""
-    if kind != "web" and request.has(OPTION.name):
-        raise refusal(
-            _CANNOT,
-            f"--stateless is only for web services: a service of the kind '{kind}' can have data, "
-            "and only fencing makes sure that a lost node no longer writes to it",
-            advice="  Repeat the command without --stateless.",
-        )
+def refusal_for_kind(kind: str) -> InvalidRequestError:
+    """Return the error for the option with a service that is not `web`."""
+    return refusal(
+        _CANNOT,
+        f"--stateless is only for web services: a service of the kind '{kind}' can have data, "
+        "and only fencing makes sure that a lost node no longer writes to it",
+        advice="  Repeat the command without --stateless.",
+    )
 
 
 def with_warm(job: Job) -> Job:
@@ -115,9 +114,9 @@ def _warn_without_gateway(job: Job) -> None:
             )
 
 
-def mark(job: Job, *, is_stateless: bool) -> Words:
-    """Return the command that sets or removes the mark."""
-    return ("resource", "meta", job.name, f"{STATELESS}={'true' * is_stateless}")
+def mark(job: Job, *, is_stateless: bool) -> Meta:
+    """Return the meta attribute that sets or removes the mark."""
+    return Meta(resource=job.name, values={STATELESS: "true" if is_stateless else ""})
 
 
 def switch(job: Job) -> Sequence[Words]:
@@ -126,7 +125,7 @@ def switch(job: Job) -> Sequence[Words]:
     has_mark = any(is_marked(each) for each in resources if each.id == job.name)
     is_wanted = bool(job.answers[OPTION.name])
     is_needed = job.request.has(OPTION.name) and has_mark != is_wanted
-    return (mark(job, is_stateless=is_wanted),) if is_needed else ()
+    return render(mark(job, is_stateless=is_wanted)) if is_needed else ()
 
 
 def check_result(job: Job, document: bytes) -> None:

@@ -2,8 +2,9 @@
 
 from collections.abc import Sequence
 
-from paceline.commands.service.postgresql.replication import find_stored
-from paceline.commands.service.recipe import Job, Words
+from paceline.commands.service.builtin.postgresql.replication import find_stored
+from paceline.commands.service.parts import NodeAttribute, render
+from paceline.commands.service.recipe import Job
 from paceline.model.errors import InvalidRequestError
 from paceline.model.postgresql.attributes import ELECTION, ELECTION_FILE
 from paceline.model.postgresql.election import find_last_election
@@ -11,9 +12,9 @@ from paceline.ports.host_calls import InspectHost, RunProgram
 from paceline.ports.postgresql.storage import STANDBY_SIGNAL
 
 
-def unset_attributes(job: Job) -> list[Words]:
-    """Return the commands that remove the service's node attributes."""
-    return [("node", "attribute", node, f"{key}=") for node, key in find_stored(job)]
+def unset_attributes(job: Job) -> list[NodeAttribute]:
+    """Return the service's node attributes without values, which removes them."""
+    return [NodeAttribute(node=node, name=key, value="") for node, key in find_stored(job)]
 
 
 def after_remove(job: Job) -> Sequence[str]:
@@ -21,7 +22,7 @@ def after_remove(job: Job) -> Sequence[str]:
     last = find_last_election(
         {node: x for (node, key), x in find_stored(job).items() if key == f"{job.name}-{ELECTION}"}
     )
-    job.steps.configure(unset_attributes(job))
+    job.steps.configure(render(*unset_attributes(job)))
     folder, source = job.answers["data-dir"], job.answers["from"]
     if last is None:
         # With that file, the records were lost, and the first primary may be a standby by now.

@@ -2,14 +2,14 @@
 
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.temporary_change import warning_at_once
-from paceline.commands.service.marks import clear_mark, read_marks
-from paceline.commands.service.postgresql.permissions import with_permissions
-from paceline.commands.service.postgresql.replication import (
+from paceline.commands.service.builtin.postgresql.permissions import with_permissions
+from paceline.commands.service.builtin.postgresql.replication import (
     PROMOTE_WAIT_MS,
     Replication,
     see_show,
     wait_for,
 )
+from paceline.commands.service.marks import clear_mark, read_marks
 from paceline.commands.service.recipe import Job
 from paceline.display.services import is_disabled
 from paceline.display.status.view import StatusView, find_resources, primitives

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from paceline.commands.service.web_servers import read_listens, read_site_names
+from paceline.commands.service.builtin.web.servers import read_listens, read_site_names
 
 _BLOCK = re.compile(r"(?=(?<![\w-])server\s*\{|<VirtualHost\s|</VirtualHost>)", re.I)
 _PASSES_ON = re.compile(

@@ -6,17 +6,19 @@ from dataclasses import replace
 from functools import partial
 from shlex import quote
 
-from paceline.commands.service import disk as disks
+from paceline.commands.service.builtin import disk as disks
+from paceline.commands.service.parts import Resource
 from paceline.commands.service.recipe import (
     ADDRESS,
     MORE_ADDRESSES,
     UNIT_MONITOR,
+    Check,
     Job,
     Option,
     OptionType,
     Plan,
     Recipe,
-    create_addresses,
+    address_resources,
     endpoint,
 )
 from paceline.commands.service.setups import read_setup, read_unit
@@ -32,7 +34,7 @@ _CLUSTER_UNITS = re.compile(
 
 def plan(job: Job) -> Plan:
     """Plan a group of the file system, the virtual IP and the unit."""
-    answers, group = job.answers, ("group", job.name)
+    answers = job.answers
     unit, address, port = (
         answers["unit"].removesuffix(".service"),
         answers["address"],
@@ -59,7 +61,6 @@ def plan(job: Job) -> Plan:
         if not answers["directory"]:
             raise refusal("disk-option", "a disk needs a mount point: add --directory PATH")
         disk = disks.check_disk(job, answers["directory"])
-    more = (*UNIT_MONITOR, *group)
     triggers = sorted({each for host in hosts.values() for each in host.units[unit].triggers})
     # The unit may need its sockets. Timers and paths only start it, which the cluster does now.
     sockets = (each for each in triggers if each.endswith(".socket"))
@@ -68,23 +69,24 @@ def plan(job: Job) -> Plan:
         f"{job.request.program} service check add {job.name} URL"
     )
     return Plan(
-        resources=disks.disk_resources(job, disk),
-        commands=(
-            *(disks.disk_commands(job, disk) if disk else ()),
-            *create_addresses(job, *group),
-            *(
-                ("resource", "create", f"{job.name}-socket{n}", f"systemd:{each}", *more)
-                for n, each in enumerate(sockets, start=1)
-            ),
-            ("resource", "create", f"{job.name}-unit", f"systemd:{unit}", *more),
+        parts=(
+            *(disks.disk_parts(job, disk) if disk else ()),
+            *address_resources(job, group=job.name),
+            *(_member(job, f"socket{n}", each) for n, each in enumerate(sockets, start=1)),
+            _member(job, "unit", unit),
         ),
-        check=endpoint(job, "tcp", port) if address and port else "",
+        check=Check(endpoint(job, "tcp", port)) if address and port else None,
         ports=(int(port),) if port else (),
         units=(*triggers, unit),
         prepare=partial(disks.prepare_disk, job, disk) if disk else None,
         examine=partial(_examine, job, unit),
         notes=() if address and port else (no_check,),
     )
+
+
+def _member(job: Job, suffix: str, unit: str) -> Resource:
+    name, agent = f"{job.name}-{suffix}", f"systemd:{unit}"
+    return Resource(id=name, agent=agent, operations=(UNIT_MONITOR,), group=job.name)
 
 
 def _examine(job: Job, unit: str, node: str) -> Setup:
@@ -127,6 +129,7 @@ RECIPE = Recipe(
     ),
     plan=plan,
     changeable=("address", "more-addresses", "port", "nodes"),
+    fixed_options=disks.fixed_options,
     default_name=default_name,
     after_remove=after_remove,
 )

@@ -7,7 +7,9 @@ from posixpath import dirname
 
 from msgspec.structs import replace
 
-from paceline.commands.service import web_servers as servers
+from paceline.commands.service.builtin.web import servers
+from paceline.commands.service.builtin.web.servers import Layout
+from paceline.commands.service.builtin.web.status_page import STATUS_FILE
 from paceline.commands.service.recipe import Job
 from paceline.commands.service.setups import (
     PATHS_MAX,
@@ -16,8 +18,6 @@ from paceline.commands.service.setups import (
     without_comments,
 )
 from paceline.commands.service.unit_settings import UnitSettings, read_pulled_in, read_variables
-from paceline.commands.service.web_servers import Layout
-from paceline.commands.service.web_status_page import STATUS_FILE
 from paceline.model.secrecy.masking import masked_output
 from paceline.ports.host_calls import HostChanged, InspectHost, PathKind, RunProgram
 

@@ -7,11 +7,9 @@ from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.temporary_change import warning_at_once
 from paceline.commands.request.waiting import wait_for_resources
-from paceline.commands.service.lookup import find_job
-from paceline.commands.service.marks import check_connected, clear_mark, read_marks
-from paceline.commands.service.postgresql.forced_promotion import force_promotion
-from paceline.commands.service.postgresql.permissions import with_permissions
-from paceline.commands.service.postgresql.replication import (
+from paceline.commands.service.builtin.postgresql.forced_promotion import force_promotion
+from paceline.commands.service.builtin.postgresql.permissions import with_permissions
+from paceline.commands.service.builtin.postgresql.replication import (
     PROMOTE_WAIT_MS,
     START_WAIT_MS,
     STREAM_WAIT_MS,
@@ -23,6 +21,8 @@ from paceline.commands.service.postgresql.replication import (
     wait_for,
     wait_for_standbys,
 )
+from paceline.commands.service.lookup import find_job
+from paceline.commands.service.marks import check_connected, clear_mark, read_marks
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import refusal
 from paceline.model.postgresql.attributes import MAY_DISCARD, MAY_REJOIN, REPLACE_DATA

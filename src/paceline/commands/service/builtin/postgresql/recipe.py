@@ -7,32 +7,49 @@ from paceline.commands.peers.files import send_files
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import options_of
-from paceline.commands.service.lookup import configured_primitives, parameter_of
-from paceline.commands.service.postgresql.removal import after_remove, unset_attributes
-from paceline.commands.service.postgresql.replication import (
+from paceline.commands.service.builtin.postgresql.removal import after_remove, unset_attributes
+from paceline.commands.service.builtin.postgresql.replication import (
     describe,
     own_settings,
     read_replication,
     wait_for_standbys,
 )
-from paceline.commands.service.postgresql.survey import Survey, survey
-from paceline.commands.service.postgresql.timeouts import TIMEOUT_OPTIONS, timeout_parameters
-from paceline.commands.service.postgresql.tuning import (
+from paceline.commands.service.builtin.postgresql.survey import Survey, survey
+from paceline.commands.service.builtin.postgresql.timeouts import (
+    TIMEOUT_OPTIONS,
+    timeout_parameters,
+)
+from paceline.commands.service.builtin.postgresql.tuning import (
     check_agents_know,
     check_release,
     prepare_reload,
     restart,
 )
+from paceline.commands.service.lookup import configured_primitives, parameter_of
+from paceline.commands.service.parts import (
+    Clone,
+    Colocation,
+    NodeAttribute,
+    OnlyOn,
+    Operation,
+    Order,
+    Part,
+    Resource,
+    Words,
+    operation_words,
+    render,
+)
 from paceline.commands.service.recipe import (
     ADDRESS,
+    Check,
     Job,
+    MovePolicy,
     Option,
     OptionType,
     Plan,
     Recipe,
-    Words,
     address_of,
-    create_address,
+    address_resources,
     endpoint,
 )
 from paceline.display.databases import parse_size, size_text
@@ -47,9 +64,9 @@ from paceline.ports.node_calls import File, FileName, secret_instance
 
 PASSWORD = "replication_password"
 NO_LIMIT = "none"
-_ON_FAIL = "on-fail=demote"
+_ON_FAIL = {"on-fail": "demote"}
 """A refused promotion is a failure. By default, the cluster would restart that healthy standby."""
-_PROMOTE = ("op", "promote", "interval=0s", "timeout=600s", _ON_FAIL)
+_PROMOTE = Operation(name="promote", interval="0s", timeout="600s", options=_ON_FAIL)
 
 
 def plan(job: Job) -> Plan:
@@ -59,10 +76,9 @@ def plan(job: Job) -> Plan:
         _check_later_options(job)
     found, port = survey(job), job.answers["port"]
     return Plan(
-        resources=(f"{job.name}-clone", f"{job.name}-ip"),
-        commands=tuple(_commands(job, found)),
-        check=endpoint(job, "postgresql", port),
-        database=job.name,
+        parts=_parts(job, found),
+        check=Check(endpoint(job, "postgresql", port)),
+        move=MovePolicy(database=job.name),
         ports=(int(port),),
         programs=("postgres", "postmaster"),
         units=found.units,
@@ -177,7 +193,7 @@ def _adjust(job: Job) -> list[Words]:
     )
     return [
         *(("constraint", "delete", each) for each in rules),
-        _only_own_nodes(job),
+        *render(_only_own_nodes(job)),
         ("resource", "update", job.name, f"nodes={_node_list(job)}"),
     ]
 
@@ -187,13 +203,13 @@ def _update_promote(job: Job) -> list[Words]:
     path = f".//primitive[@id='{job.name}']/operations/op[@name='promote']"
     present = read_cib(job.ports).find(path)
     if present is None:
-        return [("resource", "update", job.name, *_PROMOTE)]
+        return [("resource", "update", job.name, *operation_words([_PROMOTE]))]
     pairs = {x.get("name", ""): x.get("value", "") for x in present.iter("nvpair")}
     pairs |= {str(name): str(value) for name, value in present.items() if name != "name"}
     if "on-fail" in pairs:
         return []
-    kept = (f"{name}={value}" for name, value in pairs.items())
-    return [("resource", "update", job.name, "op", "promote", *kept, _ON_FAIL)]
+    kept = (f"{name}={value}" for name, value in (pairs | _ON_FAIL).items())
+    return [("resource", "update", job.name, "op", "promote", *kept)]
 
 
 def _node_list(job: Job) -> str:
@@ -217,10 +233,9 @@ def _is_in_clients_network(job: Job, host: str) -> bool:
         return True  # A node's name usually leads there.
 
 
-def _only_own_nodes(job: Job) -> Words:
+def _only_own_nodes(job: Job) -> OnlyOn:
     """A node that joins the cluster later is not one of the voters."""
-    others = " and ".join(f"#uname ne {node}" for node in job.nodes)
-    return ("constraint", "location", f"{job.name}-clone", "rule", "score=-INFINITY", others)
+    return OnlyOn(resource=f"{job.name}-clone", nodes=job.nodes)
 
 
 def _check_cluster(job: Job) -> None:
@@ -251,7 +266,7 @@ def _clients(job: Job) -> str:
     return network
 
 
-def _commands(job: Job, found: Survey) -> list[Words]:
+def _parts(job: Job, found: Survey) -> tuple[Part, ...]:
     name, answers = job.name, job.answers
     clone, address, first = f"{name}-clone", f"{name}-ip", answers["from"] or job.nodes[0]
     parameters = {
@@ -270,29 +285,35 @@ def _commands(job: Job, found: Survey) -> list[Words]:
         **timeout_parameters(job),
         PASSWORD: SECRET_WORD,
     }
-    # A refused promotion is a failure. It must not ban a node that the next election needs.
-    meta = ("meta", "migration-threshold=INFINITY", "failure-timeout=120s")
-    values = (f"{key}={value}" for key, value in parameters.items() if value)
-    one_way = ("symmetrical=false", "kind=Mandatory")
-    rule = ("constraint", "location", clone, "rule")
-    commands = [
+    database = Resource(
+        id=name,
+        agent=AGENT,
+        parameters=parameters,
+        operations=(_PROMOTE,),
+        # A refused promotion is a failure. It must not ban a node that the next election needs.
+        meta={"migration-threshold": "INFINITY", "failure-timeout": "120s"},
+        clone=Clone(is_promotable=True, meta={"notify": "true"}),
+    )
+    one_way = {"symmetrical": "false", "kind": "Mandatory"}
+    return (
         # An earlier service of this name may have been deleted with pcs.
         *unset_attributes(job),
-        ("resource", "create", name, AGENT, *values, *_PROMOTE, *meta),
-        ("resource", "promotable", name, "meta", "notify=true"),
-        create_address(job),
-        ("constraint", "colocation", "add", address, "with", "Promoted", clone, "score=INFINITY"),
-        ("constraint", "order", "promote", clone, "then", "start", address, *one_way),
+        database,
+        *address_resources(job),
+        Colocation(resource=address, with_resource=clone, with_role="Promoted", score="INFINITY"),
+        Order(first=clone, first_action="promote", then=address, options=one_way),
         # The standbys receive the last WAL through the address, so it goes after the demotion.
-        ("constraint", "order", "demote", clone, "then", "stop", address, *one_way),
+        Order(
+            first=clone, first_action="demote", then=address, then_action="stop", options=one_way
+        ),
         # The standbys are copied from the primary, so they start only once it runs.
-        (*rule, f"constraint-id={_first_start(job)}", "score=-INFINITY", f"#uname ne {first}"),
+        OnlyOn(resource=clone, nodes=(first,), id=_first_start(job)),
         _only_own_nodes(job),
-    ]
-    commands += [
-        ("node", "attribute", node, f"{name}-{REPLACE_DATA}=yes") for node in found.occupied
-    ]
-    return commands
+        *(
+            NodeAttribute(node=x, name=f"{name}-{REPLACE_DATA}", value="yes")
+            for x in found.occupied
+        ),
+    )
 
 
 def _first_start(job: Job) -> str:

@@ -10,7 +10,15 @@ from posixpath import normpath
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import options_of
 from paceline.commands.service.lookup import configured_primitives, parameter_of
-from paceline.commands.service.recipe import Job, Option, OptionType, Words, report_missing
+from paceline.commands.service.parts import (
+    Clone,
+    Colocation,
+    Operation,
+    Order,
+    Part,
+    Resource,
+)
+from paceline.commands.service.recipe import Job, Option, OptionType, report_missing
 from paceline.model.errors import refusal
 from paceline.ports.host_calls import (
     DiskState,
@@ -25,6 +33,10 @@ FILE_SYSTEMS = ("ext2", "ext3", "ext4", "xfs", "btrfs")
 FORMAT_MS_MAX = 1_800_000
 _BLKID_NOTHING_FOUND = 2
 _MKFS_PACKAGES = {"ext4": "e2fsprogs", "xfs": "xfsprogs"}
+_DRBD_MONITORS = (
+    Operation(name="monitor", interval="29s", timeout="20s", options={"role": "Promoted"}),
+    Operation(name="monitor", interval="31s", timeout="20s", options={"role": "Unpromoted"}),
+)
 OPTIONS = (
     Option(
         name="device",
@@ -306,32 +318,35 @@ def _run_mounted(job: Job, disk: Disk, *argv: str) -> None:
     job.hosts.change(job.nodes[0], RunProgram(argv=words))
 
 
-def disk_resources(job: Job, disk: Disk | None) -> tuple[str, ...]:
-    """Return the service's top-level resources: its group, and DRBD's clone."""
-    return (job.name, f"{job.name}-drbd-clone") if disk and disk.drbd else (job.name,)
-
-
-def disk_commands(job: Job, disk: Disk) -> tuple[Words, ...]:
-    """Return the commands that create the service's group with the file system in it."""
-    name, clone = job.name, f"{job.name}-drbd-clone"
-    file_system = (
-        "resource", "create", f"{name}-fs", "ocf:heartbeat:Filesystem", f"device={disk.device}",
-        f"directory={disk.directory}", f"fstype={disk.fstype}", "group", name,
-    )  # fmt: skip
+def disk_parts(job: Job, disk: Disk) -> tuple[Part, ...]:
+    """Return the file system as the first member of the service's group, and DRBD below it."""
+    name = job.name
+    file_system = Resource(
+        id=f"{name}-fs",
+        agent="ocf:heartbeat:Filesystem",
+        parameters={"device": disk.device, "directory": disk.directory, "fstype": disk.fstype},
+        group=name,
+    )
     if not disk.drbd:
         return (file_system,)
-    drbd = (
-        "resource", "create", f"{name}-drbd", "ocf:linbit:drbd", f"drbd_resource={disk.drbd}",
-        "op", "monitor", "interval=29s", "timeout=20s", "role=Promoted",
-        "monitor", "interval=31s", "timeout=20s", "role=Unpromoted",
-        "promotable", "meta", "notify=true", f"clone-max={len(job.nodes)}", "--future",
-    )  # fmt: skip
+    drbd = Resource(
+        id=f"{name}-drbd",
+        agent="ocf:linbit:drbd",
+        parameters={"drbd_resource": disk.drbd},
+        operations=_DRBD_MONITORS,
+        clone=Clone(is_promotable=True, meta={"notify": "true", "clone-max": str(len(job.nodes))}),
+    )
     return (
         drbd,
         file_system,
-        ("constraint", "colocation", "add", name, "with", "Promoted", clone),
-        ("constraint", "order", "promote", clone, "then", "start", name),
+        Colocation(resource=name, with_resource=drbd.top_id, with_role="Promoted"),
+        Order(first=drbd.top_id, first_action="promote", then=name),
     )
+
+
+def fixed_options(answers: Mapping[str, str]) -> tuple[str, ...]:
+    """DRBD's own configuration names its nodes, so `service update` cannot change them."""
+    return ("nodes",) if answers.get("drbd") else ()
 
 
 def kept_data(job: Job) -> tuple[str, ...]:

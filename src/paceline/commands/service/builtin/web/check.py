@@ -9,10 +9,11 @@ from enum import IntEnum, auto
 from functools import partial
 from ipaddress import ip_interface
 
-from paceline.commands.service import web_servers as servers
+from paceline.commands.service.addresses import is_reached_at
+from paceline.commands.service.builtin.web import servers
+from paceline.commands.service.builtin.web.servers import HTTP_PORT, HTTPS_PORT, Layout
+from paceline.commands.service.builtin.web.sites import Site, read_sites
 from paceline.commands.service.recipe import Check, Job, address_of, endpoint
-from paceline.commands.service.web_servers import HTTP_PORT, HTTPS_PORT, Layout
-from paceline.commands.service.web_sites import Site, read_sites
 from paceline.model.service.check_settings import HTTP_STATUS, parse_target
 from paceline.model.service.observation import Answer, Outcome
 from paceline.ports.host_calls import HostInspected, InspectHost
@@ -93,7 +94,7 @@ def choose_check(
 def _read_ports(job: Job, layout: Layout, text: str, port: int) -> dict[int, bool]:
     """Return the ports on which the site may be, each with whether it is known to have TLS."""
     listens = servers.read_listens(layout.server, text)
-    reached = [each for each in listens if servers.is_reached_at(each.socket, address_of(job))]
+    reached = [each for each in listens if is_reached_at(each.socket, address_of(job))]
     ports = {port: port == HTTPS_PORT or any(x.is_tls and x.socket.port == port for x in reached)}
     is_open = port == HTTP_PORT and not job.answers["port"]
     if is_open and any(each.socket.port == HTTPS_PORT for each in reached):

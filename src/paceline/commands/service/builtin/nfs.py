@@ -6,14 +6,16 @@ NFS 3 clients to reclaim, from the virtual IP.
 """
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from ipaddress import ip_interface
 
-from paceline.commands.service import disk as disks
+from paceline.commands.service.builtin import disk as disks
 from paceline.commands.service.cleanup import remove_files
+from paceline.commands.service.parts import Operation, Resource
 from paceline.commands.service.preflight import refuse_if_managed
 from paceline.commands.service.recipe import (
     ADDRESS,
+    Check,
     Job,
     Option,
     OptionType,
@@ -21,7 +23,7 @@ from paceline.commands.service.recipe import (
     Plan,
     Recipe,
     address_of,
-    create_address,
+    address_resources,
     endpoint,
     report_missing,
 )
@@ -41,8 +43,11 @@ _DROP_IN_TEXT = """\
 PartOf=nfs-server.service
 """
 _PIPEFS = "/var/lib/nfs/rpc_pipefs"
-_MONITOR = ("monitor", "interval=10s", "timeout=60s")
-_TIMEOUTS = ("op", "start", "timeout=120s", "stop", "timeout=120s", *_MONITOR)
+_TIMEOUTS = (
+    Operation(name="start", timeout="120s"),
+    Operation(name="stop", timeout="120s"),
+    Operation(name="monitor", interval="10s", timeout="60s"),
+)
 """The agent advises 20 s to stop or check many daemons, which a busy node exceeds. A stop that
 times out gets the node fenced, and a monitor that does restarts the server."""
 
@@ -76,33 +81,30 @@ def plan(job: Job) -> Plan:
             job.hosts.change(node, RunProgram(argv=("systemctl", "stop", "nfsdcld")))
         disks.prepare_disk(job, disk, folder)
 
-    def create(suffix: str, agent: str, *words: str) -> tuple[str, ...]:
-        return (
-            "resource",
-            "create",
-            f"{name}-{suffix}",
-            f"ocf:heartbeat:{agent}",
-            *words,
-            "group",
-            name,
-        )
+    def member(suffix: str, agent: str, values: Mapping[str, str], *ops: Operation) -> Resource:
+        own_id, agent = f"{name}-{suffix}", f"ocf:heartbeat:{agent}"
+        return Resource(id=own_id, agent=agent, parameters=values, operations=ops, group=name)
 
-    server = (
-        f"nfs_shared_infodir={disk.directory}/{STATE_FOLDER}",
-        "nfs_no_notify=true",
-        *_scope(job),
-    )
-    export = (f"directory={disk.directory}/{folder}", f"clientspec={clients}", "fsid=0")
+    server = {
+        "nfs_shared_infodir": f"{disk.directory}/{STATE_FOLDER}",
+        "nfs_no_notify": "true",
+        "nfs_server_scope": _scope(job),
+    }
+    export = {
+        "directory": f"{disk.directory}/{folder}",
+        "clientspec": clients,
+        "fsid": "0",
+        "options": job.answers["export-options"],
+    }
     return Plan(
-        resources=disks.disk_resources(job, disk),
-        commands=(
-            *disks.disk_commands(job, disk),
-            create("server", "nfsserver", *server, *_TIMEOUTS),
-            create("export", "exportfs", *export, f"options={job.answers['export-options']}"),
-            create_address(job, "group", name),
-            create("notify", "nfsnotify", f"source_host={address}"),
+        parts=(
+            *disks.disk_parts(job, disk),
+            member("server", "nfsserver", server, *_TIMEOUTS),
+            member("export", "exportfs", export),
+            *address_resources(job, group=name),
+            member("notify", "nfsnotify", {"source_host": address}),
         ),
-        check=endpoint(job, "tcp", PORT),
+        check=Check(endpoint(job, "tcp", PORT)),
         detected={"clients": clients, "directory": disk.directory},
         ports=(PORT,),
         units=("nfs-server",),
@@ -146,21 +148,21 @@ def _network_of(job: Job, host: HostInspected) -> str:
     return str(found[0] if found else wanted.network)
 
 
-def _scope(job: Job) -> tuple[str, ...]:
+def _scope(job: Job) -> str:
     try:
         metadata = job.ports.agents.metadata(
             AgentName(standard="ocf", provider="heartbeat", type="nfsserver")
         )
     except AgentMetadataError:
-        return ()  # The missing agent is reported with the other checks.
+        return ""  # The missing agent is reported with the other checks.
     if b"nfs_server_scope" in metadata:
-        return (f"nfs_server_scope={re.sub('[^A-Za-z0-9]', '-', address_of(job))}",)
+        return re.sub("[^A-Za-z0-9]", "-", address_of(job))
     job.request.findings.warn(
         "no-server-scope",
         "this version of the nfsserver agent cannot set the server scope, so NFS 4.1 and 4.2 "
         "clients lose their locks in a failover; upgrade resource-agents, or mount with vers=4.0",
     )
-    return ()
+    return ""
 
 
 def after_remove(job: Job) -> Sequence[str]:
@@ -203,5 +205,6 @@ RECIPE = Recipe(
     ),
     plan=plan,
     changeable=("address", "nodes"),
+    fixed_options=disks.fixed_options,
     after_remove=after_remove,
 )

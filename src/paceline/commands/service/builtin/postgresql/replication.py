@@ -7,7 +7,7 @@ from datetime import datetime
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.request.waiting import wait_for_resources
-from paceline.commands.service.postgresql.timeouts import timeouts_in, timeouts_text
+from paceline.commands.service.builtin.postgresql.timeouts import timeouts_in, timeouts_text
 from paceline.commands.service.recipe import Details, Job
 from paceline.commands.tools.contract import pairs_of_json
 from paceline.display.databases import activity_text, size_text

@@ -6,10 +6,15 @@ redirects and proxies cannot hide it, and no client can reach it.
 
 from collections.abc import Sequence
 
-from paceline.commands.service.web_servers import HTTP_PORT, Layout, Listen, is_reached_at
+from paceline.commands.service.addresses import is_reached_at
+from paceline.commands.service.builtin.web.servers import HTTP_PORT, Layout, Listen
+from paceline.commands.service.parts import Operation, Resource
 
 STATUS_HOST, STATUS_FILE = "127.0.0.2", "paceline-status.conf"
 _HEADER = "# Written by 'paceline service add web'. The cluster monitors this status page.\n"
+_NGINX_MONITOR = Operation(
+    name="monitor", interval="10s", timeout="30s", options={"OCF_CHECK_LEVEL": "10"}
+)
 
 
 def status_page(layout: Layout, port: int, listens: Sequence[Listen]) -> str:
@@ -44,10 +49,11 @@ def status_port(port: int, *, is_tls: bool) -> int:
     return HTTP_PORT if is_tls else port
 
 
-def agent_of(layout: Layout, port: int) -> tuple[str, ...]:
-    """Return the agent with its parameters, for `resource create`."""
-    config, site = f"configfile={layout.config}", f"http://{STATUS_HOST}:{port}"
+def agent_resource(name: str, layout: Layout, port: int) -> Resource:
+    """Return the server as a resource of its agent."""
+    agent, site = f"ocf:heartbeat:{layout.server}", f"http://{STATUS_HOST}:{port}"
     if layout.server == "apache":
-        return ("ocf:heartbeat:apache", config, f"statusurl={site}/server-status")
-    monitor = ("op", "monitor", "interval=10s", "timeout=30s", "OCF_CHECK_LEVEL=10")
-    return ("ocf:heartbeat:nginx", config, f"status10url={site}/nginx_status", *monitor)
+        parameters = {"configfile": layout.config, "statusurl": f"{site}/server-status"}
+        return Resource(id=name, agent=agent, parameters=parameters)
+    parameters = {"configfile": layout.config, "status10url": f"{site}/nginx_status"}
+    return Resource(id=name, agent=agent, parameters=parameters, operations=(_NGINX_MONITOR,))

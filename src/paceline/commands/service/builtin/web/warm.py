@@ -17,9 +17,10 @@ from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
 from paceline.commands.service.addresses import find_own_address
-from paceline.commands.service.recipe import Check, Job, Words, address_of
+from paceline.commands.service.builtin.web.servers import Listen
+from paceline.commands.service.parts import Clone, Colocation, Order, Words, clone_command, render
+from paceline.commands.service.recipe import Check, Job, address_of
 from paceline.commands.service.setups import mount_points
-from paceline.commands.service.web_servers import Listen
 from paceline.display.services import serving_nodes
 from paceline.model.service.check_settings import PAGE_MISSING
 from paceline.model.service.observation import Outcome
@@ -30,8 +31,8 @@ from paceline.services.checks.configured import read_checks
 
 CANNOT_BE_WARM = "cannot-be-warm"
 _QUESTION = "Keep the server running on all nodes, so that only the address has to move?"
-_ONE_WAY = ("kind=Optional", "symmetrical=false")
-_RETRY = ("migration-threshold=3", "failure-timeout=60s")
+_ONE_WAY = {"kind": "Optional", "symmetrical": "false"}
+CLONE = Clone(meta={"migration-threshold": "3", "failure-timeout": "60s"})
 
 
 def clone_of(job: Job) -> str:
@@ -66,13 +67,14 @@ def _find_obstacle(job: Job, node: str, text: str, listens: Sequence[Listen], po
     return ""
 
 
-def warm_commands(job: Job) -> tuple[Words, ...]:
-    """Return the commands that make a clone of the server, which is in no group."""
+def constraints(job: Job) -> tuple[Colocation, Order]:
+    """Return the constraints between the addresses and the server's clone."""
     clone = clone_of(job)
     return (
-        ("resource", "clone", f"{job.name}-server", "meta", *_RETRY),
-        ("constraint", "colocation", "add", job.name, "with", clone, "score=INFINITY"),
-        ("constraint", "order", "stop", job.name, "then", "stop", clone, *_ONE_WAY),
+        Colocation(resource=job.name, with_resource=clone, score="INFINITY"),
+        Order(
+            first=job.name, first_action="stop", then=clone, then_action="stop", options=_ONE_WAY
+        ),
     )
 
 
@@ -85,7 +87,8 @@ def switch(job: Job, *, is_warm: bool) -> Sequence[Words]:
         # A killed command of release 0.4.0 may have left its ban.
         return (("constraint", "delete", ban),) if has_id(root, ban) else ()
     if is_warm:
-        return (("resource", "group", "remove", job.name, server), *warm_commands(job))
+        ungroup = ("resource", "group", "remove", job.name, server)
+        return (ungroup, clone_command(server, CLONE), *render(*constraints(job)))
     holders = serving_nodes(view_of_snapshot(job.ports.cib.read(), job.ports.now_ms()), (job.name,))
     node = next(iter(holders), job.nodes[0])
 

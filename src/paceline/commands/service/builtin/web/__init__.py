@@ -1,0 +1,1 @@
+"""The recipe `web`. Begin with `recipe`."""

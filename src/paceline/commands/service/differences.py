@@ -1,0 +1,87 @@
+"""Compare the parts of two plans, and return the commands that apply the difference. Pure.
+
+Only what differs between the plans is changed, so what the user has set with `pcs` is kept.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from paceline.commands.service.lookup import parameter_of
+from paceline.commands.service.parts import (
+    Operation,
+    Part,
+    Resource,
+    Words,
+    operation_words,
+    pairs,
+    render,
+    resources_in,
+)
+from paceline.commands.service.recipe import ADDRESS_AGENT
+from paceline.model.configuration import Primitive
+
+_ADDRESS_PARAMETERS = ("ip", "cidr_netmask", "nic")
+
+
+def has_same_structure(old: Sequence[Part], new: Sequence[Part]) -> bool:
+    """Say whether `resource_changes` covers all that differs between two plans."""
+    common = resources_in(old).keys() & resources_in(new).keys()
+    return _structure(old, common) == _structure(new, common)
+
+
+def _structure(parts: Sequence[Part], common: set[str]) -> list[object]:
+    return [
+        (replace(each, parameters={}, meta={}, operations=()), [*map(_identity, each.operations)])
+        if isinstance(each, Resource)
+        else each
+        for each in parts
+        if not isinstance(each, Resource) or each.id in common
+    ]
+
+
+def _identity(operation: Operation) -> tuple[str, str]:
+    """`resource update` finds the operation to change by these."""
+    return operation.name, operation.options.get("role", "")
+
+
+def resource_changes(
+    old: Sequence[Part], new: Sequence[Part], present: Mapping[str, Primitive]
+) -> Iterator[Words]:
+    """Yield the commands that create, change and delete primitives."""
+    were, wanted = resources_in(old), resources_in(new)
+    successors: dict[str, str] = {}
+    # From the last to the first, so that a new member of a group has its successor.
+    for name, resource in reversed(wanted.items()):
+        if name in present:
+            yield from _changes(were.get(name, resource), resource, present[name])
+        elif name not in were:
+            successor = successors.get(resource.group)
+            create, *others = render(resource)
+            yield (*create, "before", successor) if successor else create
+            yield from others
+        if resource.group:
+            successors[resource.group] = name
+    for name in were:
+        if name in present and name not in wanted:
+            yield ("resource", "delete", name)
+
+
+def _changes(old: Resource, new: Resource, present: Primitive) -> Iterator[Words]:
+    values = _changed(old.parameters, new.parameters)
+    if new.agent == ADDRESS_AGENT:  # `pcs` may have changed the address.
+        given = {name: new.parameters.get(name, "") for name in _ADDRESS_PARAMETERS}
+        is_moved = given["ip"].lower() != parameter_of(present, "ip").lower()
+        values = {name: value for name, value in values.items() if name not in given}
+        values |= {name: value for name, value in given.items() if is_moved or value}
+    values = {name: value for name, value in values.items() if value != parameter_of(present, name)}
+    operations = operation_words(each for each in new.operations if each not in old.operations)
+    if values or operations:
+        yield ("resource", "update", new.id, *pairs(values), *operations)
+    if meta := _changed(old.meta, new.meta):
+        yield ("resource", "meta", new.id, *pairs(meta))
+
+
+def _changed(old: Mapping[str, str], new: Mapping[str, str]) -> dict[str, str]:
+    """Return the new values that differ, with "" for one that is gone."""
+    names = dict.fromkeys(name for each in (old, new) for name, value in each.items() if value)
+    return {name: new.get(name, "") for name in names if old.get(name, "") != new.get(name, "")}

@@ -1,0 +1,43 @@
+"""The public names for recipes of other packages. docs/guide/own-service-kinds.md explains them."""
+
+from paceline.commands.service.cleanup import remove_files
+from paceline.commands.service.parts import Clone, Colocation, Operation, Order, Resource
+from paceline.commands.service.recipe import (
+    ADDRESS,
+    MORE_ADDRESSES,
+    Check,
+    Job,
+    MovePolicy,
+    Option,
+    OptionType,
+    OwnFile,
+    Plan,
+    Recipe,
+    address_resources,
+    endpoint,
+    report_missing,
+)
+from paceline.ports.host_calls import InspectHost
+
+__all__ = [
+    "ADDRESS",
+    "MORE_ADDRESSES",
+    "Check",
+    "Clone",
+    "Colocation",
+    "InspectHost",
+    "Job",
+    "MovePolicy",
+    "Operation",
+    "Option",
+    "OptionType",
+    "Order",
+    "OwnFile",
+    "Plan",
+    "Recipe",
+    "Resource",
+    "address_resources",
+    "endpoint",
+    "remove_files",
+    "report_missing",
+]
