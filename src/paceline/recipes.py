@@ -13,11 +13,12 @@ from paceline.commands.service.recipe import (
     OwnFile,
     Plan,
     Recipe,
+    SyncedFiles,
     address_resources,
     endpoint,
     report_missing,
 )
-from paceline.ports.host_calls import InspectHost
+from paceline.ports.host_calls import InspectHost, RunProgram
 
 __all__ = [
     "ADDRESS",
@@ -36,6 +37,8 @@ __all__ = [
     "Plan",
     "Recipe",
     "Resource",
+    "RunProgram",
+    "SyncedFiles",
     "address_resources",
     "endpoint",
     "remove_files",

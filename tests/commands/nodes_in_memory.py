@@ -3,6 +3,7 @@
 The nodes do what `commands.node_actions` does on real ones; only their ports are made up.
 """
 
+import dataclasses
 import errno
 import hashlib
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -16,6 +17,7 @@ from tests.commands.system_in_memory import MemorySystem
 from paceline.adapters.auth.web_certificate import bundle
 from paceline.adapters.clients.peer_https import LinkError, decode_answer
 from paceline.adapters.history.reader import HistoryFileReader
+from paceline.adapters.service_files.requests import LocalServiceFiles
 from paceline.api.node_calls import Caller, NodeCalls
 from paceline.cib.access.authorize import Reading, remote_hosts
 from paceline.commands.request.contract import Ports, Request, Style, UsageError
@@ -478,7 +480,7 @@ class MemoryNetwork:
 
     def node(self, name: str) -> Node:
         found = self.nodes[name]
-        return Node(
+        node = Node(
             past=HistoryFileReader(Path("/nonexistent")),
             read_logs=lambda _asked: LogsRead(),
             services=found,
@@ -496,6 +498,10 @@ class MemoryNetwork:
             system=found.system,
             open_setup=lambda: MemorySetup(found),
         )
+        if (folder := found.system.folder) is None:
+            return node
+        files = LocalServiceFiles(folder / "state", found.system, folder / "root")
+        return dataclasses.replace(node, open_service_files=lambda: files)
 
 
 class MemoryPeers:

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
+from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -47,6 +48,8 @@ class MemorySystem:
     neighbors: dict[str, str] = field(default_factory=dict)
     interfaces: dict[str, str] = field(default_factory=dict)
     certificates: dict[str, int] = field(default_factory=dict)
+    folder: Path | None = None
+    """With one, the files that `service sync` copies are real ones, in its folder `root`."""
     answer_site: Callable[[str, str], str | Answer] | None = None
     connect: Callable[[str, int], Handshake] = lambda _address, _port: Handshake.ACCEPTED
     changes: list[HostChange] = field(default_factory=list)

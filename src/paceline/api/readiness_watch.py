@@ -1,6 +1,6 @@
 """Have this node examined for its services: regularly, and soon after a change.
 
-All else is done by the commands `service verify` and `service repair`.
+All else is done by the commands `service verify`, `service repair` and `service sync --catch-up`.
 """
 
 import logging
@@ -52,6 +52,7 @@ class ReadinessWatch:
         """`run` runs a command as root."""
         self._daemon, self._run = daemon, run
         self._last_error = ""
+        self._last_catch_up: object = None
 
     def run(self, work: WatchedWork) -> None:
         """Watch for ever. After the last service has gone, its results are removed."""
@@ -97,10 +98,20 @@ class ReadinessWatch:
             thread.join()
 
     def examine(self) -> None:
-        """Examine this node once, and write Paceline's own files that are missing or outdated."""
+        """Examine this node once, and write Paceline's own files that are missing or outdated.
+
+        A node that has missed a sync of a service's files catches up.
+        """
+        results = self._verify()
+        if any(each.may_catch_up for each in results):
+            said = self._run(("service", "sync", "--catch-up"))
+            if self._last_catch_up != said.lines:
+                LOG.warning("this node has missed a sync of files: %s", " | ".join(said.lines))
+            self._last_catch_up = None if said.is_ok else said.lines
+            results = self._verify()
         if any(
             each.is_outdated or any(x.code == FILE_MISSING for x in each.obstacles)
-            for each in self._verify()
+            for each in results
         ):
             said = self._run(("service", "repair", "--local"))
             LOG.warning("a service's file was missing or outdated: %s", " | ".join(said.lines))

@@ -185,6 +185,7 @@ class Daemon:
         self._warn_of_mistakes(self._settings)
         if ignored := ", ".join(self._settings.ignored):
             self._notes.say("warning", "variables-ignored", f"no effect on Paceline: {ignored}")
+        self._roll_back_syncs()
         has_crashed = self._life.find_node() is not None
         inlet = Inlet()
         engine: CorosyncEngine = CorosyncEngine(
@@ -305,6 +306,15 @@ class Daemon:
             if recorder is not None:
                 await recorder.close()
             self._notes.close()
+
+    def _roll_back_syncs(self) -> None:
+        """No server may start with the files of a sync that a power cut has interrupted."""
+        state = node_paths(os.environ).state
+        if any(state.glob("files/*/journal")):
+            from paceline.adapters.service_files.requests import roll_back_interrupted  # rare
+
+            for line in roll_back_interrupted(state):
+                self._notes.say("warning", "sync-interrupted", line)
 
     def _link_remote_key(self) -> None:
         try:

@@ -6,10 +6,12 @@ from enum import StrEnum
 from typing import TYPE_CHECKING, Protocol
 
 from paceline.cib.access.authorize import Reading
+from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.model.secrecy.web_certificate import WebCertificate
 from paceline.ports.booth import BoothTools
 from paceline.ports.cluster_text import ClusterText
+from paceline.ports.file_calls import ServiceFiles
 from paceline.ports.history import HistoryStore
 from paceline.ports.host_calls import HostSystem
 from paceline.ports.log_calls import LogsRead, ReadLogs
@@ -277,6 +279,10 @@ class RandomBytes(Protocol):
         ...
 
 
+def _no_service_files() -> ServiceFiles:
+    raise refusal("unknown-call", "this host has no files of services")
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Node:
     """This node, all of it."""
@@ -297,3 +303,4 @@ class Node:
     read_logs: Callable[[ReadLogs], LogsRead]
     open_setup: Callable[[], MachineSetup]
     system: HostSystem
+    open_service_files: Callable[[], ServiceFiles] = _no_service_files

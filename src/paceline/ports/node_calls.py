@@ -13,6 +13,7 @@ from paceline.model.corosync.ring_record import Seen
 from paceline.model.health.node_report import Disk as ShortDisk
 from paceline.model.rights import Right
 from paceline.model.secrecy.web_certificate import WebCertificate
+from paceline.ports.file_calls import FilesHandled, HandleFiles
 from paceline.ports.host_calls import ChangeHost, HostChanged, HostInspected, InspectHost
 from paceline.ports.log_calls import LogsRead, ReadLogs
 from paceline.ports.setup_calls import (
@@ -581,6 +582,7 @@ NodeRequest = (
     | ReadRing
     | InspectHost
     | ChangeHost
+    | HandleFiles
 )
 NodeAnswer = (
     Hello
@@ -606,6 +608,7 @@ NodeAnswer = (
     | RingRead
     | HostInspected
     | HostChanged
+    | FilesHandled
 )
 
 KEYS = frozenset({
@@ -645,6 +648,7 @@ CALLS: tuple[tuple[str, type[NodeRequest], type[NodeAnswer], Right], ...] = (
     ("ring", ReadRing, RingRead, Right.READ),
     ("inspect-host", InspectHost, HostInspected, Right.READ),
     ("change-host", ChangeHost, HostChanged, Right.MEMBER),
+    ("service-files", HandleFiles, FilesHandled, Right.MEMBER),
 )
 """Name on the wire, request, answer, and what who asks needs: more than nothing is a token."""
 
@@ -673,5 +677,5 @@ def user_right_of(request: NodeRequest) -> Right:
     choose the files and programs, if their user has the right to everything.
     """
     right = right_of(request)
-    is_host_call = isinstance(request, InspectHost | ChangeHost | ReadLogs)
+    is_host_call = isinstance(request, InspectHost | ChangeHost | ReadLogs | HandleFiles)
     return Right.EVERYTHING if is_host_call and right is Right.MEMBER else right

@@ -11,6 +11,7 @@ from paceline.model.corosync.corosync_conf import parse_corosync_conf, read_name
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.host.sbd_devices import devices_in, parse
 from paceline.model.rights import Right
+from paceline.ports.file_calls import HandleFiles
 from paceline.ports.host_calls import ChangeHost, InspectHost
 from paceline.ports.log_calls import ReadLogs
 from paceline.ports.node import LoginVerdict, Node
@@ -135,6 +136,8 @@ def perform(request: NodeRequest, node: Node, *, source: str = HERE) -> NodeAnsw
             return node.system.inspect(request)
         case ChangeHost():
             return node.system.change(request.change)
+        case HandleFiles():
+            return node.open_service_files().handle(request)
         case ProbePeers():
             _check_count(len(request.targets))
             _check_ports(port for _, _, port in request.targets)

@@ -293,6 +293,7 @@ def _find_host(name: str, hosts: Sequence[KnownHost]) -> KnownHost | None:
 _SLOW_CALLS = {
     "facts": "being examined",
     "inspect-host": "being examined",
+    "service-files": "working on the service's files",
     "probe-peers": "testing its connections to the other nodes",
     "try-datagrams": "testing Corosync's ports",
     "fence-plugs": "asking the fence device for its list of machines",

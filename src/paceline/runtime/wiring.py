@@ -32,6 +32,7 @@ if TYPE_CHECKING:  # slow to load, and most commands need none of it
     from paceline.ports.drbd import Drbd
     from paceline.ports.editor import Editor
     from paceline.ports.engine_tools import EngineTools
+    from paceline.ports.file_calls import ServiceFiles
     from paceline.ports.history import Episodes, HistoryStore
     from paceline.ports.managers import Managers
     from paceline.ports.node import Certificates, Node
@@ -132,6 +133,7 @@ def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
         read_logs=LocalReportFiles(environment).read_logs,
         open_setup=lambda: make_setup(environment),
         system=LocalSystem(environment),
+        open_service_files=lambda: make_service_files(environment),
         rights=ClusterRights(paths, DaemonClient(environment)),
     )
 
@@ -153,6 +155,15 @@ def make_setup(environment: Mapping[str, str]) -> "MachineSetup":
     from paceline.adapters.setup.machine import LocalMachineSetup
 
     return LocalMachineSetup(environment)
+
+
+def make_service_files(environment: Mapping[str, str]) -> "ServiceFiles":
+    """Return the files of this node's services."""
+    from paceline.adapters.host.system import LocalSystem
+    from paceline.adapters.node_paths import node_paths
+    from paceline.adapters.service_files.requests import LocalServiceFiles
+
+    return LocalServiceFiles(node_paths(environment).state, LocalSystem(environment))
 
 
 def make_ssh(environment: Mapping[str, str], waits: Waits) -> "Ssh":

@@ -13,6 +13,7 @@ from zlib import crc32
 
 from msgspec.structs import replace
 
+from paceline.model.service.file_state import Difference
 from paceline.model.service.readiness import (
     CERTIFICATE_EXPIRED,
     FIREWALL,
@@ -26,7 +27,7 @@ from paceline.services.reachability import find_closed_ports, find_reached_inste
 
 CERTIFICATE_WARNING_MS = 14 * 86_400_000
 """Automatic renewals begin 30 days ahead, so by now one has failed."""
-_VERSION = "version"
+_VERSION, _FILES = "version", "files"
 _Key = TypeVar("_Key")
 
 
@@ -89,6 +90,15 @@ def find_differences(one: Readiness, other: Readiness) -> list[str]:
     return sorted(x for x in _differing(one, other) - {_VERSION} if _is_confirmed(x, one, other))
 
 
+def find_file_difference(one: Readiness, other: Readiness) -> Difference | None:
+    """Return the names of the synced files that differ between two nodes, if any do."""
+    if not _has_other_files(one, other) or not _is_confirmed(_FILES, one, other):
+        return None
+    earlier, later = sorted((one, other), key=lambda each: each.node)
+    found = later.files.differences if later.files else ()
+    return next((each for each in found if each.node == earlier.node and each.count), None)
+
+
 def has_other_version(one: Readiness, other: Readiness) -> bool:
     """Say whether two nodes have different versions of the server."""
     return _VERSION in _differing(one, other) and _is_confirmed(_VERSION, one, other)
@@ -103,6 +113,7 @@ def with_seen(own: Readiness, results: Iterable[Readiness]) -> Readiness:
     for other in known:
         lacks = (*_lacks(own, other, known), *_lacks(other, own, known))
         subjects |= {each.subject for each in lacks} | _differing(own, other)
+        subjects.update([_FILES] * _has_other_files(own, other))
     return replace(own, seen=tuple(sorted(crc32(each.encode()) for each in subjects)))
 
 
@@ -114,12 +125,20 @@ def _is_confirmed(subject: str, *results: Readiness) -> bool:
     return all(each.seen is None or crc32(subject.encode()) in each.seen for each in results)
 
 
+def _has_other_files(one: Readiness, other: Readiness) -> bool:
+    return len({each.files.digest for each in (one, other) if each.files} - {""}) > 1
+
+
 def _differing(one: Readiness, other: Readiness) -> set[str]:
     if one.setup is None or other.setup is None:
         return set()
     found = {path for path, _ in set(one.setup.files) ^ set(other.setup.files)}
     for setup in (each for each in (one.setup, other.setup) if each.is_partial):
         found &= {path for path, _ in setup.files}
+    if one.files and other.files and one.files.digest and other.files.digest:
+        # These are compared exactly, unless the user has excluded them.
+        roots = tuple(f"{each}/" for each in (*one.files.roots, *other.files.roots))
+        found = {path for path in found if not f"{path}/".startswith(roots)}
     if len({one.setup.version, other.setup.version} - {""}) > 1:
         found.add(_VERSION)
     return found

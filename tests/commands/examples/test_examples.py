@@ -88,6 +88,22 @@ def install_servers(cluster: ExampleCluster) -> None:
         install(host.system, host.addresses[0])
 
 
+def site_files(cluster: ExampleCluster) -> None:
+    """Give each node a page, and a configuration that names certbot's files."""
+    for name, host in reversed(cluster.network.nodes.items()):
+        host.system.folder = cluster.folder / name
+        site = "DocumentRoot /var/www/html\nSSLCertificateChainFile /etc/letsencrypt/chain.pem\n"
+        host.system.write("/etc/apache2/sites-enabled/shop.conf", site)
+        page = host.system.folder / "root/var/www/html/index.html"
+        page.parent.mkdir(parents=True)
+        page.write_text("first")
+
+
+def change_page(cluster: ExampleCluster) -> None:
+    (cluster.folder / "node1/root/var/www/html/index.html").write_text("second")
+
+
+SHOP = (install_servers, site_files, "resource delete web", "service add web", "service sync shop")
 STOP = "cluster stop --all"
 UNGROUP = "resource ungroup website"
 NO_FENCING = "stonith disable ipmi3"
@@ -233,6 +249,9 @@ BEFORE: Mapping[str, tuple[Step, ...]] = {
             "list", "show", "remove", "restart", "move", "stop", "start",
         )
     },
+    "service sync": (*SHOP, change_page),
+    "service files": (*SHOP, change_page, "service sync shop"),
+    "service files remove": (*SHOP, "service files exclude"),
     "service add postgresql": (install_postgresql,),
     **{
         f"service {verb} pg": (install_postgresql, "service add postgresql")

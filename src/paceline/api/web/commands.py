@@ -55,6 +55,7 @@ ACTIONS: Mapping[str, tuple[str, ...]] = {
     "service restart": (),
     "service move": (),
     "service verify": (),
+    "service sync": ("from", "yes"),
     "service remove": (),
     "service switchover": ("accept-data-loss",),
     "service rejoin": ("base-backup",),

@@ -5,13 +5,20 @@ anything to another release, so it needs the right to everything. `effects` enfo
 `own_values` the parsers and limits.
 """
 
+import shlex
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import Enum
 from functools import partial
 
 from paceline.cib.access.needs import Need
-from paceline.cib.features import acknowledgements, fence_tests, monitoring_access, services
+from paceline.cib.features import (
+    acknowledgements,
+    fence_tests,
+    monitoring_access,
+    services,
+    synced_files,
+)
 from paceline.cib.features.adoption_freeze import Origin
 from paceline.cib.options import service_meta
 from paceline.cib.options.cluster_options import (
@@ -19,6 +26,7 @@ from paceline.cib.options.cluster_options import (
     FORMAT,
     MONITORING_FROM,
     MONITORING_TOKENS,
+    SYNCED,
 )
 from paceline.cib.options.node_attributes import PATCH_PROGRESS
 from paceline.cib.parse.option_names import FENCE_TESTS, HOLD
@@ -103,6 +111,17 @@ FEATURES = (
             OwnName(Place.META, service_meta.KIND, WORD),
             OwnName(Place.META, service_meta.RESOURCES, LINE),
             OwnName(Place.META, service_meta.OPTIONS, LINE, services.parse_answers),
+        ),
+    ),
+    Feature(
+        write="change the meta attribute `paceline-service-files` or `-excluded`, or the property "
+        "`paceline-synced`",
+        effect="decides which files root copies between the nodes",
+        need=Need.EVERYTHING,
+        names=(
+            OwnName(Place.META, service_meta.FILES, LINE, shlex.split),
+            OwnName(Place.META, service_meta.EXCLUDED_FILES, LINE, shlex.split),
+            OwnName(Place.PROPERTY, SYNCED, RECORD, synced_files.parse_generations),
         ),
     ),
     Feature(

@@ -12,6 +12,7 @@ from copy import deepcopy
 
 from paceline.cib.edit.temporary import end_changes, keep_temporary
 from paceline.cib.nvsets import add_set, pair_name
+from paceline.cib.options.cluster_options import SYNCED
 from paceline.cib.options.node_attributes import FENCE_TEST_PROBLEM, PATCH_PROGRESS, PROMOTION_SCORE
 from paceline.cib.tree import (
     Element,
@@ -24,7 +25,7 @@ from paceline.cib.tree import (
 )
 from paceline.model.postgresql import attributes as postgresql
 
-_OF_THE_CLUSTER = (PATCH_PROGRESS, FENCE_TEST_PROBLEM)
+_OF_THE_CLUSTER = (PATCH_PROGRESS, FENCE_TEST_PROBLEM, SYNCED)
 _OF_A_DATABASE = (PROMOTION_SCORE + "{}", *("{}-" + each for each in postgresql.PERMANENT))
 _PERMISSIONS = tuple(f"-{each}" for each in postgresql.PERMISSIONS)
 _OF_OTHER_AGENTS = re.compile(

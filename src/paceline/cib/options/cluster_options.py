@@ -67,6 +67,8 @@ MONITORING_FROM, MONITORING_TOKENS = "paceline-monitoring-from", "paceline-monit
 """Who may read figures from another host (`paceline.cib.features.monitoring_access`)."""
 ACKNOWLEDGED = "paceline-acknowledged"
 """Problems that are deliberate (`paceline.cib.features.acknowledgements`)."""
+SYNCED = "paceline-synced"
+"""The current generation of each service's files (`paceline.cib.features.synced_files`)."""
 CLUSTER_OPTIONS: tuple[ClusterOption, ...] = (
     ClusterOption(
         name="batch-limit", kind=Kind.INTEGER, default="0", listed_by=Daemon.SCHEDULER,
@@ -358,6 +360,7 @@ OWN_OPTIONS = (
         "Keeps the cluster in maintenance mode during a migration from or to Pacemaker ('paceline"
         " adopt').",
     ),
+    known(SYNCED, "", "The last sync of each service's files ('paceline service sync')."),
     known(ACKNOWLEDGED, "", "Problems that are deliberate, and until when ('paceline problem')."),
     known(
         MONITORING_FROM, "", "Addresses that are allowed to read metrics ('paceline monitoring')."

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 SERVICE = "paceline-service"
 KIND, RESOURCES, OPTIONS = f"{SERVICE}-kind", f"{SERVICE}-resources", f"{SERVICE}-options"
+FILES, EXCLUDED_FILES = f"{SERVICE}-files", f"{SERVICE}-excluded"
 CHECK = "paceline-check"
 FAILOVER_CHOSEN = "paceline-failover-chosen"
 """On a service without a check: if it lacks the failover rule, the user wants it so."""
@@ -43,4 +44,5 @@ def is_check_url(attribute: str) -> bool:
 def is_service_meta(attribute: str) -> bool:
     """Say whether an attribute is one of this module's."""
     of_check = check_attributes(check_name_in(attribute))
-    return attribute in (SERVICE, KIND, RESOURCES, OPTIONS, FAILOVER_CHOSEN, *of_check)
+    of_record = (SERVICE, KIND, RESOURCES, OPTIONS, FILES, EXCLUDED_FILES)
+    return attribute in (*of_record, FAILOVER_CHOSEN, *of_check)

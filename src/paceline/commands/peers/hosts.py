@@ -37,7 +37,7 @@ class Hosts:
         found, reports = {}, []
         for node, answer in self._peers.ask([(node, wanted) for node in nodes], HostInspected):
             if isinstance(answer, PeerProblem):
-                reports.append(_report(node, answer))
+                reports.append(report_call_problem(node, answer))
             else:
                 found[node] = answer
         if reports:
@@ -66,7 +66,7 @@ class Hosts:
         asked = [(node, ChangeHost(change=change))]
         ((_, answer),) = self._peers.ask(asked, HostChanged, wait_ms_max=wait_ms)
         if isinstance(answer, PeerProblem):
-            raise InvalidRequestError(_report(node, answer))
+            raise InvalidRequestError(report_call_problem(node, answer))
         return answer
 
 
@@ -86,7 +86,8 @@ def describe(change: HostChange) -> str:
             assert_never(change)
 
 
-def _report(node: str, problem: PeerProblem) -> Report:
+def report_call_problem(node: str, problem: PeerProblem) -> Report:
+    """Return the error for a call that an older release may not know."""
     if problem.code == "unknown-call":
         message = f"{node} runs an older release of Paceline; upgrade it first"
         return Report(code="old-release", message=message)

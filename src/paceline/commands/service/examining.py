@@ -23,6 +23,7 @@ from paceline.commands.service.plugins import recipe_failure
 from paceline.commands.service.preflight import check_software, check_unused_ports
 from paceline.commands.service.preparing import find_missing_files
 from paceline.commands.service.recipe import Job, Plan, address_of
+from paceline.commands.service.sync.watching import examine_files
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, find_resources, places, primitives
 from paceline.model.errors import InvalidRequestError
@@ -67,6 +68,9 @@ def examine(job: Job, service: Service, node: str, view: StatusView) -> Readines
         plan = plan_recorded(recipe, job)
         host = check_software(job, plan)[node]
         result = _with_facts(result, job, plan, host)
+        files, interrupted = examine_files(job, service, plan.synced, node)
+        result = structs.replace(result, files=files)
+        found += interrupted
         found += () if result.is_outdated else _missing_files(job, plan)
         # A warm server runs on every node, so only the addresses tell a standby.
         parts = _parts(view, (main,) if service.is_warm else service.resources)

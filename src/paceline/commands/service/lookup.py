@@ -11,7 +11,7 @@ from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.steps import Steps
 from paceline.commands.service.recipe import Job
-from paceline.model.configuration import Primitive
+from paceline.model.configuration import Configuration, Primitive
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.resource_tree import primitives_in
 from paceline.model.service.services import Service
@@ -71,9 +71,19 @@ def configured_primitives(job: Job) -> tuple[Primitive, ...]:
     return _read_primitives(job.ports.cib.read().document)
 
 
+def read_configured(job: Job) -> Configuration:
+    """Return the cluster's configuration."""
+    return _read_configuration(job.ports.cib.read().document)
+
+
+@lru_cache(maxsize=1)
+def _read_configuration(document: bytes) -> Configuration:
+    return read_configuration(document)
+
+
 @lru_cache(maxsize=1)  # An examination asks several times for each service.
 def _read_primitives(document: bytes) -> tuple[Primitive, ...]:
-    return tuple(primitives_in(read_configuration(document).resources))
+    return tuple(primitives_in(_read_configuration(document).resources))
 
 
 def parameter_of(primitive: Primitive, name: str) -> str:

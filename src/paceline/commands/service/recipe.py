@@ -159,6 +159,24 @@ class MovePolicy:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class SyncedFiles:
+    """The files that should be the same on all nodes, which `service sync` copies.
+
+    After a change of `paths` a node runs `test`, and `reload` if the resource `server` runs there;
+    by default that is the main one. A change of `content` needs neither. A failed test does not
+    count on a standby if its error has one of the `excuses`.
+    """
+
+    paths: tuple[str, ...] = ()
+    content: tuple[str, ...] = ()
+    excludes: tuple[str, ...] = ()
+    test: RunProgram | None = None
+    excuses: tuple[str, ...] = ()
+    reload: RunProgram | None = None
+    server: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Plan:
     """What a recipe needs and does, in the order in which `service add` goes through it.
 
@@ -192,6 +210,8 @@ class Plan:
     programs: tuple[str, ...] = ()
     units: tuple[str, ...] = ()
     files: tuple[OwnFile, ...] = ()
+    synced: SyncedFiles = field(default_factory=SyncedFiles)
+    """By the configuration of the job's first node."""
     changes: tuple[tuple[str, HostChange], ...] = ()
     prepare: Callable[[], None] | None = None
     finish: Callable[[], None] | None = None

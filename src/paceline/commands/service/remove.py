@@ -15,6 +15,7 @@ from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.kinds import find_recipe, why_unavailable
 from paceline.commands.service.lookup import find_job
 from paceline.commands.service.recipe import Job
+from paceline.commands.service.sync.configured import forget_generation
 from paceline.display.status.view import find_resources, places, primitives
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
@@ -32,6 +33,8 @@ def remove(request: Request, ports: Ports) -> Outcome:
     if is_asked and not ask_yes_no(request, "yes", question, default=False):
         raise refusal("not-confirmed", "nothing was changed")
     job.steps.run("resource", "delete", *service.resources)
+    if not job.steps.is_dry_run:
+        forget_generation(job)
     recipe = find_recipe(service.kind)
     if recipe is None:
         message = f"the nodes were not cleaned up, because {why_unavailable(service.kind)}"

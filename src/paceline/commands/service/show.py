@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 
+from paceline.cib.features.synced_files import read_generations
 from paceline.commands.peers.dry_run import ring_of
 from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import (
@@ -23,6 +24,7 @@ from paceline.display.checks import caveat_text, check_state, check_text
 from paceline.display.dates import length_text
 from paceline.display.decisions import decision_text
 from paceline.display.paragraphs import columns
+from paceline.display.service_files import file_lines, files_record
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.display.status.view import StatusView, find_resources, view_of
 from paceline.foresight.failover import Failover
@@ -33,6 +35,8 @@ from paceline.model.rights import Right
 from paceline.model.service.check_result import CheckResult
 from paceline.model.service.check_settings import ServiceCheck
 from paceline.model.service.decision import DOUBTS, Decision, find_decision
+from paceline.model.service.file_state import Generation
+from paceline.model.service.readiness import Readiness
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
@@ -58,6 +62,9 @@ class Shown:
     failover: Failover | None = None
     takeover: Takeover | None = None
     """Set if its addresses are stateless."""
+    generation: Generation | None = None
+    examined: tuple[Readiness, ...] = ()
+    """The results of the nodes that have files to sync."""
 
     @property
     def check(self) -> ServiceCheck | None:
@@ -89,9 +96,15 @@ def _read(ports: Ports) -> dict[str, Shown]:
     failovers = read_failovers(ports, read, [each.service for each in found.values()])
     is_known = not read.is_partial and find_stateless(cluster.configuration)
     takeovers = foresee_takeovers(cluster, ring_of(ports, cluster)) if is_known else {}
+    generations = read_generations(cluster.configuration.options)
+    with_files = [each for each in cluster.status.readiness if each.files]
     return {
         name: replace(
-            each, failover=failovers.get(name), takeover=takeovers.get(each.service.resources[0])
+            each,
+            failover=failovers.get(name),
+            takeover=takeovers.get(each.service.resources[0]),
+            generation=generations.get(name),
+            examined=tuple(x for x in with_files if x.resource == each.service.resources[0]),
         )
         for name, each in found.items()
     }
@@ -153,6 +166,7 @@ def service_record(shown: Shown) -> dict[str, Json]:
         "resources": list(service.resources),
         "is_replicated": any(x.is_promotable for x in shown.states if x.id == service.resources[0]),
         "options": dict(service.answers),
+        "files": files_record(shown.generation, shown.examined) if shown.examined else None,
         "failover": {**shown.failover._asdict(), "text": shown.failover.text}
         if shown.failover
         else None,
@@ -237,6 +251,8 @@ def show(request: Request, ports: Ports) -> Outcome:
         lines.append(f"Stateless: it does not wait for fencing; {shown.takeover.text}")
     lines += _check_lines(shown, ports.now_ms())
     lines += [f"Note: {note}" for note in shown.notes]
+    if shown.examined:
+        lines += ["Files:", *(f"  {x}" for x in file_lines(shown.generation, shown.examined))]
     if service.answers:
         lines.append("Options:")
         lines += [f"  --{name} {value}" for name, value in service.answers.items()]

@@ -20,6 +20,7 @@ from paceline.commands.service.recipe import Job
 from paceline.commands.service.settings import add_missing_failover
 from paceline.display.checks import caveat_lines
 from paceline.display.dates import date_text
+from paceline.display.service_files import difference_lines
 from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
 from paceline.model.service.readiness import READINESS_PREFIX, Firewall, Obstacle, Readiness
@@ -143,6 +144,9 @@ def _lines(
                 yield f"    has {each.setup.version}, and {first.node} has {first.setup.version}"
             for path in find_differences(first, each):
                 yield f"    {path} is not as on {first.node}"
+        if each.files and each.files.is_behind:
+            yield "    does not have the last synced files"
+        yield from (f"    {line}" for line in difference_lines(each.files))
 
 
 def _obstacle_lines(obstacle: Obstacle, label: str = "") -> Iterator[str]:

@@ -1,5 +1,6 @@
 """What can be done to a thing. Each offer is a command line, and that very line is what is run."""
 
+import re
 import shlex
 from collections.abc import Iterator, Sequence
 
@@ -23,6 +24,7 @@ from paceline.model.state import NodeState
 LIFETIMES = (
     ("for 1 hour", "1h"), ("for 15 minutes", "15min"), ("for 4 hours", "4h"), ("for a day", "24h"),
 )  # fmt: skip
+_SYNC = re.compile(r"paceline service sync [\w.-]+ --from [\w.-]+")
 _REMEDIES = {
     "pcs resource cleanup ": CLEAN_UP,
     "pcs stonith cleanup ": CLEAN_UP,
@@ -51,6 +53,10 @@ def offer(label: str, *words: str, is_harsh: bool = False) -> Offer:
 
 def find_offer(command: str) -> Offer | None:
     """Return the offer that runs a remedy's command, if that is a simple and safe action."""
+    if _SYNC.fullmatch(
+        command
+    ):  # Its preview shows the files, and takes the place of the question.
+        return Offer(label="Sync files", choices=(Choice("", f"{command} --yes"),))
     for begin, label in _REMEDIES.items():
         if f"{command} ".startswith(begin) and not set(command) & set(";&|"):
             return Offer(label=label, choices=(Choice("", command),))

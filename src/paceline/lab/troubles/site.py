@@ -153,6 +153,7 @@ def open_site(server: Server) -> Iterator[Site]:
         site.run(NAMES[0], _FORM)
         add = f"paceline service add web --server {server.name} --address {ADDRESS}/24 --take-over"
         site.run(NAMES[0], f"{add} --warm" if server.is_warm else add)
+        site.run(NAMES[0], f"paceline service files exclude web {PAGE}")
         yield site
 
 

@@ -10,6 +10,7 @@ from enum import StrEnum
 
 from msgspec import Struct
 
+from paceline.model.service.file_state import SYNC_INTERRUPTED, FileState
 from paceline.model.values.stored_json import parse_stored
 
 READINESS_PREFIX = "paceline-ready-"
@@ -108,6 +109,14 @@ class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """From this node to the others."""
     seen: tuple[int, ...] | None = None
     """A checksum of each difference from other nodes that this examination saw. None from 0.4.0."""
+    files: FileState | None = None
+    """Those that `service sync` copies. None if there are none, or while a sync changes them."""
+
+    @property
+    def may_catch_up(self) -> bool:
+        """Say whether the node should get the last synced files by itself."""
+        is_behind = self.files is not None and self.files.is_behind and not self.files.is_rejected
+        return is_behind or any(each.code == SYNC_INTERRUPTED for each in self.obstacles)
 
 
 def readiness_in(attributes: Iterable[tuple[str, str]]) -> list[Readiness]:

@@ -21,6 +21,7 @@ from paceline.cib.options.cluster_options import (
     CLUSTER_OPTIONS,
     MONITORING_FROM,
     MONITORING_TOKENS,
+    SYNCED,
 )
 from paceline.cib.tree import (
     Element,
@@ -59,7 +60,7 @@ NODE_STATES = ("standby", "maintenance")
 """What people switch at a node; no description of a cluster changes it."""
 MANAGED = frozenset(
     (*(one.name for one in CLUSTER_OPTIONS if one.is_managed), MONITORING_FROM, MONITORING_TOKENS)
-) | {ACKNOWLEDGED}
+) | {ACKNOWLEDGED, SYNCED}
 
 
 EXPORTED_WITHOUT_FORCE = (["constraint"], ["resource", "clone"], ["alert", "recipient"])

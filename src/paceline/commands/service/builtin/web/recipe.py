@@ -28,6 +28,7 @@ from paceline.commands.service.builtin.web.status_page import (
     status_page,
     status_port,
 )
+from paceline.commands.service.builtin.web.synced import synced_files
 from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.parts import Part, Resource
 from paceline.commands.service.preflight import refuse_if_managed
@@ -146,7 +147,11 @@ def plan(job: Job) -> Plan:
         units=(layout.unit,),
         files=tuple(files),
         examine=examine,
-        notes=("Keep the server's configuration and content the same on all nodes.",),
+        synced=synced_files(job, layout, configs[job.nodes[0]], is_unit=is_unit),
+        notes=(
+            "To copy this node's configuration, certificates and content to the others, now and "
+            f"after each change: {job.request.program} service sync {job.name}",
+        ),
     )
 
 

@@ -175,6 +175,12 @@ def read_certificates(text: str) -> list[str]:
     return list(filter(_is_plain_path, named))
 
 
+def read_tls_files(text: str) -> list[str]:
+    """Return the files of the sites' certificates, with their keys and chains."""
+    more = "ssl_certificate_key|ssl_dhparam|SSLCertificateKeyFile|SSLCertificateChainFile"
+    return [*read_certificates(text), *filter(_is_plain_path, _values(more, text))]
+
+
 def read_key_pairs(text: str) -> list[tuple[str, str]]:
     """Return Apache's certificates, each with its key. Its own test does not compare them."""
     certificates, keys = _values("SSLCertificateFile", text), _values("SSLCertificateKeyFile", text)

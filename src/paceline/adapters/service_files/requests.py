@@ -1,0 +1,318 @@
+"""Answer the requests of `ports.file_calls` on this node."""
+
+import hashlib
+import os
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import assert_never
+from urllib.parse import unquote
+
+from msgspec.structs import replace
+
+from paceline.adapters.service_files import planning
+from paceline.adapters.service_files.replacement import JOURNAL, Replacement
+from paceline.adapters.service_files.scanner import resolve_roots
+from paceline.adapters.service_files.store import (
+    BUSY,
+    FOLDER,
+    KEPT_BYTES_MAX,
+    Applied,
+    State,
+    Store,
+)
+from paceline.adapters.service_files.summary import (
+    describe_skipped,
+    forget_summary,
+    summarize,
+    update_listing,
+)
+from paceline.adapters.service_files.tree import Tree, opened
+from paceline.adapters.service_files.trial import Trial
+from paceline.adapters.storage.durable_files import sync_folder
+from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.service.file_state import FileState
+from paceline.model.service.file_tree import Scope, Step, is_same, is_within, parents_of, path_text
+from paceline.ports import file_calls as calls
+from paceline.ports.file_calls import Activation, FilesHandled, Piece, Shelf
+from paceline.ports.host_calls import HostSystem
+from paceline.services.files.merge import Choice
+
+LOCK_S_MAX = 30.0
+"""Longer than an examination holds the lock."""
+KEPT_FILES_MAX = 10_000
+"""Of one generation, for nodes that are away. Copying more would slow down a first sync."""
+
+
+class LocalServiceFiles:
+    """The `ServiceFiles` of this node."""
+
+    def __init__(self, state: Path, system: HostSystem, root: Path = Path("/")) -> None:
+        """Keep records below `state`, and find the services' files below `root`."""
+        self._state, self._system, self._root = state, system, root
+
+    def handle(self, call: calls.HandleFiles) -> FilesHandled:
+        """Do what is asked. Raises InvalidRequestError."""
+        store, request = Store(self._state, call.service), call.request
+        service = _Service(Tree(self._root), store, self._system)
+        is_periodic = isinstance(request, calls.Examine) and request.is_periodic
+        try:
+            if isinstance(request, calls.Read):
+                return service.handle(request)
+            with store.locked(0 if is_periodic else LOCK_S_MAX):
+                return service.handle(request)
+        except InvalidRequestError as error:
+            if is_periodic and error.reports[0].code == BUSY:
+                return FilesHandled()
+            raise
+        except OSError as error:
+            where = f"{path_text(os.fsencode(error.filename))}: " if error.filename else ""
+            raise refusal("file-not-written", f"{where}{error.strerror}") from error
+
+
+def roll_back_interrupted(state: Path, root: Path = Path("/")) -> list[str]:
+    """Go back to the old files after a power cut, before a server starts. Return lines to log."""
+    lines = []
+    for name in sorted(unquote(each.parent.name) for each in state.glob(f"{FOLDER}/*/{JOURNAL}")):
+        store = Store(state, name)
+        try:
+            with store.locked(0):
+                forget_summary(store)
+                Replacement(Tree(root), store).roll_back()
+            lines.append(f"service {name}: an interrupted sync of its files was rolled back")
+        except (OSError, InvalidRequestError) as error:
+            lines.append(f"service {name}: an unfinished sync was not rolled back: {error}")
+    return lines
+
+
+class _Service:
+    """One request about one service."""
+
+    def __init__(self, tree: Tree, store: Store, system: HostSystem) -> None:
+        self._tree, self._store, self._system = tree, store, system
+        self._replacement = Replacement(tree, store)
+        self._state = store.state
+
+    def handle(self, request: calls.FileRequest) -> FilesHandled:
+        match request:
+            case calls.Examine():
+                summary = summarize(self._tree, self._store, self._state(), request)
+                return replace(self._standing(), state=summary.state)
+            case calls.Scan():
+                return self._scan(request.declared)
+            case calls.Recover():
+                self._roll_back(Trial(self._system, request.activation, is_content=False))
+                return self._standing()
+            case calls.Read():
+                if sum(each.length for each in request.pieces) > calls.BATCH_BYTES_MAX:
+                    raise refusal("too-large", "too many bytes were asked for at once")
+                return FilesHandled(
+                    contents=tuple(self._read(request.shelf, x) for x in request.pieces)
+                )
+            case calls.Write():
+                write = self._store.write_piece
+                wrong = (x for x, content in request.pieces if not write(request.shelf, x, content))
+                return FilesHandled(needed=tuple(wrong))
+            case calls.FindNeeded():
+                return planning.find_needed(
+                    self._store, planning.get_plan(self._store, request.plan)
+                )
+            case calls.ListBackups():
+                return self._list_backups()
+            case _:
+                if self._standing().is_interrupted:
+                    raise refusal(BUSY, "an interrupted sync has not been rolled back there yet")
+                return self._change(request)
+
+    def _change(
+        self,
+        request: calls.Propose
+        | calls.Prepare
+        | calls.Apply
+        | calls.Undo
+        | calls.Adopt
+        | calls.Restore,
+    ) -> FilesHandled:
+        match request:
+            case calls.Propose():
+                if failure := Trial(self._system, request.activation, is_content=False).test():
+                    return FilesHandled(failure=failure)
+                return planning.plan_as_source(self._store, self._state(), request)
+            case calls.Prepare():
+                return planning.plan_as_target(self._tree, self._store, self._state(), request)
+            case calls.Apply():
+                return self._apply(planning.get_plan(self._store, request.plan), request.activation)
+            case calls.Undo():
+                return self._undo(planning.get_plan(self._store, request.plan), request.activation)
+            case calls.Adopt():
+                return self._adopt(request)
+            case calls.Restore():
+                return self._restore(request)
+            case _:
+                assert_never(request)
+
+    def _standing(self) -> FilesHandled:
+        state, has_journal = self._state(), (self._store.folder / JOURNAL).exists()
+        return FilesHandled(
+            generation=state.generation, rejected=state.rejected, is_interrupted=has_journal
+        )
+
+    def _scan(self, declared: calls.Declared) -> FilesHandled:
+        if (standing := self._standing()).is_interrupted:  # Recovery must not need a free disk.
+            return replace(standing, is_complete=True)
+        roots, notes = resolve_roots(self._tree, declared.paths)
+        scope = Scope(roots=roots, excludes=declared.excludes)
+        found, _ = update_listing(self._tree, self._store, scope)
+        return replace(
+            standing,
+            state=FileState(
+                count=len(found.listing.entries), notes=(*notes, *describe_skipped(found.listing))
+            ),
+            is_complete=found.is_complete,
+        )
+
+    def _read(self, shelf: Shelf, piece: Piece) -> bytes | None:
+        """The receiver verifies what it gets, so the service's own file serves while unchanged."""
+        places = [opened(self._store.path_of(shelf, piece.digest), os.O_RDONLY)]
+        if piece.path.startswith(b"/") and b"\0" not in piece.path:
+            places.append(self._tree.file(piece.path))
+        for place in places:
+            with suppress(OSError), place as file:
+                if shelf is Shelf.LISTING:
+                    return os.pread(file, piece.length, piece.offset)
+                if os.fstat(file).st_size == piece.size:
+                    content = os.pread(file, piece.length, piece.offset)
+                    is_part = piece.length < piece.size
+                    if is_part or hashlib.sha256(content).hexdigest() == piece.digest:
+                        return content
+        return None
+
+    def _trial(self, activation: Activation, steps: Sequence[Step]) -> Trial:
+        roots, _ = resolve_roots(self._tree, activation.content)
+        is_content = all(any(is_within(each.path, root) for root in roots) for each in steps)
+        return Trial(self._system, activation, is_content=is_content)
+
+    def _apply(self, plan: planning.Plan, activation: Activation) -> FilesHandled:
+        state, merged = self._state(), plan.merge
+        if state != plan.state:
+            raise refusal(calls.OVERTAKEN, "another sync has changed its files meanwhile")
+        # Until the generation is current, only what was written here becomes the node's base.
+        # The source's own changes stay changes, so that a failed sync cannot lose them.
+        after = replace(
+            state,
+            serial=state.serial + 1,
+            held=state.held | {each.path: each.new for each in merged.steps},
+            applied=Applied(plan=plan.id, digest=plan.digest, held=merged.held, mounts=plan.mounts),
+            rejected="",
+        )
+        trial = self._trial(activation, (*merged.steps, *merged.changed))
+        try:
+            failure = self._replace(merged.steps, trial, after, keeps=merged.changed)
+        except (OSError, InvalidRequestError):
+            self._prune_after_failure()
+            raise
+        if failure:
+            self._store.save("state", replace(state, serial=state.serial + 1, rejected=plan.digest))
+            self._prune_after_failure()
+        return FilesHandled(failure=failure, is_reloaded=trial.is_reloaded)
+
+    def _replace(
+        self, steps: list[Step], trial: Trial, after: State, keeps: Sequence[Step] = ()
+    ) -> str:
+        """Make steps, and try the result. Return what has failed; the old files are then back."""
+        forget_summary(self._store)
+        trial.ask_before()
+        try:
+            self._replacement.begin(steps, self._state())
+            if not (failure := trial.run()):
+                self._keep_for_others(keeps)
+                self._store.save("state", after)
+                self._replacement.commit()
+        finally:
+            if self._replacement.roll_back() and trial.is_reloaded and steps:
+                trial.reload()
+        return failure
+
+    def _keep_for_others(self, changed: Sequence[Step]) -> None:
+        """The service's own files may be edited again before a node that is away returns."""
+        files, total = [], 0
+        for step in changed[:KEPT_FILES_MAX]:
+            if step.new and total + step.new.size <= KEPT_BYTES_MAX:
+                total += step.new.size
+                files.append((step.path, step.new))
+        with suppress(OSError):  # A full disk must not keep the other nodes from getting the files.
+            self._replacement.keep_contents(files)
+        sync_folder(self._store.folder / Shelf.MANIFEST)
+
+    def _roll_back(self, trial: Trial) -> None:
+        if self._standing().is_interrupted:
+            forget_summary(self._store)
+            self._replacement.roll_back()
+            trial.reload()
+
+    def _undo(self, plan: planning.Plan, activation: Activation) -> FilesHandled:
+        state = self._state()
+        if state.applied is None or state.applied.plan != plan.id:
+            raise refusal(calls.OVERTAKEN, "another sync has changed its files meanwhile")
+        before = replace(plan.state, serial=state.serial + 1)
+        self._replacement.write_journal(plan.merge.steps, before)
+        self._roll_back(self._trial(activation, plan.merge.steps))
+        return FilesHandled()
+
+    def _adopt(self, request: calls.Adopt) -> FilesHandled:
+        state, generation = self._state(), request.generation
+        is_older = state.generation is not None and state.generation.number > generation.number
+        if (applied := state.applied) and applied.digest == generation.digest and not is_older:
+            after = State(
+                serial=state.serial + 1,
+                generation=generation,
+                held=applied.held,
+                mounts=applied.mounts,
+            )
+            self._store.save("state", after)
+            self._prune(is_everywhere=request.is_everywhere)
+        elif request.is_everywhere and state.generation == generation and not applied:
+            self._prune(is_everywhere=True)
+        return self._standing()
+
+    def _prune_after_failure(self) -> None:
+        with suppress(OSError):
+            if not self._standing().is_interrupted:
+                self._prune(is_everywhere=False)
+
+    def _prune(self, *, is_everywhere: bool) -> None:
+        entries = () if is_everywhere else self._store.base(self._state()).manifest.entries.values()
+        self._store.prune({each.content.hex() for each in entries})
+
+    def _list_backups(self) -> FilesHandled:
+        found = ((x, self._store.find_backup(x)) for x in self._store.backup_numbers())
+        listed = (
+            calls.BackupListed(
+                number=number, time_ms=x.time_ms, files=planning.names_of([*x.entries])
+            )
+            for number, x in found
+            if x
+        )
+        return FilesHandled(backups=tuple(listed))
+
+    def _restore(self, request: calls.Restore) -> FilesHandled:
+        if (backup := self._store.find_backup(request.number)) is None:
+            raise refusal("no-backup", f"it has no backup {request.number}")
+        for path in request.only:
+            if not any(is_within(each, path) for each in backup.entries):
+                raise refusal("no-backup", f"backup {request.number} has no {path_text(path)}")
+        above = {folder for each in request.only for folder in parents_of(each)}
+        found = ((path, self._tree.find(path), x) for path, x in sorted(backup.entries.items()))
+        steps = [
+            Step(path, now, entry)
+            for path, now, entry in found
+            if Choice(only=request.only).selects(path) or (path in above and now is None)
+            if not is_same(now, entry)
+        ]
+        trial, failure = self._trial(request.activation, steps), ""
+        if steps and not request.is_dry_run:
+            state = self._state()
+            failure = self._replace(steps, trial, replace(state, serial=state.serial + 1))
+            self._prune(is_everywhere=False)
+        planned = planning.describe_steps(steps)
+        return FilesHandled(planned=planned, failure=failure, is_reloaded=trial.is_reloaded)

@@ -1,0 +1,110 @@
+"""Summarize a service's files for the node's examination, within a budget of processor time."""
+
+import hashlib
+import time
+from contextlib import suppress
+
+import msgspec
+from msgspec import Struct
+from msgspec.structs import replace
+
+from paceline.adapters.service_files.scanner import Scanned, resolve_roots, scan
+from paceline.adapters.service_files.store import State, Store
+from paceline.adapters.service_files.tree import Tree
+from paceline.model.errors import InvalidRequestError
+from paceline.model.service.file_state import FileState
+from paceline.model.service.file_tree import Listing, Scope, path_text
+from paceline.ports.file_calls import Declared, Examine, Shelf
+from paceline.services.files.merge import Verdict, find_own_changes
+
+SUMMARY = "summary"
+REST_FACTOR = 250
+"""A scan is followed by a rest that is this much longer. So scans take 0.4 % of a processor, and
+comparing two nodes, which follows a scan that has found a change, fits into the rest of 1 %."""
+REST_S_MAX = 900.0
+"""Reading many new files must not stop the watching for hours."""
+READING_S_MAX = 5.0
+"""For new files in one scan, so that the node's examination ends in time."""
+NAMES_MAX = 10
+
+
+class Summary(Struct, frozen=True, kw_only=True):
+    """The last examination. Its times are of the monotonic clock."""
+
+    declared: Declared
+    serial: int
+    state: FileState
+    made_s: float
+    rest_s: float
+
+
+def update_listing(
+    tree: Tree, store: Store, scope: Scope, *, reading_s_max: float | None = READING_S_MAX
+) -> tuple[Scanned, bool]:
+    """Scan the files and keep the result. Also say whether anything has changed."""
+    last = store.load(Shelf.LISTING, Scanned) or Scanned()
+    found = scan(tree, scope, last, reading_s_max=reading_s_max)
+    if has_changed := found != last:
+        forget_summary(store)
+        store.cache(Shelf.LISTING, found)
+    return found, has_changed
+
+
+def forget_summary(store: Store) -> None:
+    """Make the next examination scan the files."""
+    (store.folder / SUMMARY).unlink(missing_ok=True)
+
+
+def describe_skipped(listing: Listing) -> list[str]:
+    """Return a note for each of the first paths that cannot be synced."""
+    why = "it is a mount point, a special file or a hard link to another user's file"
+    return [f"{path_text(x)} is left out: {why}" for x in listing.scope.skipped[:NAMES_MAX]]
+
+
+def summarize(tree: Tree, store: Store, state: State, request: Examine) -> Summary:
+    """Return the state of the files: the last one, if a periodic scan is not due yet."""
+    last, began_s = store.load(SUMMARY, Summary), time.thread_time()
+    if last and (last.declared, last.serial) != (request.declared, state.serial):
+        last = None
+    if last and request.is_periodic and 0 <= time.monotonic() - last.made_s < last.rest_s:
+        return last
+    roots, notes = resolve_roots(tree, request.declared.paths)
+    files = FileState(roots=tuple(map(path_text, roots)))
+    try:
+        scope = Scope(roots=roots, excludes=request.declared.excludes)
+        found, has_changed = update_listing(tree, store, scope)
+        notes += describe_skipped(found.listing)
+        if last and last.state.digest and not has_changed:
+            files = last.state
+        elif found.is_complete:
+            files = _with_listing(files, found.listing, store, state)
+    except InvalidRequestError as error:
+        files = replace(files, error=error.reports[0].message)
+    except OSError as error:
+        files = replace(files, error=f"its scan failed: {error.strerror}")
+    is_unfinished = not (files.digest or files.error)
+    summary = Summary(
+        declared=request.declared,
+        serial=state.serial,
+        state=replace(files, notes=tuple(notes)),
+        made_s=time.monotonic(),
+        rest_s=0
+        if is_unfinished
+        else min((time.thread_time() - began_s) * REST_FACTOR, REST_S_MAX),
+    )
+    with suppress(OSError):  # A full disk has a warning of its own.
+        store.cache(SUMMARY, summary)
+    return summary
+
+
+def _with_listing(files: FileState, listing: Listing, store: Store, state: State) -> FileState:
+    identities = [(path, listing.entries[path].identity) for path in sorted(listing.entries)]
+    changes = find_own_changes(store.base(state), listing) if state.generation else {}
+    conflicts = [path for path, verdict in changes.items() if verdict is Verdict.CONFLICT]
+    return replace(
+        files,
+        count=len(identities),
+        digest=hashlib.sha256(msgspec.msgpack.encode(identities)).hexdigest()[:16],
+        unsynced=len(changes),
+        conflicts=tuple(map(path_text, conflicts[:NAMES_MAX])),
+    )

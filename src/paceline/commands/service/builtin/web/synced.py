@@ -1,0 +1,55 @@
+"""Which files of a web server are the same on all nodes, and how it is tested and reloaded."""
+
+from posixpath import basename, dirname
+
+from msgspec.structs import replace
+
+from paceline.commands.service.builtin.web import servers
+from paceline.commands.service.builtin.web.files import ServerFiles, standby_excuses
+from paceline.commands.service.builtin.web.servers import Layout
+from paceline.commands.service.builtin.web.status_page import STATUS_FILE
+from paceline.commands.service.recipe import Job, SyncedFiles
+from paceline.commands.service.setups import PATHS_MAX, without_comments
+from paceline.ports.host_calls import RunProgram
+
+_CERTBOT = "/etc/letsencrypt"
+"""Taken whole: `live` has only links, and any node should be able to renew."""
+_CERTBOT_SCRATCH = (".certbot.lock", f"{_CERTBOT}/csr", f"{_CERTBOT}/keys")
+_EDITORS = (".*.sw[nop]",)
+
+
+def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool) -> SyncedFiles:
+    """Return the files that the configuration of one node names."""
+    folder = dirname(layout.folder or layout.config)
+    # The site may write below a document root, so nothing there may name further paths.
+    roots = tuple(f"{each}/" for each in servers.read_folders(files.text))
+    trusted = {path: text for path, text in files.texts.items() if not path.startswith(roots)}
+    text = without_comments("\n".join(trusted.values()))
+    included = trusted if len(trusted) == len(files.texts) else ()
+    named = (*(x for x in included if not x.startswith("/usr/")), *servers.read_tls_files(text))
+    paths = (_CERTBOT if x.startswith(f"{_CERTBOT}/") else x for x in named)
+    outside = (
+        x for x in dict.fromkeys(paths) if x not in files.texts or not x.startswith(folder + "/")
+    )
+    program, *options = files.command.argv
+    test = "-c" if layout.server == "haproxy" else "-t"
+    return SyncedFiles(
+        paths=(folder, *outside)[:PATHS_MAX],
+        content=tuple(dict.fromkeys(servers.read_folders(text)))[:PATHS_MAX],
+        excludes=(STATUS_FILE, *_CERTBOT_SCRATCH, *_EDITORS),
+        test=replace(files.command, argv=(program, test, *options)),
+        excuses=standby_excuses(job),
+        reload=_reload(job, layout, files.command, is_unit=is_unit),
+        server=f"{job.name}-server",
+    )
+
+
+def _reload(job: Job, layout: Layout, command: RunProgram, *, is_unit: bool) -> RunProgram:
+    if is_unit:
+        return RunProgram(argv=("systemctl", "reload", layout.unit))
+    if layout.server == "nginx":
+        return replace(command, argv=(*command.argv, "-s", "reload"))
+    # The agent chooses this file, unless the configuration names one.
+    name = basename(command.argv[0]).removesuffix("ctl")
+    pid_file = f"PidFile /run/{name}-{job.name}-server.pid"
+    return replace(command, argv=(*command.argv, "-C", pid_file, "-k", "graceful"))

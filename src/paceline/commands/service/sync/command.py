@@ -1,0 +1,168 @@
+"""`service sync`: copy a service's files from one node to the others."""
+
+import posixpath
+import shlex
+from collections.abc import Sequence
+from dataclasses import replace
+
+from msgspec import structs
+
+from paceline.cib.parse.document import read_configuration
+from paceline.commands.request.confirming import says_yes
+from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
+from paceline.commands.request.snapshots import status_of
+from paceline.commands.request.steps import DRY_RUN_NOTICE
+from paceline.commands.service.lookup import find_job
+from paceline.commands.service.sync.configured import open_site
+from paceline.commands.service.sync.lines import name_lines, plan_lines
+from paceline.commands.service.sync.syncing import Prepared, carry_out, catch_up, prepare
+from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.rights import Right
+from paceline.services.files.merge import Choice
+from paceline.services.records import read_services
+
+_NOT_FOR_CATCHING_UP = ("from", "overwrite", "force", "yes", "dry-run")
+
+
+def absolute_paths(request: Request, paths: Sequence[str]) -> tuple[bytes, ...]:
+    """Return paths that the user has typed as absolute ones."""
+    whole = (posixpath.normpath(posixpath.join(request.cwd, each)) for each in paths)
+    return tuple(b"/" + each.lstrip("/").encode() for each in whole)
+
+
+def local_node(ports: Ports) -> str:
+    """Return this node's name in the cluster."""
+    return status_of(ports.cib.read(), ports.now_ms()).local_node
+
+
+def sync(request: Request, ports: Ports) -> Outcome:
+    """Show what would change, refuse what would lose something, and do the rest."""
+    if request.has("catch-up"):
+        return _catch_up(request, ports)
+    if not request.arguments:
+        raise UsageError()
+    name, *paths = request.arguments
+    source, is_dry_run = request.value("from") or local_node(ports), request.has("dry-run")
+    site = open_site(*find_job(request, ports, name), source)
+    if not site.declared.paths:
+        advice = f"  To add some: {request.program} service files add {name} PATH"
+        raise refusal("no-files", f"service '{name}' has no files to sync", advice=advice)
+    choice = Choice(only=absolute_paths(request, paths), overwrites=request.has("overwrite"))
+    prepared = prepare(site, source, choice, is_dry_run=is_dry_run, is_forced=request.is_forced)
+    for note in prepared.notes:
+        request.findings.inform("file-left-out", note)
+    for node, plan in prepared.plans.items():
+        for line in plan_lines(node, plan.planned, is_whole=is_dry_run):
+            request.progress(line)
+    _check(request, name, prepared)
+    failures, text = prepared.failures, f"Nothing to sync: {source} has no new changes."
+    if prepared.has_work and is_dry_run:
+        text = DRY_RUN_NOTICE
+    elif prepared.has_work:
+        _confirm(request, prepared)
+        generation = structs.replace(prepared.generation, time_ms=ports.now_ms())
+        failures = carry_out(site, replace(prepared, generation=generation))
+        text = f"Generation {generation.number} of the files of '{name}' is current."
+    for node in site.away if prepared.has_work else ():
+        request.findings.warn("node-away", f"{node} is offline, and catches up when it is back")
+    for node, report in failures.items():
+        advice = f"  {node} was left out. It catches up by itself as soon as it can."
+        request.findings.error(report.code, report.message, advice=advice)
+    return Outcome(text=text)
+
+
+def _check(request: Request, name: str, prepared: Prepared) -> None:
+    findings, source = request.findings, prepared.source
+
+    def winning(node: str) -> str:
+        words = (request.program, "service", "sync", name, "PATH", "--from", node, "--overwrite")
+        return shlex.join(words)
+
+    for node, plan in prepared.plans.items():
+        planned = plan.planned
+        if planned.conflicts.count:
+            other = "another node" if node == source else source
+            lines = "\n".join(name_lines("conflict", planned.conflicts))
+            sides = (
+                [node, *(x for x in prepared.plans if x != node)]
+                if node == source
+                else [source, node]
+            )
+            advice = "\n".join(f"  To keep the version of {x}: {winning(x)}" for x in sides)
+            message = f"these files were changed both on {node} and on {other}:\n{lines}"
+            findings.error("files-conflict", message, advice=advice)
+        if planned.kept.count and node != source:
+            lines = "\n".join(name_lines("keep", planned.kept))
+            advice = f"To copy them too, sync from {node}. To discard them, add --overwrite."
+            message = f"{node} has changes of its own, which stay:\n{lines}\n  {advice}"
+            findings.warn("files-kept", message)
+        for folder in planned.unmounted.first:
+            message = f"{folder} was a mount point on {node} at the last sync, and is not now"
+            findings.error("not-mounted", message, is_forceable=True)
+    for root in sorted({x for each in prepared.plans.values() for x in each.planned.emptied.first}):
+        message = f"{root} is empty or missing on {source}, so the other nodes would lose all of it"
+        findings.error("source-empty", message, is_forceable=True)
+    findings.stop_if_errors()
+
+
+def _confirm(request: Request, prepared: Prepared) -> None:
+    """A file that was never synced may have a change that only looks older."""
+    unproven = {x: each.planned.unproven for x, each in prepared.plans.items()}
+    if request.has("yes") or not any(each.count for each in unproven.values()):
+        return
+    for node, names in ((node, names) for node, names in unproven.items() if names.count):
+        request.progress(f"These files were never synced, and {node} has older, different ones:")
+        for line in name_lines("older", names):
+            request.progress(line)
+    if not says_yes(request, "Replace them? They can be restored. [y/N] "):
+        raise refusal("not-confirmed", "nothing was copied")
+
+
+def _catch_up(request: Request, ports: Ports) -> Outcome:
+    """Without a name, this is what each node runs by itself."""
+    if given := [each for each in _NOT_FOR_CATCHING_UP if request.has(each)]:
+        raise UsageError(f"--{given[0]} cannot be used with --catch-up")
+    if len(request.arguments) > 1:
+        raise UsageError("--catch-up takes no paths")
+    node, lines = local_node(ports), []
+    for name in request.arguments or _waiting_services(ports, node):
+        try:
+            planned = catch_up(open_site(*find_job(request, ports, name), node), node)
+        except InvalidRequestError as error:
+            for report in error.reports:
+                request.findings.keep(report)
+            continue
+        lines.append(f"{node} has the last synced files of '{name}'.")
+        if planned and planned.conflicts.count:
+            names = "\n".join(name_lines("conflict", planned.conflicts))
+            request.findings.warn("files-conflict", f"{node} keeps its own changes of:\n{names}")
+    return Outcome(text="\n".join(lines))
+
+
+def _waiting_services(ports: Ports, node: str) -> list[str]:
+    read = ports.cib.read()
+    results = status_of(read, ports.now_ms()).readiness
+    waiting = {each.resource for each in results if each.node == node and each.may_catch_up}
+    services = read_services(read_configuration(read.document))
+    return [name for name, each in services.items() if each.resources[0] in waiting]
+
+
+COMMANDS = (
+    Command(
+        words="service sync",
+        handler=sync,
+        needs=Needs.CLUSTER,
+        right=Right.EVERYTHING,
+        arguments="<name> [<path>...]",
+        options=("dry-run", "from=<node>", "overwrite", "yes", "force", "catch-up"),
+        help="Copy a service's configuration, certificates and content to its other nodes.",
+        details="It copies what has changed on this node, or on the node of --from, since the last "
+        "sync; with paths, only those. Each node tests the configuration, reloads its server and "
+        "runs the service's check, standbys first. If that fails, all go back to their old files. "
+        "A file that was also changed on another node is a conflict, and nothing is copied. "
+        "--overwrite discards the other nodes' changes; see 'service files restore'. "
+        "--yes agrees to replace older files that were never synced. --force accepts a source that "
+        "is empty, no longer mounted, or cannot catch up. --catch-up only fetches the last synced "
+        "files to this node, which each node also does by itself.",
+    ),
+)

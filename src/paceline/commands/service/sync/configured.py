@@ -1,0 +1,104 @@
+"""Make the `Site` of a configured service, from its recipe and the cluster's state."""
+
+from collections.abc import Iterator
+from urllib.parse import urlsplit
+
+from paceline.cib.features.synced_files import read_generations, write_generations
+from paceline.cib.parse.options import option_sets_of
+from paceline.cib.tree import Element
+from paceline.commands.request.edit import edit_cib
+from paceline.commands.request.snapshots import cluster_of
+from paceline.commands.service.answers import plan_recorded
+from paceline.commands.service.examining import for_one_node
+from paceline.commands.service.kinds import find_recipe, why_unavailable
+from paceline.commands.service.recipe import Job, address_of
+from paceline.commands.service.sync.declared import declare
+from paceline.commands.service.sync.site import FileNodes, Site
+from paceline.display.services import serving_nodes
+from paceline.display.status.view import view_of
+from paceline.model.errors import refusal
+from paceline.model.service.file_state import Generation
+from paceline.model.service.services import Service
+from paceline.model.snapshot import Snapshot
+from paceline.ports.file_calls import Activation
+from paceline.services.checks.configured import read_all_checks
+from paceline.services.readiness import find_result
+
+
+def open_site(job: Job, service: Service, node: str) -> Site:
+    """Return the site, with the paths that the server's configuration on one node names."""
+    now = cluster_of(job.ports.cib.read(), job.ports.now_ms())
+    view = view_of(now, updated_ms=job.ports.now_ms())
+    online = [str(x.name) for x in now.status.nodes if x.has_joined and x.name in job.nodes]
+    if node not in online:
+        why = "is not online" if node in job.nodes else f"is not a node of service '{job.name}'"
+        advice = f"  Its nodes that are online: {', '.join(online) or 'none'}"
+        raise refusal("node-not-available", f"{node} {why}", advice=advice)
+    if (recipe := find_recipe(service.kind)) is None:
+        raise refusal("unknown-kind", why_unavailable(service.kind))
+    files = plan_recorded(recipe, for_one_node(job, node)).synced
+    active = serving_nodes(view, service.resources[:1])
+    running = serving_nodes(view, (files.server,)) if files.server else active
+    current = read_generations(now.configuration.options).get(job.name)
+    activations = {
+        each: Activation(
+            test=files.test,
+            excuses=files.excuses if each not in active else (),
+            reload=files.reload if each in running else None,
+            content=files.content,
+            sites=tuple(_sites(job, now, service, each, each in active)) if each in running else (),
+        )
+        for each in sorted(online, key=lambda each: (each in active, each == node))
+    }
+    return Site(
+        nodes=FileNodes(job.ports.open_peers(), job.name),
+        declared=declare(job, service, files),
+        online=activations,
+        away=tuple(each for each in job.nodes if each not in online),
+        current=current,
+        record=lambda new: _record(job, current, new),
+        progress=job.request.progress,
+        monotonic_ms=job.ports.monotonic_ms,
+    )
+
+
+def _sites(
+    job: Job, now: Snapshot, service: Service, node: str, is_active: bool
+) -> Iterator[tuple[str, str, bool]]:
+    """Yield the service's checks. A warm standby is asked at its own address."""
+    main = service.resources[0]
+    result = find_result(now.status.readiness, main, node)
+    for check in read_all_checks(now.configuration).get(main, ()):
+        parts = urlsplit("" if check.fault else check.url)
+        if parts.scheme not in ("http", "https", "tcp"):
+            continue
+        if is_active:
+            yield check.url, check.host, check.is_strict
+        elif result and result.address and parts.hostname == address_of(job):
+            own = f"[{result.address}]" if ":" in result.address else result.address
+            url = parts._replace(netloc=own + (f":{parts.port}" if parts.port else "")).geturl()
+            is_name = parts.scheme != "tcp" and ":" not in parts.hostname
+            yield url, check.host or parts.hostname * is_name, check.is_strict
+
+
+def forget_generation(job: Job) -> None:
+    """Remove the record of a service's last sync, so that no node catches up to it later."""
+
+    def change(root: Element) -> str:
+        stored = read_generations(option_sets_of(root))
+        if stored.pop(job.name, None):
+            write_generations(root, stored)
+        return ""
+
+    edit_cib(job.request, job.ports, change)
+
+
+def _record(job: Job, expected: Generation | None, new: Generation) -> bool:
+    def change(root: Element) -> str:
+        stored = read_generations(option_sets_of(root))
+        if stored.get(job.name) != expected:
+            return ""
+        write_generations(root, stored | {job.name: new})
+        return "recorded"
+
+    return bool(edit_cib(job.request, job.ports, change))

@@ -1,0 +1,18 @@
+"""Put together which files a service has: its recipe's, and the user's additions."""
+
+from glob import escape
+
+from paceline.cib.features.synced_files import read_additions
+from paceline.commands.service.lookup import read_configured
+from paceline.commands.service.recipe import Job, SyncedFiles
+from paceline.commands.service.setups import mount_points
+from paceline.model.service.services import Service
+from paceline.ports.file_calls import Declared
+
+
+def declare(job: Job, service: Service, files: SyncedFiles) -> Declared:
+    """Return the service's paths. What is on a disk that the cluster mounts is left out."""
+    added = read_additions(read_configured(job), service.resources[0])
+    paths = (*files.paths, *files.content, *added.paths)
+    excludes = (*files.excludes, *added.excludes, *map(escape, mount_points(job)))
+    return Declared(paths=tuple(sorted({*paths})), excludes=tuple(sorted({*excludes})))

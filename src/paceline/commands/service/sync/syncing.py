@@ -1,0 +1,251 @@
+"""The order of a sync, and of a node's catching up.
+
+    all nodes scan -> the source proposes a generation -> each node plans its way there
+    -> (the user sees that) -> contents travel -> each node applies and tries it, standbys first
+    -> the cluster records the generation -> the nodes adopt it
+
+A generation becomes current only after it was tried, so no node catches up to files that have
+failed. If the command dies before that, the source still has its changes as unsynced ones.
+"""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from msgspec.structs import replace
+
+from paceline.commands.service.sync.site import Site
+from paceline.commands.service.sync.transfer import send_contents, send_manifest
+from paceline.model.errors import InvalidRequestError, InvariantError, refusal
+from paceline.model.reports import Report
+from paceline.model.service.file_state import Generation
+from paceline.ports.file_calls import (
+    OVERTAKEN,
+    Adopt,
+    Apply,
+    FilesHandled,
+    Planned,
+    Prepare,
+    Propose,
+    Recover,
+    Scan,
+    Undo,
+)
+from paceline.services.files.merge import Choice
+
+SCANS_MAX = 10_000
+"""Each reads for five seconds."""
+_REFUSING = ("old-release", "no-user", OVERTAKEN)
+"""These stop a sync before it changes anything. After other errors it goes on without that node."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Prepared:
+    """What a sync would do. `plans` are in the order of applying, and include the source's."""
+
+    source: str
+    generation: Generation
+    plans: Mapping[str, FilesHandled]
+    notes: Sequence[str]
+    failures: dict[str, Report] = field(default_factory=dict)
+    """The nodes that are online and cannot take part."""
+
+    @property
+    def has_work(self) -> bool:
+        """Say whether any node's files or base would change."""
+        return any(x.planned.step_count or x.planned.changed.count for x in self.plans.values())
+
+
+def prepare(
+    site: Site, source: str, choice: Choice, *, is_dry_run: bool, is_forced: bool
+) -> Prepared:
+    """Plan a sync. A source that is behind catches up first. Raises InvalidRequestError."""
+    scans, failures = _scan(site, tuple(site.online))
+    for node in () if is_dry_run else tuple(scans):
+        try:
+            scans[node] = _settle(site, node, scans.pop(node))
+        except InvalidRequestError as error:
+            failures[node] = error.reports[0]
+    _check_taking_part(failures, source)
+    if is_behind(scans[source].generation, site.current):
+        _catch_up_source(site, source, is_dry_run=is_dry_run, is_forced=is_forced)
+    known = (site.current, *(each.generation for each in scans.values()))
+    proposal = Propose(
+        number=1 + max((each.number for each in known if each), default=0),
+        activation=site.online[source],
+        only=choice.only,
+        overwrites=choice.overwrites,
+    )
+    own = site.nodes.ask(source, proposal)
+    if own.failure:
+        raise refusal("invalid-server-config", f"nothing was copied: on {source}, {own.failure}")
+    if own.generation is None:
+        raise InvariantError("a proposal has a generation")
+    request = Prepare(
+        generation=own.generation,
+        excludes=site.declared.excludes,
+        only=choice.only,
+        overwrites=choice.overwrites,
+        replaces_older=True,
+    )
+    targets = [each for each in scans if each != source]
+    for node in targets:
+        try:
+            send_manifest(site, own.generation, (source,), node)
+        except InvalidRequestError as error:
+            failures[node] = error.reports[0]
+    plans, more = site.nodes.ask_each({x: request for x in targets if x not in failures})
+    _check_taking_part(more, source)
+    plans[source] = own
+    state = scans[source].state
+    return Prepared(
+        source=source,
+        generation=replace(own.generation, source=source),
+        plans={node: plans[node] for node in site.online if node in plans},
+        notes=state.notes if state else (),
+        failures=failures | more,
+    )
+
+
+def carry_out(site: Site, prepared: Prepared) -> dict[str, Report]:
+    """Make the generation current. Return why each online node that lacks it does so.
+
+    Raises InvalidRequestError if it has not become current; the nodes then have their old files.
+    """
+    failures, applied = dict(prepared.failures), list[str]()
+    for node, plan in prepared.plans.items():
+        sources = [x for x in dict.fromkeys((prepared.source, *prepared.plans)) if x != node]
+        try:
+            send_contents(site, plan, sources, node)
+        except InvalidRequestError as error:
+            if error.reports[0].code in ("content-missing", OVERTAKEN):
+                raise
+            failures[node] = error.reports[0]
+    for node in (each for each in prepared.plans if each not in failures):
+        request = Apply(plan=prepared.plans[node].planned.id, activation=site.online[node])
+        answers, failed = site.nodes.ask_each({node: request})
+        failures |= failed
+        if failed and failed[node].code == OVERTAKEN:
+            raise _undo(site, prepared, applied, failed[node])
+        if failed:
+            continue
+        if failure := answers[node].failure:
+            raise _undo(site, prepared, applied, _rejection(node, failure))
+        applied.append(node)
+        _show_applied(site, node, prepared.plans[node].planned, answers[node])
+    if not applied:
+        raise InvalidRequestError(*failures.values())
+    if not site.record(prepared.generation):
+        report = Report(code=OVERTAKEN, message="another sync has finished first; repeat this one")
+        raise _undo(site, prepared, applied, report)
+    adoption = Adopt(generation=prepared.generation, is_everywhere=not (failures or site.away))
+    return failures | site.nodes.ask_each(dict.fromkeys(applied, adoption))[1]
+
+
+def is_behind(own: Generation | None, current: Generation | None) -> bool:
+    """Say whether a node should catch up. It never goes back, also if the record has."""
+    if current is None or own is None:
+        return current is not None
+    return own.digest != current.digest and own.number <= current.number
+
+
+def catch_up(site: Site, node: str) -> Planned | None:
+    """Bring a node to the current generation, except for its own changes.
+
+    Returns what was done, or None. Raises InvalidRequestError.
+    """
+    scans, failures = _scan(site, (node,))
+    _check_taking_part(failures, node)
+    scan, current = _settle(site, node, scans[node]), site.current
+    if current is None or not is_behind(scan.generation, current):
+        return None
+    others = sorted((x for x in site.online if x != node), key=lambda x: x != current.source)
+    send_manifest(site, current, (*others, node), node)
+    plan = site.nodes.ask(node, Prepare(generation=current, excludes=site.declared.excludes))
+    for folder in plan.planned.unmounted.first:
+        raise refusal("not-mounted", f"{node}: {folder} is no longer mounted; mount it")
+    send_contents(site, plan, others, node)
+    done = site.nodes.ask(node, Apply(plan=plan.planned.id, activation=site.online[node]))
+    if done.failure:
+        raise InvalidRequestError(_rejection(node, done.failure))
+    _show_applied(site, node, plan.planned, done)
+    answers, _ = site.nodes.ask_each(dict.fromkeys(site.online, Adopt(generation=current)))
+    is_everywhere = not any(is_behind(each.generation, current) for each in answers.values())
+    if is_everywhere and not site.away and len(answers) == len(site.online):
+        site.nodes.ask_each(dict.fromkeys(answers, Adopt(generation=current, is_everywhere=True)))
+    return plan.planned
+
+
+def _scan(site: Site, nodes: Sequence[str]) -> tuple[dict[str, FilesHandled], dict[str, Report]]:
+    scans, failures, waiting = dict[str, FilesHandled](), dict[str, Report](), list(nodes)
+    for _ in range(SCANS_MAX):
+        answers, failed = site.nodes.ask_each(dict.fromkeys(waiting, Scan(declared=site.declared)))
+        scans, failures = scans | answers, failures | failed
+        if not (waiting := [node for node, each in answers.items() if not each.is_complete]):
+            break
+        for node in waiting:
+            state = answers[node].state
+            site.progress(f"{node}: read {state.count if state else 0:,} files so far")
+    return {node: each for node, each in scans.items() if node not in failures}, failures
+
+
+def _settle(site: Site, node: str, scan: FilesHandled) -> FilesHandled:
+    """Finish what an earlier sync has left open on a node, and return where it stands then."""
+    if scan.is_interrupted:
+        site.progress(f"{node}: going back to its files from before an interrupted sync")
+        site.nodes.ask(node, Recover(activation=site.online[node]))
+        scan = site.nodes.ask(node, Scan(declared=site.declared))
+    if site.current and is_behind(scan.generation, site.current):
+        adopted = site.nodes.ask(node, Adopt(generation=site.current))
+        scan = replace(scan, generation=adopted.generation)
+    return scan
+
+
+def _check_taking_part(failures: Mapping[str, Report], needed: str) -> None:
+    if fatal := [x for node, x in failures.items() if node == needed or x.code in _REFUSING]:
+        raise InvalidRequestError(*fatal)
+
+
+def _catch_up_source(site: Site, source: str, *, is_dry_run: bool, is_forced: bool) -> None:
+    behind = f"{source} does not have the files of the last sync"
+    if is_dry_run and not is_forced:
+        advice = (
+            f"  To fetch them, run there: paceline service sync {site.nodes.service} --catch-up"
+        )
+        raise refusal("source-behind", f"{behind}, and would catch up first", advice=advice)
+    try:
+        if not is_dry_run:
+            site.progress(f"{behind}, and catches up first.")
+            catch_up(site, source)
+    except InvalidRequestError as error:
+        if not is_forced:
+            advice = "  Sync from a node that has them. To give them up instead, add --force."
+            stale = Report(code="source-behind", message=behind, advice=advice)
+            raise InvalidRequestError(*error.reports, stale) from error
+    _check_taking_part(_scan(site, (source,))[1], source)
+
+
+def _rejection(node: str, failure: str) -> Report:
+    return Report(code="files-rejected", message=f"with the new files on {node}, {failure}")
+
+
+def _undo(
+    site: Site, prepared: Prepared, applied: Sequence[str], why: Report
+) -> InvalidRequestError:
+    plans = {node: prepared.plans[node].planned.id for node in applied}
+    _, failures = site.nodes.ask_each(
+        {node: Undo(plan=plan, activation=site.online[node]) for node, plan in plans.items()}
+    )
+    advice = f"  Nothing was synced. {prepared.source} keeps its changes; the others went back."
+    advice += "".join(
+        f"\n  But {node} may keep the new files until the next sync."
+        for node in failures
+        if node != prepared.source
+    )
+    return InvalidRequestError(Report(code=why.code, message=why.message, advice=advice))
+
+
+def _show_applied(site: Site, node: str, planned: Planned, done: FilesHandled) -> None:
+    count = planned.step_count
+    said = [f"changed {count:,} {'file' if count == 1 else 'files'}"] * bool(count)
+    if said := said + ["reloaded the server"] * done.is_reloaded:
+        site.progress(f"{node}: {', and '.join(said)}")

@@ -1,0 +1,99 @@
+"""Add the state of a service's files to its examination, and name those that differ."""
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from paceline.cib.features.synced_files import read_generations
+from paceline.commands.request.contract import Ports
+from paceline.commands.service.lookup import read_configured
+from paceline.commands.service.recipe import Job, SyncedFiles
+from paceline.commands.service.sync.declared import declare
+from paceline.commands.service.sync.site import FileNodes
+from paceline.commands.service.sync.syncing import is_behind
+from paceline.commands.service.sync.transfer import read_listing
+from paceline.model.errors import InvalidRequestError
+from paceline.model.service.file_state import SYNC_INTERRUPTED, Difference, FileState
+from paceline.model.service.file_tree import Listing, differing, path_text, unpack
+from paceline.model.service.readiness import Obstacle, Readiness
+from paceline.model.service.services import Service
+from paceline.ports.file_calls import Examine
+from paceline.services.readiness import find_result
+
+NAMES_MAX, NAME_LENGTH_MAX = 10, 300
+"""A result must stay one small message."""
+
+
+class _Scanned(Struct):
+    listing: Listing
+
+
+def examine_files(
+    job: Job, service: Service, files: SyncedFiles, node: str
+) -> tuple[FileState | None, list[Obstacle]]:
+    """Return the state of a node's files; None if there are none, or a sync is changing them."""
+    declared = declare(job, service, files)
+    if not declared.paths:
+        return None, []
+    request = Examine(declared=declared, is_periodic=job.request.has("local"))
+    answers, failures = FileNodes(job.ports.open_peers(), job.name).ask_each({node: request})
+    if failures:
+        is_older = failures[node].code == "old-release"
+        return None if is_older else FileState(error=failures[node].message), []
+    if (found := answers[node]).state is None:
+        return None, []
+    current = read_generations(read_configured(job).options).get(job.name)
+    state = replace(
+        found.state,
+        generation=found.generation.number if found.generation else 0,
+        current=current.number if current else 0,
+        is_behind=is_behind(found.generation, current),
+        is_rejected=current is not None and found.rejected == current.digest,
+    )
+    obstacle = Obstacle(
+        code=SYNC_INTERRUPTED,
+        text=f"a sync was interrupted on {node}, which may have some old and some new files",
+        advice=f"It recovers by itself, unless its disk is full. To see why not, run on {node}",
+        command=f"paceline service sync {job.name} --catch-up",
+    )
+    return state, [obstacle] * found.is_interrupted
+
+
+def with_differences(
+    ports: Ports,
+    service: Service,
+    own: Readiness,
+    known: Sequence[Readiness],
+    published: Sequence[Readiness],
+) -> Readiness:
+    """Return a new result with the names of the files that differ from those of other nodes."""
+    if own.files is None or not own.files.digest:
+        return own
+    nodes = FileNodes(ports.open_peers(), service.name)
+    earlier = find_result(published, own.resource, own.node)
+    last = earlier.files.differences if earlier and earlier.files else ()
+    differences = tuple(_compare(nodes, own.node, own.files, known, last))
+    return replace(own, files=replace(own.files, differences=differences))
+
+
+def _compare(
+    nodes: FileNodes,
+    node: str,
+    files: FileState,
+    known: Sequence[Readiness],
+    last: Sequence[Difference],
+) -> Iterator[Difference]:
+    for other in (each for each in known if each.node < node):
+        if other.files is None or other.files.digest in ("", files.digest):
+            continue
+        digests = (files.digest, other.files.digest)
+        if same := [x for x in last if (x.node, x.digests) == (other.node, digests)]:
+            yield same[0]
+            continue
+        with suppress(InvalidRequestError, ValueError):  # The next examination tries again.
+            ours, theirs = (unpack(read_listing(nodes, x), _Scanned) for x in (node, other.node))
+            paths = sorted(differing(ours.listing.entries, theirs.listing.entries))
+            names = tuple(path_text(each)[:NAME_LENGTH_MAX] for each in paths[:NAMES_MAX])
+            yield Difference(node=other.node, digests=digests, count=len(paths), names=names)

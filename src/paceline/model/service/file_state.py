@@ -1,0 +1,54 @@
+"""What the cluster knows of a service's files: the current generation, and each node's state."""
+
+from msgspec import Struct
+
+SYNC_INTERRUPTED = "sync-interrupted"
+"""The obstacle of a node that has some old and some new files."""
+
+
+class Generation(Struct, frozen=True, kw_only=True):
+    """The result of one sync. `digest` and `size` are those of its manifest."""
+
+    number: int
+    digest: str
+    size: int
+    source: str = ""
+    time_ms: int = 0
+
+
+class Difference(Struct, frozen=True, kw_only=True):
+    """The files that differ from another node's: how many, and the first names.
+
+    `digests` are those of the two nodes' files when they were compared, this node's first.
+    """
+
+    node: str
+    digests: tuple[str, str]
+    count: int
+    names: tuple[str, ...]
+
+
+class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """A node's files for one service, as it has examined them."""
+
+    roots: tuple[str, ...] = ()
+    count: int = 0
+    digest: str = ""
+    """Equal on nodes that have the same files. Empty until all have been read."""
+    error: str = ""
+    """Why they cannot be read."""
+    notes: tuple[str, ...] = ()
+    """What is left out, and why."""
+    generation: int = 0
+    """The last that the node has applied."""
+    current: int = 0
+    """The cluster's, at the time of the examination."""
+    is_behind: bool = False
+    is_rejected: bool = False
+    """The current generation has failed its test here, so the node does not try it again."""
+    unsynced: int = 0
+    """How many files were changed here since the last sync."""
+    conflicts: tuple[str, ...] = ()
+    """The first of those that a sync has changed too."""
+    differences: tuple[Difference, ...] = ()
+    """Of two nodes, the one whose name sorts last compares them."""

@@ -1,0 +1,262 @@
+"""Decide what a sync does with each file, from three versions of it.
+
+A node's *base* is the version that a sync last put there, or found there. If the node still has its
+base, nobody has changed the file there, and it may be replaced. Otherwise the node has a change of
+its own, which only the user may discard. No clock is needed for that.
+"""
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from enum import Enum, auto
+
+from msgspec import Struct
+
+from paceline.model.service.file_tree import (
+    Entry,
+    Listing,
+    Manifest,
+    Scope,
+    Step,
+    differing,
+    is_folder,
+    is_same,
+    is_within,
+    parent_of,
+    parents_of,
+)
+from paceline.services.files.scope import Coverage
+
+ANCESTORS_MAX = 1000
+"""A node that has missed more generations is treated as one that has never been synced."""
+_ID_LENGTH = 16
+
+Held = dict[bytes, Entry | None]
+"""A node's base, where that is not the version of its generation."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Base:
+    """A node's generation, by its digest and manifest, and the exceptions from it."""
+
+    digest: str = ""
+    manifest: Manifest = field(default_factory=Manifest)
+    held: Held = field(default_factory=dict)
+
+    @property
+    def entries(self) -> Mapping[bytes, Entry]:
+        """The base of each path."""
+        return _changed(self.manifest.entries, self.held) if self.held else self.manifest.entries
+
+
+class Choice(Struct, frozen=True, kw_only=True):
+    """What the user has asked for. A node that catches up by itself has the defaults."""
+
+    only: tuple[bytes, ...] = ()
+    overwrites: bool = False
+    """The source wins all conflicts, and other nodes lose their own changes."""
+    replaces_older: bool = False
+    """Also a file without a base is replaced if it is older. The user will have to agree."""
+
+    def selects(self, path: bytes) -> bool:
+        """Say whether the sync is about this path."""
+        return not self.only or any(is_within(path, each) for each in self.only)
+
+
+class Verdict(Enum):
+    """What happens to one path on one node."""
+
+    SAME = auto()
+    TAKE = auto()
+    KEEP = auto()
+    """It was changed only on this node."""
+    CONFLICT = auto()
+
+
+class Merge(Struct, kw_only=True):
+    """How one node gets to a generation. All lists are sorted, so parents come first."""
+
+    steps: list[Step] = []
+    changed: list[Step] = []
+    """From the node's base to the generation, whether or not the node has the new version."""
+    kept: list[bytes] = []
+    conflicts: list[bytes] = []
+    unproven: list[bytes] = []
+    """The steps that replace a file only because it is older."""
+    emptied: list[bytes] = []
+    """The roots that lose all their files."""
+    held: Held = {}
+
+
+def decide(base: Entry | None, wanted: Entry | None, found: Entry | None) -> Verdict:
+    """Return what to do with a path of which a node has `found`."""
+    if is_same(found, wanted):
+        return Verdict.SAME
+    if is_same(found, base):
+        return Verdict.TAKE
+    return Verdict.KEEP if is_same(base, wanted) else Verdict.CONFLICT
+
+
+def find_own_changes(base: Base, listing: Listing) -> dict[bytes, Verdict]:
+    """Return the paths that were changed on a node since its last sync: KEEP or CONFLICT."""
+    synced, covered = base.manifest.entries, Coverage(listing.scope)
+    verdicts = {
+        path: decide(base.held.get(path, synced.get(path)), synced.get(path), found)
+        for path in sorted(differing(synced, listing.entries))
+        if (found := listing.entries.get(path)) or path in covered
+    }
+    return {path: each for path, each in verdicts.items() if each is not Verdict.TAKE}
+
+
+def propose(base: Base, listing: Listing, choice: Choice) -> Manifest:
+    """Return the next generation: the source's own, with the changes that were made there."""
+    old, scope = base.manifest, _next_scope(base.manifest.scope, listing.scope, choice)
+    covered = Coverage(scope)
+    changes = {
+        path: listing.entries.get(path)
+        for path, verdict in find_own_changes(base, listing).items()
+        if choice.selects(path) and path in covered
+        if verdict is Verdict.KEEP or choice.overwrites
+    }
+    dropped = old.entries.keys() - listing.entries if scope != old.scope else ()
+    entries = _changed(old.entries, {x: None for x in dropped if x not in covered})
+    _keep_a_tree(changes, entries, listing, choice)
+    folders = sorted({folder for each in scope.roots for folder in parents_of(each)})
+    known = (
+        listing.entries.get(x) or listing.parents.get(x) or old.parents.get(x) for x in folders
+    )
+    return Manifest(
+        scope=scope,
+        entries=_changed(entries, changes),
+        parents={path: x for path, x in zip(folders, known, strict=True) if x and is_folder(x)},
+        ancestors=(*old.ancestors, base.digest[:_ID_LENGTH])[-ANCESTORS_MAX:],
+    )
+
+
+def _keep_a_tree(
+    changes: Held, old: Mapping[bytes, Entry], listing: Listing, choice: Choice
+) -> None:
+    """Complete or drop changes, so that each path of the next generation is in a folder.
+
+    A dropped change meets one that the source has not got, and its own merge calls that a conflict.
+    """
+    for path in [path for path, entry in changes.items() if entry]:
+        folders = [x for x in parents_of(path) if x in listing.entries]
+        lacking = [x for x in folders if not is_folder(changes.get(x, old.get(x)))]
+        is_taken = any(x in old and x not in changes for x in lacking)
+        if is_taken and not choice.overwrites:
+            del changes[path]
+        else:
+            changes |= {x: listing.entries[x] for x in lacking}
+    gone = {x for x, entry in changes.items() if is_folder(old.get(x)) and not is_folder(entry)}
+    for path in [x for x in old if x not in changes] if gone else ():
+        for folder in gone.intersection(parents_of(path)):
+            if choice.overwrites:
+                changes[path] = None
+            else:
+                changes.pop(folder, None)
+
+
+def _next_scope(old: Scope, now: Scope, choice: Choice) -> Scope:
+    """A sync of some paths must not cover others: their absence would mean a deletion."""
+    if not choice.only:
+        return now
+    covered = Coverage(now)
+    roots = (*filter(choice.selects, now.roots), *(x for x in choice.only if x in covered))
+    return Scope(
+        roots=tuple(sorted({*old.roots, *roots})),
+        excludes=tuple(sorted({*old.excludes, *now.excludes})),
+        skipped=tuple(sorted({*old.skipped, *now.skipped})),
+    )
+
+
+def merge(base: Base, digest: str, wanted: Manifest, listing: Listing, choice: Choice) -> Merge:
+    """Return how a node with this base and these files gets to a generation."""
+    if base.digest != digest and base.digest[:_ID_LENGTH] not in wanted.ancestors:
+        base = Base()  # The generation does not know this node's files, which may be newer.
+    old, found, result = base.entries, listing.entries, Merge()
+    covered, seen, based = (Coverage(x.scope) for x in (wanted, listing, base.manifest))
+    changed = differing(old, wanted.entries)
+    steps: dict[bytes, Step] = {}
+    for path in sorted(x for x in changed | differing(found, wanted.entries) if x in covered):
+        step = Step(path, found.get(path), wanted.entries.get(path))
+        if path not in seen:
+            if path in changed:
+                result.held[path] = old.get(path)
+                result.kept += () if seen.is_excluded(path) or is_folder(step.new) else (path,)
+            continue
+        verdict = decide(old.get(path), step.new, step.old)
+        if verdict in (Verdict.KEEP, Verdict.CONFLICT) and choice.selects(path):
+            if choice.overwrites:
+                verdict = Verdict.TAKE
+            elif choice.replaces_older and path not in based and _is_older(step):
+                verdict = Verdict.TAKE
+                result.unproven.append(path)
+        if verdict is Verdict.TAKE and not _make_room(step, steps, wanted, listing):
+            verdict = Verdict.CONFLICT
+        if verdict is Verdict.TAKE:
+            steps[path] = step
+        elif verdict is not Verdict.SAME:
+            (result.kept if verdict is Verdict.KEEP else result.conflicts).append(path)
+    _spare_folders(steps, result)
+    result.held |= {path: old.get(path) for path in result.conflicts}
+    result.steps = [steps[path] for path in sorted(steps)]
+    result.changed = [
+        Step(path, old.get(path), wanted.entries.get(path))
+        for path in sorted(changed)
+        if path in covered and path not in result.held
+    ]
+    result.emptied = _find_emptied(wanted, (*result.steps, *result.changed))
+    return result
+
+
+def _is_older(step: Step) -> bool:
+    return step.old is not None and step.new is not None and step.old.mtime_ns <= step.new.mtime_ns
+
+
+def _make_room(step: Step, steps: dict[bytes, Step], wanted: Manifest, listing: Listing) -> bool:
+    """Say whether the path's folder will exist. Add steps for missing folders above the roots."""
+    folder = parent_of(step.path)
+    if step.new is None or not folder:
+        return True
+    if folder in steps:
+        return is_folder(steps[folder].new)
+    if found := listing.entries.get(folder) or listing.parents.get(folder):
+        return is_folder(found)
+    creation = Step(folder, None, wanted.parents.get(folder))
+    if creation.new is None or not _make_room(creation, steps, wanted, listing):
+        return False
+    steps[folder] = creation
+    return True
+
+
+def _spare_folders(steps: dict[bytes, Step], result: Merge) -> None:
+    """Drop the steps that would remove a folder in which the node keeps something."""
+    staying = (*result.kept, *result.conflicts, *(x.path for x in steps.values() if x.new))
+    for folder in {folder for path in staying for folder in parents_of(path)}:
+        if (step := steps.get(folder)) and is_folder(step.old) and not is_folder(step.new):
+            del steps[folder]
+            (result.conflicts if step.new else result.kept).append(folder)
+    result.kept.sort()
+    result.conflicts.sort()
+
+
+def _find_emptied(wanted: Manifest, steps: Iterable[Step]) -> list[bytes]:
+    gone = [x.path for x in steps if x.new is None and not is_folder(x.old)]
+    return [
+        root
+        for root in wanted.scope.roots
+        if any(is_within(path, root) for path in gone)
+        and not any(
+            is_within(path, root) and not is_folder(x) for path, x in wanted.entries.items()
+        )
+    ]
+
+
+def _changed(entries: Mapping[bytes, Entry], changes: Held) -> dict[bytes, Entry]:
+    result = dict(entries)
+    for path, entry in changes.items():
+        if entry is None:
+            result.pop(path, None)
+        else:
+            result[path] = entry
+    return result
