@@ -6,6 +6,7 @@
     ./dev bench failover crash stop      only these; NAME brings NAME-tuned along
     ./dev bench web_service              the README's cluster, beside keepalived
     ./dev bench idle_services            the processor time of 1 to 30 services
+    ./dev bench file_sync                `service sync` beside rsync, and the cost of watching
     ./dev bench keepalived               a virtual IP, beside keepalived
     ./dev bench patroni                  PostgreSQL, beside Patroni with etcd
     ./dev bench machines                 fail-overs on machines with kernels of their own
@@ -57,6 +58,7 @@ PAIRS_DEFAULT = 5
 PROGRAMS = (
     "web_service",
     "idle_services",
+    "file_sync",
     "keepalived",
     "patroni",
     "machines",

@@ -63,6 +63,7 @@ def _sections(folder: Path) -> dict[str, str]:
     import agreement
     import batch
     import false_alarms
+    import file_sync
     import foresee
     import idle_services
     import keepalived
@@ -86,7 +87,7 @@ def _sections(folder: Path) -> dict[str, str]:
     parts = (
         keepalived, patroni, false_alarms, machines, scale, ring, scheduler, remote_nodes,
         small_files, simulation, batch, foresee, cli, web, history, monitoring, idle_services,
-        soak, agreement,
+        file_sync, soak, agreement,
     )  # fmt: skip
     failover = results.report(results.read_all(folder / "results"))
     first = {"web_service": web_service.section(), "failover": failover}
