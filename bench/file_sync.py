@@ -33,7 +33,14 @@ for n in range({start}, {end}):
         file.write(f"{{n}} " * 100)
 '"""
 RSYNC_DAEMON = """mkdir /var/www/copy
-printf '[copy]\\npath=/var/www/copy\\nread only=no\\nuid=0\\ngid=0\\nreverse lookup=no\\n' >/etc/copy.conf
+cat >/etc/copy.conf <<END
+reverse lookup = no
+[copy]
+path = /var/www/copy
+read only = no
+uid = 0
+gid = 0
+END
 systemd-run rsync --daemon --no-detach --config /etc/copy.conf"""
 RSYNC = f"rsync -a --delete {ROOT}/ rsync://{ADDRESSES[TARGET]}/copy"
 SYNC = "paceline service sync web --yes"

@@ -138,6 +138,14 @@ def test_only_one_of_two_syncs_at_once_wins(cluster: FolderCluster) -> None:
     assert (texts(cluster, MAIN), texts(cluster, PAGE)) == (["2", "1", "1"], ["2", "2", "2"])
 
 
+def test_dry_run_does_not_disturb_a_sync(cluster: FolderCluster) -> None:
+    cluster.nodes["a"].write(MAIN, "2")
+    site, prepared = cluster.site(), cluster.prepare("a")
+    cluster.prepare("b")
+    assert not carry_out(site, prepared)
+    assert texts(cluster, MAIN) == ["2", "2", "2"]
+
+
 def test_emptied_source_is_noticed_and_excluded_files_are_not_deleted(
     cluster: FolderCluster,
 ) -> None:

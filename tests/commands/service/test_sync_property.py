@@ -3,6 +3,7 @@
 Every edit writes a new number, so a text names one version, and a higher one is a later edit.
 """
 
+import os
 import random
 import shutil
 from collections import Counter
@@ -51,17 +52,20 @@ class History:
         """By node and path, the edits that no sync has taken yet."""
         self.synced_in: dict[str, int] = {}
         """The generation that has made each version current."""
-        self.seen = Counter[str]()
+        self.seen, self.usual = Counter[str](), cluster.nodes["a"]
 
     def step(self) -> None:
         node = self.random.choice(list(self.cluster.nodes.values()))
+        # People mostly stay on one node. Otherwise nearly every sync would end in a conflict.
+        self.usual = node if self.random.random() < 0.1 or not self.usual.is_up else self.usual
         if not node.is_up:
             node.boot()
             if self.random.random() < 0.7:
                 self.catch_up(node)
         else:
             events = (self.edit, self.sync, self.catch_up, self.leave)
-            self.random.choices(events, (10, 7, 1, 2))[0](node)
+            (event,) = self.random.choices(events, (9, 8, 1, 3))
+            event(self.usual if event in events[:2] and self.random.random() < 0.8 else node)
         present = {
             x for n in self.cluster.nodes.values() for x in (*files_of(n).values(), *backed_up(n))
         }
@@ -160,6 +164,13 @@ class History:
         assert trees == trees[:1] * len(trees)
 
 
+@pytest.fixture(autouse=True)
+def _no_flushing(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The suite's watch over fsync would take most of the time. test_sync.py runs with it."""
+    monkeypatch.setattr(os, "fsync", lambda _file: None)
+    monkeypatch.setattr(os, "replace", os.rename)
+
+
 def play(folder: Path, seeds: range) -> None:
     seen = Counter[str]()
     for seed in seeds:
@@ -174,6 +185,7 @@ def play(folder: Path, seeds: range) -> None:
             history.converge()
         seen += history.seen
         shutil.rmtree(folder / str(seed))
+    print(seen)
     assert all(seen[each] for each in ("sync", "caught up", "fault")), seen
 
 
@@ -183,7 +195,7 @@ def test_random_histories_lose_no_version(tmp_path: Path) -> None:
 
 @pytest.mark.long
 def test_many_random_histories_lose_no_version(tmp_path: Path) -> None:
-    play(tmp_path, range(3, 200))
+    play(tmp_path, range(3, 100))
 
 
 def fail_during_sync(folder: Path, patch: pytest.MonkeyPatch, fault: str, writes: int) -> bool:

@@ -8,7 +8,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from paceline.adapters.service_files.scanner import Scanned
-from paceline.adapters.service_files.store import State, Store
+from paceline.adapters.service_files.store import PLANS, State, Store
 from paceline.adapters.service_files.summary import update_listing
 from paceline.adapters.service_files.tree import Tree
 from paceline.model.errors import refusal
@@ -36,7 +36,6 @@ _PIECE_OVERHEAD = 100
 class Plan(Struct, frozen=True, kw_only=True):
     """The way from one state of the node to the generation with this digest."""
 
-    id: str
     digest: str
     state: State
     merge: Merge
@@ -114,17 +113,17 @@ def _keep_plan(
     gone = [x for x in state.mounts if x not in listing.mounts]
     unmounted = [x for x in gone if any(is_within(path, x) for path in paths)]
     plan = Plan(
-        id=os.urandom(8).hex(),
         digest=generation.digest,
         state=state,
         merge=merged,
         mounts=tuple(sorted({*state.mounts, *listing.mounts} - {*unmounted})),
     )
-    store.cache("plan", plan)
-    store.prune_manifests(state)
+    plan_id = hashlib.sha256(pack(plan)).hexdigest()
+    store.cache(f"{PLANS}/{plan_id}", plan)
+    store.prune_proposals(state)
     planned = replace(
         describe_steps(merged.steps),
-        id=plan.id,
+        id=plan_id,
         changed=names_of([each.path for each in merged.changed]),
         kept=names_of(list(filter(choice.selects, merged.kept))),
         conflicts=names_of(list(filter(choice.selects, merged.conflicts))),
@@ -137,10 +136,10 @@ def _keep_plan(
 
 
 def get_plan(store: Store, plan_id: str) -> Plan:
-    """Return the node's plan. Raises InvalidRequestError if it is another by now."""
-    plan = store.load("plan", Plan)
-    if plan is None or plan.id != plan_id:
-        raise refusal(OVERTAKEN, "another sync has begun there meanwhile")
+    """Return a plan. Raises InvalidRequestError if newer ones have displaced it."""
+    plan = store.load(f"{PLANS}/{plan_id}", Plan) if plan_id.isalnum() else None
+    if plan is None:
+        raise refusal(OVERTAKEN, "other syncs have begun there meanwhile")
     return plan
 
 

@@ -141,9 +141,9 @@ class _Service:
             case calls.Prepare():
                 return planning.plan_as_target(self._tree, self._store, self._state(), request)
             case calls.Apply():
-                return self._apply(planning.get_plan(self._store, request.plan), request.activation)
+                return self._apply(request)
             case calls.Undo():
-                return self._undo(planning.get_plan(self._store, request.plan), request.activation)
+                return self._undo(request)
             case calls.Adopt():
                 return self._adopt(request)
             case calls.Restore():
@@ -166,7 +166,7 @@ class _Service:
         return replace(
             standing,
             state=FileState(
-                count=len(found.listing.entries), notes=(*notes, *describe_skipped(found.listing))
+                count=found.listing.entries.count, notes=(*notes, *describe_skipped(found.listing))
             ),
             is_complete=found.is_complete,
         )
@@ -192,7 +192,8 @@ class _Service:
         is_content = all(any(is_within(each.path, root) for root in roots) for each in steps)
         return Trial(self._system, activation, is_content=is_content)
 
-    def _apply(self, plan: planning.Plan, activation: Activation) -> FilesHandled:
+    def _apply(self, request: calls.Apply) -> FilesHandled:
+        plan, activation = planning.get_plan(self._store, request.plan), request.activation
         state, merged = self._state(), plan.merge
         if state != plan.state:
             raise refusal(calls.OVERTAKEN, "another sync has changed its files meanwhile")
@@ -202,7 +203,9 @@ class _Service:
             state,
             serial=state.serial + 1,
             held=state.held | {each.path: each.new for each in merged.steps},
-            applied=Applied(plan=plan.id, digest=plan.digest, held=merged.held, mounts=plan.mounts),
+            applied=Applied(
+                plan=request.plan, digest=plan.digest, held=merged.held, mounts=plan.mounts
+            ),
             rejected="",
         )
         trial = self._trial(activation, (*merged.steps, *merged.changed))
@@ -250,9 +253,10 @@ class _Service:
             self._replacement.roll_back()
             trial.reload()
 
-    def _undo(self, plan: planning.Plan, activation: Activation) -> FilesHandled:
+    def _undo(self, request: calls.Undo) -> FilesHandled:
+        plan, activation = planning.get_plan(self._store, request.plan), request.activation
         state = self._state()
-        if state.applied is None or state.applied.plan != plan.id:
+        if state.applied is None or state.applied.plan != request.plan:
             raise refusal(calls.OVERTAKEN, "another sync has changed its files meanwhile")
         before = replace(plan.state, serial=state.serial + 1)
         self._replacement.write_journal(plan.merge.steps, before)
@@ -281,8 +285,10 @@ class _Service:
                 self._prune(is_everywhere=False)
 
     def _prune(self, *, is_everywhere: bool) -> None:
-        entries = () if is_everywhere else self._store.base(self._state()).manifest.entries.values()
-        self._store.prune({each.content.hex() for each in entries})
+        entries = (
+            () if is_everywhere else self._store.base(self._state()).manifest.entries.below(b"")
+        )
+        self._store.prune({each.content.hex() for _, each in entries})
 
     def _list_backups(self) -> FilesHandled:
         found = ((x, self._store.find_backup(x)) for x in self._store.backup_numbers())

@@ -1,11 +1,13 @@
 """List a service's files. Only those that have changed since the last scan are read."""
 
+import hashlib
 import os
 import stat
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 
-from msgspec import Struct
+from msgspec import Struct, msgpack
 
 from paceline.adapters.service_files.tree import (
     FOLDER_FLAGS,
@@ -18,10 +20,13 @@ from paceline.adapters.service_files.tree import (
 from paceline.model.errors import refusal
 from paceline.model.service.file_tree import (
     FILES_MAX,
+    Entries,
     Entry,
+    Folder,
     Listing,
     Scope,
     is_folder,
+    pack_folder,
     parent_of,
     parents_of,
     path_text,
@@ -34,12 +39,22 @@ RECENT_NS = 2_000_000_000
 """A file that was changed this recently can change again without getting another ctime."""
 
 
+class Seen(Struct, frozen=True, kw_only=True, array_like=True):
+    """What tells the next scan whether a folder's entries, or some of them, are still right."""
+
+    signature: bytes
+    stamps: bytes
+    """By name, packed: a number from the inode and its ctime, which no user can set."""
+    subfolders: list[bytes]
+    skipped: list[bytes]
+
+
 class Scanned(Struct, frozen=True, kw_only=True):
-    """A listing, and what tells the next scan whether each entry is still right."""
+    """A listing, and what makes the next scan quick."""
 
     listing: Listing = Listing()
-    stamps: list[int] = []
-    """From the inode number and the ctime, which no user can set; in the order of the entries."""
+    seen: dict[bytes, Seen] = {}
+    root_stamps: dict[bytes, int] = {}
     accounts: list[tuple[int, int, str]] = []
     is_complete: bool = False
 
@@ -71,13 +86,17 @@ def scan(tree: Tree, scope: Scope, last: Scanned, *, reading_s_max: float | None
         scope=Scope(
             roots=scope.roots, excludes=scope.excludes, skipped=tuple(sorted(walk.skipped))
         ),
-        entries=walk.entries,
+        entries=Entries(walk.folders).changed(walk.roots),
         parents=walk.parents,
         mounts=tuple(sorted(walk.mounts)),
     )
     accounts = sorted((tag, x, name) for (tag, x), name in tree.accounts.names.items())
     return Scanned(
-        listing=listing, stamps=walk.stamps, accounts=accounts, is_complete=walk.is_complete
+        listing=listing,
+        seen=walk.seen,
+        root_stamps=walk.root_stamps,
+        accounts=accounts,
+        is_complete=walk.is_complete,
     )
 
 
@@ -85,79 +104,118 @@ class _Walk:
     def __init__(
         self, tree: Tree, scope: Scope, last: Scanned, reading_s_max: float | None
     ) -> None:
-        self._tree, self._is_excluded = tree, excluder(scope.excludes)
-        self._known = last.listing.entries
-        self._known_stamps = dict(zip(self._known, last.stamps, strict=True))
+        self._tree, self._is_excluded, self._last = tree, excluder(scope.excludes), last
+        old = last.listing.scope
+        self._is_same_scope = (old.roots, old.excludes) == (scope.roots, scope.excludes)
         self._reading_s_left = float("inf") if reading_s_max is None else reading_s_max
-        self._settled_ns = time.time_ns() - RECENT_NS
-        self.entries: dict[bytes, Entry] = {}
+        self._settled_ns, self._count = time.time_ns() - RECENT_NS, 0
+        self.folders: dict[bytes, Folder] = {}
+        self.seen: dict[bytes, Seen] = {}
+        self.roots: dict[bytes, Entry] = {}
+        self.root_stamps: dict[bytes, int] = {}
         self.parents: dict[bytes, Entry] = {}
-        self.stamps: list[int] = []
         self.skipped: set[bytes] = set()
         self.mounts: set[bytes] = set()
         self.is_complete = True
 
     def add_root(self, root: bytes) -> None:
-        if root in self.entries:
-            return
-        try:
+        with _reading(root, self.skipped):
             for path in reversed((root, *parents_of(root))):
                 with self._tree.folder(parent_of(path)) as folder:
                     status = os.lstat(name_of(path), dir_fd=folder)
                     if stat.S_ISDIR(status.st_mode) and status.st_dev != os.fstat(folder).st_dev:
                         self.mounts.add(path)
-                    if path == root:
-                        self.skipped.discard(root)
-                        self._add(folder, parent_of(root), [name_of(root)], status.st_dev)
-                    elif path not in self.parents:
+                    if path != root:
                         self.parents[path] = self._tree.read_entry(folder, name_of(path))
-        except UnsupportedFileError:
-            self.skipped.add(root)
-        except OSError as error:
-            if error.errno not in GONE:
-                raise
+                    elif entry := self._entry(
+                        folder, root, status, self._last.root_stamps.get(root)
+                    ):
+                        self.roots[root], self.root_stamps[root] = entry, self._stamp(status)
+                        self.skipped.discard(root)
+                        if is_folder(entry) and root not in self.seen:
+                            self._descend(folder, root)
 
-    def _add(self, folder: int, path: bytes, names: Iterable[bytes], device: int) -> None:
-        """This loop runs for every file at every scan, so it calls as little as it can."""
-        prefix, entries, stamps = path + b"/", self.entries, self.stamps
-        for name in names:
-            if self._is_excluded(inner := prefix + name):
-                continue
-            try:
-                status = os.lstat(name, dir_fd=folder)
-                stamp = status.st_ctime_ns ^ status.st_ino >> 1
-                has_files = stat.S_ISDIR(status.st_mode)
-                if has_files and (status.st_dev != device or inner.count(b"/") > DEPTH_MAX):
-                    raise UnsupportedFileError()
-                if self._known_stamps.get(inner) == stamp:
-                    entries[inner] = self._known[inner]
-                    stamps.append(stamp)
-                elif self._read(folder, name, inner):
-                    stamps.append(stamp if status.st_ctime_ns < self._settled_ns else 0)
-                if has_files and is_folder(entries.get(inner)):
-                    self._descend(folder, name, inner, device)
-            except UnsupportedFileError:
-                self.skipped.add(inner)
-            except OSError as error:
-                if error.errno not in GONE:
-                    message = f"cannot read {path_text(inner)}: {error.strerror}"
-                    raise refusal("file-not-read", message) from error
-
-    def _read(self, folder: int, name: bytes, path: bytes) -> bool:
-        is_new = path not in self._known
-        if self._reading_s_left <= 0 and is_new:
-            self.is_complete = False
-            return False
-        began_s = time.monotonic()
-        self.entries[path] = self._tree.read_entry(folder, name)
-        # Only new files count: one that keeps changing would otherwise use up every scan.
-        self._reading_s_left -= (time.monotonic() - began_s) * is_new
-        return True
-
-    def _descend(self, folder: int, name: bytes, path: bytes, device: int) -> None:
-        with opened(name, FOLDER_FLAGS, folder) as inner:
-            names = os.listdir(b"/proc/self/fd/%d" % inner)  # A descriptor would give text.
-            if len(self.entries) + len(self.skipped) + len(names) > FILES_MAX:
+    def _descend(self, outer: int, path: bytes) -> None:
+        with _reading(path, self.skipped), opened(name_of(path), FOLDER_FLAGS, outer) as folder:
+            names = os.listdir(b"/proc/self/fd/%d" % folder)  # A descriptor would give text.
+            self._count += len(names)
+            if self._count > FILES_MAX:
                 message = f"there are more than {FILES_MAX:,} files, at {path_text(path)}"
                 raise refusal("too-many", f"{message}; exclude some folders")
-            self._add(inner, path, names, device)
+            signature, seen = _signature(folder, names), self._last.seen.get(path)
+            if seen is None or not (self._is_same_scope and signature == seen.signature != b""):
+                seen = self._read_folder(folder, path, names, signature)
+            elif known := self._last.listing.entries.folders.get(path):
+                self.folders[path] = known
+            self.seen[path] = seen
+            self.skipped.update(seen.skipped)
+            for inner in seen.subfolders:
+                self._descend(folder, inner)
+
+    def _read_folder(self, folder: int, path: bytes, names: list[bytes], signature: bytes) -> Seen:
+        last, device = self._last.seen.get(path), os.fstat(folder).st_dev
+        known = msgpack.decode(last.stamps, type=dict[bytes, int]) if last else {}
+        entries, stamps, skipped = dict[bytes, Entry](), dict[bytes, int](), set[bytes]()
+        for name in names:
+            if self._is_excluded(inner := path + b"/" + name):
+                continue
+            with _reading(inner, skipped):
+                status = os.lstat(name, dir_fd=folder)
+                is_beyond = status.st_dev != device or inner.count(b"/") > DEPTH_MAX
+                if is_beyond and stat.S_ISDIR(status.st_mode):
+                    raise UnsupportedFileError()
+                if entry := self._entry(folder, inner, status, known.get(name)):
+                    entries[name], stamps[name] = entry, self._stamp(status)
+        if entries:
+            self.folders[path] = pack_folder(entries)
+        return Seen(
+            signature=signature if self.is_complete and all(stamps.values()) else b"",
+            stamps=msgpack.encode(stamps),
+            subfolders=[path + b"/" + name for name, x in entries.items() if is_folder(x)],
+            skipped=sorted(skipped),
+        )
+
+    def _stamp(self, status: os.stat_result) -> int:
+        return (
+            status.st_ctime_ns ^ status.st_ino >> 1 if status.st_ctime_ns < self._settled_ns else 0
+        )
+
+    def _entry(
+        self, folder: int, path: bytes, status: os.stat_result, stamp: int | None
+    ) -> Entry | None:
+        """Return a file's entry, or None if there is no time left to read it."""
+        known = self._last.listing.entries.get(path)
+        if known and stamp and stamp == self._stamp(status):
+            return known
+        if self._reading_s_left <= 0 and not known:
+            self.is_complete = False
+            return None
+        began_s = time.monotonic()
+        entry = self._tree.read_entry(folder, name_of(path))
+        # Only new files count: one that keeps changing would otherwise use up every scan.
+        self._reading_s_left -= 0 if known else time.monotonic() - began_s
+        return entry
+
+
+def _signature(folder: int, names: list[bytes]) -> bytes:
+    """Return what changes with any file in a folder. Most of a scan's time is spent here."""
+    try:
+        stamps = [
+            (x := os.lstat(name, dir_fd=folder)).st_ctime_ns ^ x.st_ino >> 1 for name in names
+        ]
+    except OSError:
+        return b""
+    return hashlib.sha256(msgpack.encode((names, stamps))).digest()
+
+
+@contextmanager
+def _reading(path: bytes, skipped: set[bytes]) -> Iterator[None]:
+    """Ignore a file that has just gone, and note one that cannot be synced."""
+    try:
+        yield
+    except UnsupportedFileError:
+        skipped.add(path)
+    except OSError as error:
+        if error.errno not in GONE:
+            message = f"cannot read {path_text(path)}: {error.strerror}"
+            raise refusal("file-not-read", message) from error

@@ -28,13 +28,14 @@ from paceline.services.files.merge import Base, Held
 
 FOLDER = "files"
 """In the node's state folder."""
+PLANS = "plan"
 BUSY = "files-busy"
 BACKUPS_MAX, BACKUP_BYTES_MAX = 20, 1 << 30
 """The newest backup is kept whatever its size."""
 KEPT_BYTES_MAX = 1 << 30
 """Of contents for nodes that are away. Beyond that they depend on the service's own files."""
-SPARE_MANIFESTS = 3
-"""Of syncs that may still be running."""
+PROPOSALS_MAX = 4
+"""Manifests and plans of syncs that may still be running. A dry run makes them too."""
 RESERVE_BYTES = 64 << 20
 """Stays free: the cluster's own journal is on the same disk."""
 FSYNCS_MAX = 64
@@ -122,7 +123,7 @@ class Store:
     @contextmanager
     def locked(self, wait_s_max: float) -> Iterator[None]:
         """Keep other requests out. The lock ends with its process."""
-        for each in (Shelf.CONTENT, Shelf.MANIFEST, "backup"):
+        for each in (Shelf.CONTENT, Shelf.MANIFEST, PLANS, "backup"):
             make_folder(self.folder / each)
         until_s = time.monotonic() + wait_s_max
         with opened(self.folder / "lock", os.O_RDWR | os.O_CREAT) as lock:
@@ -260,12 +261,13 @@ class Store:
             else:
                 path.unlink()
 
-    def prune_manifests(self, state: State) -> None:
-        """Remove the manifests of earlier generations, and of syncs that came to nothing."""
+    def prune_proposals(self, state: State) -> None:
+        """Remove the manifests and plans of earlier syncs, and of those that came to nothing."""
         used = {each.digest for each in (state.generation, state.applied) if each}
-        others = (x for x in (self.folder / Shelf.MANIFEST).iterdir() if x.name not in used)
-        for path in sorted(others, key=lambda x: x.stat().st_mtime_ns)[:-SPARE_MANIFESTS]:
-            path.unlink()
+        for folder in (Shelf.MANIFEST, PLANS):
+            others = (x for x in (self.folder / folder).iterdir() if x.name not in used)
+            for path in sorted(others, key=lambda x: x.stat().st_mtime_ns)[:-PROPOSALS_MAX]:
+                path.unlink()
 
 
 def _digest_of(descriptor: int) -> str:

@@ -98,12 +98,12 @@ def summarize(tree: Tree, store: Store, state: State, request: Examine) -> Summa
 
 
 def _with_listing(files: FileState, listing: Listing, store: Store, state: State) -> FileState:
-    identities = [(path, listing.entries[path].identity) for path in sorted(listing.entries)]
+    identities = sorted((path, each.digest) for path, each in listing.entries.folders.items())
     changes = find_own_changes(store.base(state), listing) if state.generation else {}
     conflicts = [path for path, verdict in changes.items() if verdict is Verdict.CONFLICT]
     return replace(
         files,
-        count=len(identities),
+        count=listing.entries.count,
         digest=hashlib.sha256(msgspec.msgpack.encode(identities)).hexdigest()[:16],
         unsynced=len(changes),
         conflicts=tuple(map(path_text, conflicts[:NAMES_MAX])),

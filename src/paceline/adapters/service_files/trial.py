@@ -53,7 +53,7 @@ class Trial:
 
     def _ask(self, site: Site) -> str:
         url, host, is_strict = site
-        (problem,) = self._system.inspect(InspectHost(sites=((url, host),))).sites
+        problem = "".join(self._system.inspect(InspectHost(sites=((url, host),))).sites)
         is_bad = problem and (is_strict or problem not in PAGE_MISSING)
         return masked_output(f"the check of {url} failed: {problem}") if is_bad else ""
 

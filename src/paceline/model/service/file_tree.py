@@ -3,9 +3,11 @@
 Paths are absolute, and bytes: a file's name need not be text. They lead through no link.
 """
 
+import hashlib
 import zlib
 from collections.abc import Iterator, Mapping
 from enum import IntEnum
+from functools import cached_property
 from typing import TypeVar
 
 import msgspec
@@ -51,6 +53,63 @@ class Entry(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False):
         return self.kind, self.content, *rights, self.label.partition(":")[2]
 
 
+class Folder(Struct, frozen=True, array_like=True, gc=False):
+    """What is directly in one folder. `digest` is equal if the entries' identities are."""
+
+    digest: bytes
+    count: int
+    packed: bytes
+
+
+class Entries(Struct, frozen=True, dict=True):
+    """Entries by path. A folder is unpacked only when needed, and most are only compared whole."""
+
+    folders: dict[bytes, Folder] = {}
+
+    @cached_property
+    def _unpacked(self) -> dict[bytes, dict[bytes, Entry]]:
+        return {}
+
+    @property
+    def count(self) -> int:
+        """How many there are."""
+        return sum(each.count for each in self.folders.values())
+
+    def names_in(self, folder: bytes) -> Mapping[bytes, Entry]:
+        """Return what is directly in a folder, by name."""
+        if folder not in self._unpacked and (found := self.folders.get(folder)):
+            self._unpacked[folder] = msgspec.msgpack.decode(found.packed, type=dict[bytes, Entry])
+        return self._unpacked.get(folder, {})
+
+    def get(self, path: bytes) -> Entry | None:
+        """Return the entry of a path."""
+        folder, _, name = path.rpartition(b"/")
+        return self.names_in(folder).get(name)
+
+    def __contains__(self, path: bytes) -> bool:
+        """Say whether a path has an entry."""
+        return self.get(path) is not None
+
+    def below(self, top: bytes) -> Iterator[tuple[bytes, Entry]]:
+        """Yield all that is in a folder, at any depth. An empty path stands for `/`."""
+        for folder in (each for each in self.folders if is_within(each, top)):
+            yield from ((folder + b"/" + name, x) for name, x in self.names_in(folder).items())
+
+    def changed(self, changes: Mapping[bytes, Entry | None]) -> "Entries":
+        """Return a copy with these entries. None removes one."""
+        by_folder: dict[bytes, dict[bytes, Entry | None]] = {}
+        for path, entry in changes.items():
+            folder, _, name = path.rpartition(b"/")
+            by_folder.setdefault(folder, {})[name] = entry
+        folders = dict(self.folders)
+        for folder, new in by_folder.items():
+            if names := {name: x for name, x in {**self.names_in(folder), **new}.items() if x}:
+                folders[folder] = pack_folder(names)
+            else:
+                folders.pop(folder, None)
+        return Entries(folders)
+
+
 class Scope(Struct, frozen=True, kw_only=True):
     """Which paths belong to a service: its `roots` and all below them, with two exceptions.
 
@@ -66,7 +125,7 @@ class Listing(Struct, frozen=True, kw_only=True):
     """The files that one node has. `parents` are the folders above the roots."""
 
     scope: Scope = Scope()
-    entries: dict[bytes, Entry] = {}
+    entries: Entries = msgspec.field(default_factory=Entries)
     parents: dict[bytes, Entry] = {}
     mounts: tuple[bytes, ...] = ()
     """The mount points among the roots and their parents."""
@@ -76,7 +135,7 @@ class Manifest(Struct, frozen=True, kw_only=True):
     """The files of one generation. `ancestors` identify the generations that led to it."""
 
     scope: Scope = Scope()
-    entries: dict[bytes, Entry] = {}
+    entries: Entries = msgspec.field(default_factory=Entries)
     parents: dict[bytes, Entry] = {}
     ancestors: tuple[str, ...] = ()
 
@@ -103,11 +162,25 @@ def is_folder(entry: Entry | None) -> bool:
     return entry is not None and entry.kind is Kind.FOLDER
 
 
-def differing(one: Mapping[bytes, Entry], other: Mapping[bytes, Entry]) -> set[bytes]:
+def differing(one: Entries, other: Entries) -> set[bytes]:
     """Return the paths that have different versions, or that only one side has."""
-    get = other.get
-    found = {path for path, x in one.items() if x != get(path) and not is_same(x, get(path))}
-    return found | (other.keys() - one.keys())
+    found = set[bytes]()
+    for folder in one.folders.keys() | other.folders.keys():
+        first, second = one.folders.get(folder), other.folders.get(folder)
+        if first is None or second is None or first.digest != second.digest:
+            ours, theirs = one.names_in(folder), other.names_in(folder)
+            names = (
+                x for x in ours.keys() | theirs.keys() if not is_same(ours.get(x), theirs.get(x))
+            )
+            found.update(folder + b"/" + name for name in names)
+    return found
+
+
+def pack_folder(names: Mapping[bytes, Entry]) -> Folder:
+    """Return the entries of one folder, by name, in their stored form."""
+    ordered = dict(sorted(names.items()))
+    identities = msgspec.msgpack.encode([(name, x.identity) for name, x in ordered.items()])
+    return Folder(hashlib.sha256(identities).digest(), len(names), msgspec.msgpack.encode(ordered))
 
 
 def parent_of(path: bytes) -> bytes:

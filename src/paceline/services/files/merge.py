@@ -5,13 +5,14 @@ base, nobody has changed the file there, and it may be replaced. Otherwise the n
 its own, which only the user may discard. No clock is needed for that.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from msgspec import Struct
 
 from paceline.model.service.file_tree import (
+    Entries,
     Entry,
     Listing,
     Manifest,
@@ -43,9 +44,9 @@ class Base:
     held: Held = field(default_factory=dict)
 
     @property
-    def entries(self) -> Mapping[bytes, Entry]:
+    def entries(self) -> Entries:
         """The base of each path."""
-        return _changed(self.manifest.entries, self.held) if self.held else self.manifest.entries
+        return self.manifest.entries.changed(self.held)
 
 
 class Choice(Struct, frozen=True, kw_only=True):
@@ -117,8 +118,8 @@ def propose(base: Base, listing: Listing, choice: Choice) -> Manifest:
         if choice.selects(path) and path in covered
         if verdict is Verdict.KEEP or choice.overwrites
     }
-    dropped = old.entries.keys() - listing.entries if scope != old.scope else ()
-    entries = _changed(old.entries, {x: None for x in dropped if x not in covered})
+    dropped = differing(old.entries, listing.entries) if scope != old.scope else ()
+    entries = old.entries.changed({x: None for x in dropped if x not in covered})
     _keep_a_tree(changes, entries, listing, choice)
     folders = sorted({folder for each in scope.roots for folder in parents_of(each)})
     known = (
@@ -126,15 +127,13 @@ def propose(base: Base, listing: Listing, choice: Choice) -> Manifest:
     )
     return Manifest(
         scope=scope,
-        entries=_changed(entries, changes),
+        entries=entries.changed(changes),
         parents={path: x for path, x in zip(folders, known, strict=True) if x and is_folder(x)},
         ancestors=(*old.ancestors, base.digest[:_ID_LENGTH])[-ANCESTORS_MAX:],
     )
 
 
-def _keep_a_tree(
-    changes: Held, old: Mapping[bytes, Entry], listing: Listing, choice: Choice
-) -> None:
+def _keep_a_tree(changes: Held, old: Entries, listing: Listing, choice: Choice) -> None:
     """Complete or drop changes, so that each path of the next generation is in a folder.
 
     A dropped change meets one that the source has not got, and its own merge calls that a conflict.
@@ -146,9 +145,10 @@ def _keep_a_tree(
         if is_taken and not choice.overwrites:
             del changes[path]
         else:
-            changes |= {x: listing.entries[x] for x in lacking}
+            changes |= {x: listing.entries.get(x) for x in lacking}
     gone = {x for x, entry in changes.items() if is_folder(old.get(x)) and not is_folder(entry)}
-    for path in [x for x in old if x not in changes] if gone else ():
+    tops = (folder for folder in gone if parent_of(folder) not in gone)
+    for path in sorted({x for top in tops for x, _ in old.below(top) if x not in changes}):
         for folder in gone.intersection(parents_of(path)):
             if choice.overwrites:
                 changes[path] = None
@@ -246,17 +246,6 @@ def _find_emptied(wanted: Manifest, steps: Iterable[Step]) -> list[bytes]:
         root
         for root in wanted.scope.roots
         if any(is_within(path, root) for path in gone)
-        and not any(
-            is_within(path, root) and not is_folder(x) for path, x in wanted.entries.items()
-        )
+        and (root not in wanted.entries or is_folder(wanted.entries.get(root)))
+        and all(is_folder(each) for _, each in wanted.entries.below(root))
     ]
-
-
-def _changed(entries: Mapping[bytes, Entry], changes: Held) -> dict[bytes, Entry]:
-    result = dict(entries)
-    for path, entry in changes.items():
-        if entry is None:
-            result.pop(path, None)
-        else:
-            result[path] = entry
-    return result
