@@ -88,6 +88,7 @@ nav:
           - guide/web-certificate.md
       - Larger setups:
           - guide/services.md
+          - guide/site-files.md
           - guide/own-service-kinds.md
           - guide/shared-storage.md
           - guide/postgresql.md
@@ -102,6 +103,7 @@ nav:
   - Reference:
       - reference/commands.md
       - reference/command-behaviour.md
+      - reference/service-files.md
       - reference/options.md
       - reference/settings.md
       - reference/files.md
@@ -149,6 +151,7 @@ nav:
           - internals/adr/0024-temporary-changes-have-an-owner.md
           - internals/adr/0025-an-upgrade-in-place-is-planned-work.md
           - internals/adr/0026-a-stateless-address-does-not-wait-for-fencing.md
+          - internals/adr/0027-files-are-synced-in-generations.md
       - internals/web-ui.md
       - internals/simulator.md
       - internals/campaign.md
