@@ -101,7 +101,7 @@ PARTS = (
     _part("foresee", 1),
     _part("history", 1, "", "4"),
     _part("idle_services", 8, "", "2 --seconds 1"),
-    _part("file_sync", 28, "", "100 --runs 1 --seconds 1"),
+    _part("file_sync", 6, "", "100 --runs 1"),
     _part("monitoring", 1, "", "--seconds 1"),
     _part("small_files", 3, "", "--every 100", files=("small-files",), needs_kits=True),
     _part("agreement", 3, needs_kits=True),
