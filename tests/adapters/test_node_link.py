@@ -4,6 +4,7 @@ import errno
 import http.client
 import socket
 import threading
+from types import SimpleNamespace
 
 import pytest
 
@@ -78,3 +79,14 @@ def test_who_hangs_up_in_the_handshake_may_have_refused_the_certificate() -> Non
     with socket.create_server(("127.0.0.1", 0)) as listener:
         threading.Thread(target=lambda: listener.accept()[0].close(), daemon=True).start()
         assert _failure(listener, 20_000) == (Trouble.NO_SPEAKER, True)
+
+
+def test_body_of_a_call_does_not_wait_for_an_acknowledgement() -> None:
+    def wrap_socket(plain: socket.socket) -> object:
+        with plain:
+            assert plain.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY)
+        return SimpleNamespace(getpeercert=lambda binary_form: b"")
+
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        place = Place(name="n2", address="127.0.0.1", port=listener.getsockname()[1])
+        open_link(place, SimpleNamespace(wrap_socket=wrap_socket))

@@ -18,6 +18,8 @@ NAMES_MAX = 200
 """Of each kind in an answer."""
 OVERTAKEN = "sync-overtaken"
 """The code of a refusal because another sync was faster."""
+BROKEN_BEFORE = "invalid-before-sync"
+"""The code of a refusal by a node whose configuration fails its test without the sync too."""
 
 
 class Declared(Struct, frozen=True, kw_only=True):
@@ -40,6 +42,10 @@ class Activation(Struct, frozen=True, kw_only=True):
     reload: RunProgram | None = None
     content: tuple[str, ...] = ()
     sites: tuple[tuple[str, str, bool], ...] = ()
+    is_running: RunProgram | None = None
+    """If this fails, there is nothing to reload."""
+    workers: RunProgram | None = None
+    """Prints process ids. A reload that adds none to them has failed."""
 
 
 class Shelf(StrEnum):
@@ -128,6 +134,8 @@ class Apply(Struct, frozen=True, kw_only=True, tag="apply"):
 
     plan: str
     activation: Activation
+    is_for_all: bool = False
+    """All nodes take part, so only a few files are kept for one that may fail yet."""
 
 
 class Undo(Struct, frozen=True, kw_only=True, tag="undo"):

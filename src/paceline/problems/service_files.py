@@ -64,7 +64,9 @@ def _differing(service: Service, pair: dict[str, FileState], difference: Differe
         cause = f"A sync has met changes on both sides, in {names_text(conflicts)}."
         command = _command("sync", name, "PATH", "--from", "NODE", "--overwrite")
         remedies = [Remedy(text="Choose the node whose version is right", command=command)]
-    exclude = _command("files", "exclude", name, "PATH")
+    # A name with a backslash is not the file's own, and one with a wildcard would match others.
+    is_exact = more <= 0 and not set("".join(shown)) & set("\\*?[")
+    exclude = _command("files", "exclude", name, *(shown if is_exact else ("PATH",)))
     return Problem(
         code="files-differ",
         severity=Severity.WARNING,

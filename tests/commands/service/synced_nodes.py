@@ -36,7 +36,7 @@ class PowerCut(BaseException):
 
 
 class FolderNode:
-    """Its server refuses a configuration with `BAD`, and answers 500 for content with `FATAL`."""
+    """Its server refuses a configuration with `BAD` or `NOT` and its name. `FATAL` makes a 500."""
 
     def __init__(self, folder: Path, log: list[str]) -> None:
         self.name, self.root, self.state = folder.name, folder / "root", folder / "state"
@@ -71,7 +71,10 @@ class FolderNode:
     def change(self, program: RunProgram) -> HostChanged:
         self.log.append(f"{self.name} {program.argv[0]}")
 
-        is_bad = any("BAD" in text for path, text in self.tree().items() if "etc/" in path)
+        words = ("BAD", f"NOT {self.name}")
+        is_bad = any(
+            x in text for path, text in self.tree().items() if "etc/" in path for x in words
+        )
         return HostChanged(status=int(is_bad), err="syntax error" * is_bad)
 
     def inspect(self, _request: object) -> HostInspected:

@@ -1,5 +1,6 @@
 """What a sync does to real files: conflicts, attributes, links, and nodes that were away."""
 
+import dataclasses
 import os
 import pwd
 import shutil
@@ -7,9 +8,11 @@ import struct
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 from tests.commands.service.synced_nodes import ACTIVATION, FolderCluster
 
 from paceline.adapters.service_files import attributes
+from paceline.adapters.service_files.store import Store
 from paceline.commands.service.sync.syncing import carry_out
 from paceline.model.errors import InvalidRequestError
 from paceline.ports.file_calls import (
@@ -56,13 +59,22 @@ def test_content_needs_no_reload(cluster: FolderCluster) -> None:
 
 
 def test_failed_test_on_the_last_node_takes_all_back(cluster: FolderCluster) -> None:
-    cluster.nodes["a"].write(MAIN, "2")
-    cluster.nodes["c"].write("etc/site/own", "BAD")
+    cluster.nodes["a"].write(MAIN, "NOT c")
     with pytest.raises(InvalidRequestError, match="on c, 'test' failed\n  syntax error"):
         cluster.sync("a")
-    assert texts(cluster, MAIN) == ["2", "1", "1"]
+    assert texts(cluster, MAIN) == ["NOT c", "1", "1"]
     assert cluster.current.number == 1
     assert cluster.log[-1] == "b reload"
+
+
+def test_standby_that_is_broken_already_does_not_hold_back_the_others(
+    cluster: FolderCluster,
+) -> None:
+    cluster.nodes["a"].write("etc/site/own", "BAD")
+    cluster.nodes["c"].write(MAIN, "renewed")
+    assert "also with its old files, 'test' failed" in cluster.sync("c").failures["a"].message
+    assert texts(cluster, MAIN) == ["1", "renewed", "renewed"]
+    assert cluster.log[-1] == "c reload"
 
 
 def test_failed_check_takes_the_content_back(cluster: FolderCluster) -> None:
@@ -274,6 +286,40 @@ def test_periodic_examination_rests_after_a_scan(
     assert (after.digest != before.digest, after.unsynced) == (True, 1)
 
 
+def test_file_that_keeps_changing_gives_no_new_result_at_once(
+    cluster: FolderCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("paceline.adapters.service_files.summary.REST_FACTOR", 0)
+    nodes, periodic = cluster.site().nodes, Examine(declared=cluster.declared, is_periodic=True)
+    before = nodes.ask("a", periodic).state
+    cluster.nodes["a"].write(PAGE, "2")
+    assert nodes.ask("a", periodic).state == before
+
+
+def test_long_names_do_not_inflate_the_result(cluster: FolderCluster) -> None:
+    os.mkfifo(
+        cluster.nodes["a"].write("srv/www/" + ("x" * 250 + "/") * 10 + "a", "").with_name("b")
+    )
+    (note,) = cluster.site().nodes.ask("a", Examine(declared=cluster.declared)).state.notes
+    assert len(note) < 500
+
+
+@pytest.mark.parametrize(("is_up", "kept"), [(True, 1), (False, 3)])
+def test_many_copies_are_kept_only_for_a_node_that_is_away(
+    cluster: FolderCluster, monkeypatch: pytest.MonkeyPatch, is_up: bool, kept: int
+) -> None:
+    monkeypatch.setattr("paceline.adapters.service_files.requests.KEPT_FILES_FEW", 1)
+    source, counts = cluster.nodes["a"], []
+    cluster.nodes["c"].is_up = is_up
+    for name in "xyz":
+        source.write(f"srv/www/{name}", name)
+    cluster.before_call = lambda *_: counts.append(
+        len(os.listdir(source.state / "files/web/content"))
+    )
+    cluster.sync("a")
+    assert max(counts) == kept
+
+
 def test_backups_are_bounded(cluster: FolderCluster, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("paceline.adapters.service_files.store.BACKUPS_MAX", 2)
     for text in "2345":
@@ -298,3 +344,59 @@ def test_contents_are_in_no_repr(cluster: FolderCluster) -> None:
 def test_paths_of_the_node_itself_are_forbidden(path: str) -> None:
     assert why_forbidden(path.encode())
     assert not why_forbidden(b"/etc/php")
+
+
+def test_own_change_of_a_target_stays(cluster: FolderCluster) -> None:
+    cluster.nodes["b"].write(PAGE, "own")
+    cluster.nodes["a"].write(MAIN, "2")
+    cluster.sync("a")
+    assert texts(cluster, PAGE) == ["1", "own", "1"]
+
+
+def test_file_that_appears_after_the_plan_stays(cluster: FolderCluster) -> None:
+    cluster.nodes["a"].write("srv/www/new", "a")
+    site, prepared = cluster.site(), cluster.prepare("a")
+    cluster.nodes["b"].write("srv/www/new", "b")
+    assert "was changed during the sync" in carry_out(site, prepared)["b"].message
+    assert texts(cluster, "srv/www/new") == ["a", "b", "a"]
+
+
+def test_sync_that_loses_the_record_goes_back_except_for_later_edits(
+    cluster: FolderCluster,
+) -> None:
+    def lose(_generation: object) -> bool:
+        cluster.nodes["b"].write(PAGE, "later")
+        return False
+
+    cluster.nodes["a"].write(PAGE, "2")
+    with pytest.raises(InvalidRequestError, match="another sync has finished first"):
+        carry_out(dataclasses.replace(cluster.site(), record=lose), cluster.prepare("a"))
+    assert texts(cluster, PAGE) == ["2", "later", "1"]
+
+
+def test_node_does_not_follow_a_record_that_has_gone_back(cluster: FolderCluster) -> None:
+    first = cluster.current
+    cluster.nodes["a"].write(PAGE, "2")
+    cluster.sync("a")
+    cluster.current = first
+    cluster.catch_up("b")
+    assert texts(cluster, PAGE) == ["2", "2", "2"]
+
+
+def test_returning_node_needs_its_disk_and_remembers_its_conflict(cluster: FolderCluster) -> None:
+    a, _, c = cluster.nodes.values()
+    c.is_up = False
+    a.write(PAGE, "synced")
+    a.write(MAIN, "2")
+    cluster.sync("a")
+    c.write(PAGE, "own")
+    c.boot()
+    store = Store(c.state, "web")
+    state = store.state()
+    store.save("state", replace(state, mounts=(b"/etc/site",)))
+    with pytest.raises(InvalidRequestError, match="/etc/site is no longer mounted"):
+        cluster.catch_up("c")
+    store.save("state", state)
+    cluster.catch_up("c")
+    assert cluster.sync("c").plans["c"].planned.conflicts.first == (f"/{PAGE}",)
+    assert texts(cluster, PAGE) == ["synced", "synced", "own"]

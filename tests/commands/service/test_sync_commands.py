@@ -5,10 +5,15 @@ import shlex
 from pathlib import Path
 
 import pytest
+from tests.commands.nodes_in_memory import MemoryPeers
+from tests.commands.service.hosts_with_servers import RUNNING
 from tests.commands.service.test_add import NODES, WEB, Cluster
 from tests.commands.service.test_verify import SITE, overview, titles
 
 from paceline.api.web.commands import find_action
+from paceline.ports.file_calls import HandleFiles
+from paceline.ports.host_calls import HostChanged, UnitState
+from paceline.services.files.excuses import is_excused
 
 SYNC, VERIFY = "paceline service sync web", "paceline service verify web"
 
@@ -38,6 +43,7 @@ def test_warning_names_the_file_and_offers_the_sync_from_the_changed_node(cluste
     }
     assert "can fail over to node2" in cluster.run("paceline service list")
     (concern,) = (each for each in overview(cluster)["concerns"] if each["code"] == "files-differ")
+    assert "service files exclude web /srv/www/index.html" in str(concern)
     command = concern["offer"]["choices"][0]["command"]
     assert find_action(shlex.split(command)[1:])
     assert "replace  /srv/www/index.html" in cluster.run(f"{command} --dry-run")
@@ -84,3 +90,89 @@ def test_bad_requests_and_an_older_node_are_refused(cluster):
         assert error in cluster.run(line, 1)
     cluster.system("node2").folder = None
     assert "node2 runs an older release" in cluster.run(SYNC, 1)
+
+
+def test_certificate_below_the_document_root_needs_a_reload(cluster):
+    for name in NODES:
+        cluster.system(name).write(
+            SITE, "DocumentRoot /srv/www\nSSLCertificateFile /srv/www/a.pem\n"
+        )
+    page(cluster, "node1", "a.pem").write_text("renewed")
+    said = cluster.run(SYNC)
+    assert "reloaded the server" in said
+
+
+def test_scan_that_hangs_costs_only_the_comparison(cluster, monkeypatch):
+    real = MemoryPeers.ask
+
+    def ask(peers, requests, answer, meanwhile=None, **options):
+        if any(isinstance(request, HandleFiles) for _, request in requests):
+            meanwhile()
+            pytest.fail("it would wait for ever")
+        return real(peers, requests, answer, **options)
+
+    monkeypatch.setattr(MemoryPeers, "ask", ask)
+    monkeypatch.setattr("paceline.commands.service.sync.watching.SCAN_MS_MAX", 0)
+    assert "a disk hangs" in cluster.run(f"{VERIFY} --local --json")
+    assert [*titles(cluster)] == ["files-unknown"]
+
+
+@pytest.fixture
+def nginx(tmp_path: Path) -> Cluster:
+    """It runs on node1 as a unit, and its configuration has changed there."""
+    cluster = Cluster(tmp_path)
+    for name in NODES:
+        system = cluster.system(name)
+        system.folder = tmp_path / name
+        system.programs.add("nginx")
+        system.units |= {"nginx": RUNNING, "apache2": UnitState()}
+        system.listeners = ()
+        system.write("/run/systemd/system", "")
+        system.write("/etc/nginx/nginx.conf", "http { server { listen 80; } }")
+        (system.folder / "root/etc/nginx").mkdir(parents=True)
+    cluster.run(f"{WEB} --server nginx --run-as unit")
+    (tmp_path / "node1/root/etc/nginx/new.conf").write_text("new")
+    return cluster
+
+
+def new_file(cluster: Cluster, node: str) -> Path:
+    return cluster.system(node).folder / "root/etc/nginx/new.conf"
+
+
+def test_standby_is_reloaded_if_its_server_has_started_meanwhile(nginx):
+    for status in (3, 0):
+        new_file(nginx, "node1").write_text(str(status))
+        nginx.system("node2").run = lambda x, s=status: HostChanged(
+            status=s * ("is-active" in x.argv)
+        )
+        nginx.run(SYNC)
+        assert ("systemctl reload nginx" in nginx.changes("node2")) == (status == 0)
+
+
+def test_reload_that_starts_no_new_worker_has_failed(nginx, monkeypatch):
+    monkeypatch.setattr("paceline.adapters.service_files.trial.WORKERS_S_MAX", 0)
+    workers = ["7 8", "8", "8", "8 9"]
+    nginx.system("node1").run = lambda x: HostChanged(
+        out=workers.pop(0) if "pgrep" in x.argv else ""
+    )
+    assert "has kept its old configuration" in nginx.run(SYNC, 1)
+    assert not new_file(nginx, "node2").exists()
+    assert "node1: reloaded the server" in nginx.run(SYNC)
+
+
+def test_standby_may_lack_only_a_virtual_ip(nginx):
+    new = new_file(nginx, "node2")
+    for address, status in (("192.168.222.3", 1), ("192.168.222.30", 0)):
+        err = f"nginx: [emerg] bind() to {address}:80 failed (99: Cannot assign requested address)"
+        nginx.system("node2").run = lambda x, err=err: HostChanged(
+            status=int("-t" in x.argv and new.exists()), err=err
+        )
+        nginx.run(SYNC, status)
+        assert new.exists() == (status == 0)
+
+
+def test_only_an_error_about_the_disk_itself_is_excused():
+    assert is_excused("DocumentRoot '/data/www' is not a directory", ["/data"])
+    warning = "AH00112: Warning: DocumentRoot [/data/www] does not exist\nAH00526: Syntax error"
+    for output in (warning, "cannot open /var/data/key", "cannot open /database/key"):
+        assert not is_excused(output, ["/data"])

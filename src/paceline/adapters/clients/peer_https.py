@@ -151,6 +151,8 @@ def open_link(
         raise LinkError(_problem(trouble, problem, error.strerror or str(error))) from error
     try:
         notice_lost_peer(plain)
+        # Otherwise a request's body waits 40 ms for the acknowledgement of its headers.
+        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         plain.settimeout(min(wait_ms_max, HANDSHAKE_MS_MAX) / 1000)
         return NodeLink(place, address, context.wrap_socket(plain))
     except (ssl.SSLError, OSError) as error:

@@ -42,6 +42,8 @@ LOCK_S_MAX = 30.0
 """Longer than an examination holds the lock."""
 KEPT_FILES_MAX = 10_000
 """Of one generation, for nodes that are away. Copying more would slow down a first sync."""
+KEPT_FILES_FEW = 100
+"""The same, while no node is away."""
 
 
 class LocalServiceFiles:
@@ -209,14 +211,18 @@ class _Service:
             rejected="",
         )
         trial = self._trial(activation, (*merged.steps, *merged.changed))
+        keeps = merged.changed[: KEPT_FILES_FEW if request.is_for_all else KEPT_FILES_MAX]
         try:
-            failure = self._replace(merged.steps, trial, after, keeps=merged.changed)
+            failure = self._replace(merged.steps, trial, after, keeps=keeps)
         except (OSError, InvalidRequestError):
             self._prune_after_failure()
             raise
         if failure:
             self._store.save("state", replace(state, serial=state.serial + 1, rejected=plan.digest))
             self._prune_after_failure()
+        if trial.has_failed_test and merged.steps and (earlier := trial.test()):
+            # That says nothing about the new files, and must not keep them from the other nodes.
+            raise refusal(calls.BROKEN_BEFORE, f"also with its old files, {earlier}")
         return FilesHandled(failure=failure, is_reloaded=trial.is_reloaded)
 
     def _replace(
@@ -239,7 +245,7 @@ class _Service:
     def _keep_for_others(self, changed: Sequence[Step]) -> None:
         """The service's own files may be edited again before a node that is away returns."""
         files, total = [], 0
-        for step in changed[:KEPT_FILES_MAX]:
+        for step in changed:
             if step.new and total + step.new.size <= KEPT_BYTES_MAX:
                 total += step.new.size
                 files.append((step.path, step.new))

@@ -175,7 +175,7 @@ class Store:
             return self.folder / "listing"
         if not _DIGEST.fullmatch(digest):
             raise refusal("bad-request", "a digest must be 64 hexadecimal digits")
-        return self.folder / shelf / digest
+        return self.folder / f"{shelf}/{digest}"
 
     def has(self, shelf: Shelf, digest: str) -> bool:
         """Say whether a content or a manifest is here."""

@@ -21,11 +21,14 @@ SUMMARY = "summary"
 REST_FACTOR = 250
 """A scan is followed by a rest that is this much longer. So scans take 0.4 % of a processor, and
 comparing two nodes, which follows a scan that has found a change, fits into the rest of 1 %."""
+REST_S_MIN = 50.0
+"""Each new result makes all nodes examine again. A log among the files must not keep that going."""
 REST_S_MAX = 900.0
 """Reading many new files must not stop the watching for hours."""
 READING_S_MAX = 5.0
 """For new files in one scan, so that the node's examination ends in time."""
-NAMES_MAX = 10
+NAMES_MAX, NAME_LENGTH_MAX = 10, 300
+"""The state must stay one small message, whatever names the site gives to its files."""
 
 
 class Summary(Struct, frozen=True, kw_only=True):
@@ -58,7 +61,7 @@ def forget_summary(store: Store) -> None:
 def describe_skipped(listing: Listing) -> list[str]:
     """Return a note for each of the first paths that cannot be synced."""
     why = "it is a mount point, a special file or a hard link to another user's file"
-    return [f"{path_text(x)} is left out: {why}" for x in listing.scope.skipped[:NAMES_MAX]]
+    return [f"{_short(x)} is left out: {why}" for x in listing.scope.skipped[:NAMES_MAX]]
 
 
 def summarize(tree: Tree, store: Store, state: State, request: Examine) -> Summary:
@@ -79,22 +82,25 @@ def summarize(tree: Tree, store: Store, state: State, request: Examine) -> Summa
         elif found.is_complete:
             files = _with_listing(files, found.listing, store, state)
     except InvalidRequestError as error:
-        files = replace(files, error=error.reports[0].message)
+        files = replace(files, error=error.reports[0].message[: 2 * NAME_LENGTH_MAX])
     except OSError as error:
         files = replace(files, error=f"its scan failed: {error.strerror}")
     is_unfinished = not (files.digest or files.error)
+    rest_s = (time.thread_time() - began_s) * REST_FACTOR
     summary = Summary(
         declared=request.declared,
         serial=state.serial,
         state=replace(files, notes=tuple(notes)),
         made_s=time.monotonic(),
-        rest_s=0
-        if is_unfinished
-        else min((time.thread_time() - began_s) * REST_FACTOR, REST_S_MAX),
+        rest_s=0 if is_unfinished else min(max(rest_s, REST_S_MIN), REST_S_MAX),
     )
     with suppress(OSError):  # A full disk has a warning of its own.
         store.cache(SUMMARY, summary)
     return summary
+
+
+def _short(path: bytes) -> str:
+    return path_text(path)[:NAME_LENGTH_MAX]
 
 
 def _with_listing(files: FileState, listing: Listing, store: Store, state: State) -> FileState:
@@ -106,5 +112,5 @@ def _with_listing(files: FileState, listing: Listing, store: Store, state: State
         count=listing.entries.count,
         digest=hashlib.sha256(msgspec.msgpack.encode(identities)).hexdigest()[:16],
         unsynced=len(changes),
-        conflicts=tuple(map(path_text, conflicts[:NAMES_MAX])),
+        conflicts=tuple(map(_short, conflicts[:NAMES_MAX])),
     )

@@ -8,11 +8,14 @@ from paceline.model.secrecy.masking import masked_output
 from paceline.model.service.check_settings import PAGE_MISSING
 from paceline.ports.file_calls import Activation
 from paceline.ports.host_calls import HostSystem, InspectHost, RunProgram
+from paceline.services.files.excuses import is_excused
 
 SETTLE_S = 0.5
 """A reload returns before the old workers have stopped answering."""
 ATTEMPTS = 3
 """Few: on the active node, clients get the same failures meanwhile."""
+WORKERS_S_MAX, WORKERS_LOOK_S = 20.0, 0.2
+"""For new workers to appear. A server with thousands of sites takes seconds to read them."""
 LINES_MAX, LINE_LENGTH_MAX = 5, 300
 
 Site = tuple[str, str, bool]
@@ -25,7 +28,7 @@ class Trial:
         """A change that `is_content` needs neither a test nor a reload."""
         self._system, self._activation, self._is_content = system, activation, is_content
         self._sites: Sequence[Site] = ()
-        self.is_reloaded = False
+        self.is_reloaded = self.has_failed_test = False
 
     def ask_before(self) -> None:
         """Note which sites answer. One that is down already says nothing about the new files."""
@@ -37,12 +40,32 @@ class Trial:
 
     def reload(self) -> str:
         """Have a running server read its configuration."""
-        self.is_reloaded = self._activation.reload is not None and not self._is_content
-        return self._run(self._activation.reload, ())
+        reload, probe = self._activation.reload, self._activation.is_running
+        # A server that starts after this question reads the new files anyway.
+        if reload is None or self._is_content or (probe and self._system.change(probe).status):
+            return ""
+        self.is_reloaded, old = True, self._find_workers()
+        if (failure := self._run(reload, ())) or not old:
+            return failure
+        until_s = time.monotonic() + WORKERS_S_MAX
+        while self._find_workers() <= old:
+            if time.monotonic() >= until_s:
+                return (
+                    f"the server has kept its old configuration after '{shlex.join(reload.argv)}'; "
+                    "its error log says why, such as a port that is in use"
+                )
+            time.sleep(WORKERS_LOOK_S)
+        return ""
+
+    def _find_workers(self) -> set[str]:
+        program = self._activation.workers
+        return set(self._system.change(program).out.split()) if program else set()
 
     def run(self) -> str:
         """Test, reload and ask."""
-        if failure := self.test() or self.reload():
+        failure = self.test()
+        self.has_failed_test = bool(failure)
+        if failure := failure or self.reload():
             return failure
         for attempt in range(ATTEMPTS if self._sites else 0):
             if attempt or self.is_reloaded:
@@ -61,7 +84,7 @@ class Trial:
         if program is None or self._is_content:
             return ""
         done = self._system.change(program)
-        if not (done.status or done.has_timed_out) or any(each in done.err for each in excuses):
+        if not done.has_timed_out and (not done.status or is_excused(done.err, excuses)):
             return ""
         lines = masked_output(done.err or done.out).splitlines()[-LINES_MAX:]
         said = "".join(f"\n  {line.strip()[:LINE_LENGTH_MAX]}" for line in lines)

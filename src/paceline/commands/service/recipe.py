@@ -165,6 +165,9 @@ class SyncedFiles:
     After a change of `paths` a node runs `test`, and `reload` if the resource `server` runs there;
     by default that is the main one. A change of `content` needs neither. A failed test does not
     count on a standby if its error has one of the `excuses`.
+
+    `is_running` succeeds if the server runs; it knows of a start or a failover sooner than the
+    cluster. `workers` prints process ids, and a reload that adds none to them has failed.
     """
 
     paths: tuple[str, ...] = ()
@@ -174,6 +177,8 @@ class SyncedFiles:
     excuses: tuple[str, ...] = ()
     reload: RunProgram | None = None
     server: str = ""
+    is_running: RunProgram | None = None
+    workers: RunProgram | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

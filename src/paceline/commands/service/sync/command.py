@@ -18,6 +18,7 @@ from paceline.commands.service.sync.lines import name_lines, plan_lines
 from paceline.commands.service.sync.syncing import Prepared, carry_out, catch_up, prepare
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
+from paceline.ports.file_calls import BROKEN_BEFORE
 from paceline.services.files.merge import Choice
 from paceline.services.records import read_services
 
@@ -67,6 +68,9 @@ def sync(request: Request, ports: Ports) -> Outcome:
         request.findings.warn("node-away", f"{node} is offline, and catches up when it is back")
     for node, report in failures.items():
         advice = f"  {node} was left out. It catches up by itself as soon as it can."
+        if report.code == BROKEN_BEFORE:
+            again = f"{request.program} service sync {name} --catch-up"
+            advice = f"  {node} was left out. Correct that, then run there: {again}"
         request.findings.error(report.code, report.message, advice=advice)
     return Outcome(text=text)
 

@@ -44,7 +44,9 @@ def open_site(job: Job, service: Service, node: str) -> Site:
         each: Activation(
             test=files.test,
             excuses=files.excuses if each not in active else (),
-            reload=files.reload if each in running else None,
+            reload=files.reload if each in running or files.is_running else None,
+            is_running=files.is_running,
+            workers=files.workers,
             content=files.content,
             sites=tuple(_sites(job, now, service, each, each in active)) if each in running else (),
         )

@@ -29,12 +29,14 @@ class FileNodes:
         return answers[node]
 
     def ask_each(
-        self, requests: Mapping[str, FileRequest]
+        self, requests: Mapping[str, FileRequest], meanwhile: Callable[[], None] | None = None
     ) -> tuple[dict[str, FilesHandled], dict[str, Report]]:
         """Ask nodes at once. Return the answers, and why the others gave none."""
         calls = [(x, HandleFiles(service=self.service, request=requests[x])) for x in requests]
         answers, failures = {}, {}
-        for node, answer in self.peers.ask(calls, FilesHandled, wait_ms_max=CALL_MS_MAX):
+        for node, answer in self.peers.ask(
+            calls, FilesHandled, wait_ms_max=CALL_MS_MAX, meanwhile=meanwhile
+        ):
             if isinstance(answer, PeerProblem):
                 failures[node] = report_call_problem(node, answer)
             else:

@@ -121,7 +121,11 @@ def carry_out(site: Site, prepared: Prepared) -> dict[str, Report]:
                 raise
             failures[node] = error.reports[0]
     for node in (each for each in prepared.plans if each not in failures):
-        request = Apply(plan=prepared.plans[node].planned.id, activation=site.online[node])
+        request = Apply(
+            plan=prepared.plans[node].planned.id,
+            activation=site.online[node],
+            is_for_all=not (failures or site.away),
+        )
         answers, failed = site.nodes.ask_each({node: request})
         failures |= failed
         if failed and failed[node].code == OVERTAKEN:

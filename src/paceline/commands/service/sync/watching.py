@@ -24,6 +24,8 @@ from paceline.services.readiness import find_result
 
 NAMES_MAX, NAME_LENGTH_MAX = 10, 300
 """A result must stay one small message."""
+SCAN_MS_MAX = 30_000
+"""A periodic examination that takes a minute loses all results of the node, for all services."""
 
 
 class _Scanned(Struct):
@@ -38,7 +40,24 @@ def examine_files(
     if not declared.paths:
         return None, []
     request = Examine(declared=declared, is_periodic=job.request.has("local"))
-    answers, failures = FileNodes(job.ports.open_peers(), job.name).ask_each({node: request})
+    nodes, until_ms = (
+        FileNodes(job.ports.open_peers(), job.name),
+        job.ports.monotonic_ms() + SCAN_MS_MAX,
+    )
+
+    def check_time() -> None:
+        if job.ports.monotonic_ms() >= until_ms:
+            raise TimeoutError()
+
+    try:
+        answers, failures = nodes.ask_each(
+            {node: request}, check_time if request.is_periodic else None
+        )
+    except TimeoutError:
+        why = (
+            f"reading them takes more than {SCAN_MS_MAX // 1000} s: a disk hangs, or a file is huge"
+        )
+        return FileState(error=f"{why}; 'paceline service verify {job.name}' waits longer"), []
     if failures:
         is_older = failures[node].code == "old-release"
         return None if is_older else FileState(error=failures[node].message), []

@@ -101,16 +101,9 @@ def _run(job: Job, node: str, command: RunProgram, *first: str) -> HostChanged:
     return job.hosts.query(node, replace(command, argv=(program, *first, *options)))
 
 
-def standby_excuses(job: Job) -> tuple[str, ...]:
-    """Return what a test may complain of on a standby.
-
-    That has neither the service's disk nor the virtual IP, which nginx tries to bind.
-    """
-    return ("Cannot assign requested address", *mount_points(job))
-
-
 def _is_excused(job: Job, done: HostChanged) -> bool:
-    return any(each in done.err for each in standby_excuses(job))
+    """A standby has neither the service's disk nor the virtual IP, which nginx tries to bind."""
+    return any(each in done.err for each in ("Cannot assign requested address", *mount_points(job)))
 
 
 def _report(job: Job, server: str, node: str, done: HostChanged, files: ServerFiles) -> None:

@@ -1,21 +1,27 @@
 """Which files of a web server are the same on all nodes, and how it is tested and reloaded."""
 
+from collections.abc import Iterator
+from contextlib import suppress
+from ipaddress import ip_interface
 from posixpath import basename, dirname
 
 from msgspec.structs import replace
 
 from paceline.commands.service.builtin.web import servers
-from paceline.commands.service.builtin.web.files import ServerFiles, standby_excuses
+from paceline.commands.service.builtin.web.files import ServerFiles
 from paceline.commands.service.builtin.web.servers import Layout
 from paceline.commands.service.builtin.web.status_page import STATUS_FILE
+from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job, SyncedFiles
-from paceline.commands.service.setups import PATHS_MAX, without_comments
+from paceline.commands.service.setups import PATHS_MAX, mount_points, without_comments
 from paceline.ports.host_calls import RunProgram
 
 _CERTBOT = "/etc/letsencrypt"
 """Taken whole: `live` has only links, and any node should be able to renew."""
 _CERTBOT_SCRATCH = (".certbot.lock", f"{_CERTBOT}/csr", f"{_CERTBOT}/keys")
 _EDITORS = (".*.sw[nop]",)
+_NGINX_WORKERS = RunProgram(argv=("pgrep", "-f", "^nginx: worker process"))
+"""Its reload only sends a signal. If the master cannot use the configuration, it keeps these."""
 
 
 def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool) -> SyncedFiles:
@@ -33,15 +39,28 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
     )
     program, *options = files.command.argv
     test = "-c" if layout.server == "haproxy" else "-t"
+    content = dict.fromkeys(servers.read_folders(text))
+    # A change of a certificate or an included file needs a reload, also below a document root.
+    mixed = [x for x in content if any(y.startswith(f"{x}/") for y in (*files.texts, *named))]
     return SyncedFiles(
-        paths=(folder, *outside)[:PATHS_MAX],
-        content=tuple(dict.fromkeys(servers.read_folders(text)))[:PATHS_MAX],
+        paths=(folder, *mixed, *outside)[:PATHS_MAX],
+        content=tuple(each for each in content if each not in mixed)[:PATHS_MAX],
         excludes=(STATUS_FILE, *_CERTBOT_SCRATCH, *_EDITORS),
         test=replace(files.command, argv=(program, test, *options)),
-        excuses=standby_excuses(job),
+        excuses=(*mount_points(job), *_binding_errors(job)),
         reload=_reload(job, layout, files.command, is_unit=is_unit),
         server=f"{job.name}-server",
+        is_running=RunProgram(argv=("systemctl", "is-active", layout.unit)) if is_unit else None,
+        workers=_NGINX_WORKERS if layout.server == "nginx" else None,
     )
+
+
+def _binding_errors(job: Job) -> Iterator[str]:
+    """A standby lacks the virtual IPs. Any other address would keep nginx from starting there."""
+    for each in configured_primitives(job):
+        with suppress(ValueError):
+            address = ip_interface(parameter_of(each, "ip") or parameter_of(each, "ipv6addr")).ip
+            yield f"bind() to [{address}]" if ":" in str(address) else f"bind() to {address}"
 
 
 def _reload(job: Job, layout: Layout, command: RunProgram, *, is_unit: bool) -> RunProgram:
