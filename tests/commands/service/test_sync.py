@@ -400,3 +400,9 @@ def test_returning_node_needs_its_disk_and_remembers_its_conflict(cluster: Folde
     cluster.catch_up("c")
     assert cluster.sync("c").plans["c"].planned.conflicts.first == (f"/{PAGE}",)
     assert texts(cluster, PAGE) == ["synced", "synced", "own"]
+
+
+def test_older_edit_of_a_synced_file_is_a_conflict(cluster: FolderCluster) -> None:
+    os.utime(cluster.nodes["b"].write(PAGE, "b"), (0, 0))
+    cluster.nodes["a"].write(PAGE, "a")
+    assert cluster.sync("a").plans["b"].planned.conflicts.count == 1
