@@ -78,7 +78,6 @@ NOT_INSTALLED = {
     "apache2": "",
     "controld": "",
     "redis-server": "",
-    "nginx": "",
     "memcached": "",
     "haproxy": "",
     "booth-site": '<parameter name="config"/>',

@@ -5,6 +5,7 @@ import shlex
 from pathlib import Path
 
 import pytest
+from tests.commands.examples.example_cluster import NOT_INSTALLED
 from tests.commands.nodes_in_memory import MemoryPeers
 from tests.commands.service.hosts_with_servers import RUNNING
 from tests.commands.service.test_add import NODES, WEB, Cluster
@@ -118,8 +119,9 @@ def test_scan_that_hangs_costs_only_the_comparison(cluster, monkeypatch):
 
 
 @pytest.fixture
-def nginx(tmp_path: Path) -> Cluster:
+def nginx(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Cluster:
     """It runs on node1 as a unit, and its configuration has changed there."""
+    monkeypatch.setitem(NOT_INSTALLED, "nginx", "")
     cluster = Cluster(tmp_path)
     for name in NODES:
         system = cluster.system(name)
