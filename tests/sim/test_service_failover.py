@@ -111,6 +111,19 @@ def test_service_stays_if_a_move_would_not_help(script, layout):
     assert (path(result), result.downtime_ms) == ("", result.downtime_without_ms)
 
 
+def test_service_waits_for_the_database_that_it_needs_and_for_its_own_recovery():
+    story, layout = "database all 0 20", {**COLD, "has_database": True}
+    result = play(story, **layout)
+    assert (path(result), result.downtime_ms) == ("", result.downtime_without_ms)
+    assert path(play(story, **layout, names_database=False, beyond=Rule))
+
+
+@pytest.mark.long
+def test_service_moves_for_its_own_fault_once_the_database_is_back():
+    (move,) = play("database all 0 20, backend node1 5 60", **COLD, has_database=True).moves
+    assert 35_000 <= move.at_ms < 40_000
+
+
 def test_trial_of_a_cold_standby_is_taken_back():
     assert path(play("backend node1 0 10, backend node2 3 40", **COLD)) == "node2 node1"
 

@@ -22,6 +22,7 @@ _REASONS = {
     Reason.UNMANAGED: "It is unmanaged or in maintenance, so the cluster does not move it.",
     Reason.UNOBSERVED: "The API service of {holder} reports no observations. If it is down, "
     "nothing moves; if it is of an earlier release, it decides by itself.",
+    Reason.NEEDS_DOWN: "It stays, because it needs {needs}, which is down or has just come back.",
     Reason.TOO_EARLY: "The cluster moves it if this lasts and another node may do better.",
     Reason.NO_BETTER_NODE: "It stays until another node could serve the clients.",
     Reason.BACKING_OFF: "Moving it has not helped. The cluster tries again after a pause.",
@@ -56,6 +57,7 @@ def action_text(decision: Decision) -> str:
     """Return what the cluster does about a trouble, and why."""
     action = _REASONS[decision.reason].format(
         holder=decision.holder,
+        needs=" and ".join(decision.needs),
         targets=" or ".join(decision.targets),
         moves="is moving" if decision.state is State.MOVING else "wants to move",
     )

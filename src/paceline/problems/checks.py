@@ -34,6 +34,7 @@ from paceline.model.service.observation import Outcome
 from paceline.model.service.services import Service
 from paceline.problems.known import Known
 from paceline.problems.moves import is_managed, what_follows
+from paceline.problems.needs import blame_needs
 from paceline.problems.network import dead_interfaces_towards, network_remedy
 from paceline.problems.readiness import remedies_after_failure
 from paceline.services.checks.configured import (
@@ -46,6 +47,7 @@ from paceline.services.databases import database_in, find_database
 from paceline.services.failover.marks import FAILED_MARKS, marks_of
 from paceline.services.readiness import find_obstacles
 from paceline.services.records import read_services
+from paceline.services.survey import find_down_needs
 
 DISAGREEMENT_MS_MIN = 10_000
 """After an outage the nodes see the recovery one after another. That is no disagreement."""
@@ -169,6 +171,8 @@ def _failed(
                 Remedy(text=f"When the work is done, end the site's maintenance on {place}"),
             ),
         )
+    if lacking := find_down_needs(known.snapshot, name):
+        return blame_needs(known, found, lacking)
     causes = [
         *dead_interfaces_towards(known, parse_target(check.url).host, nodes),
         *_find_halting(known, name),

@@ -68,7 +68,7 @@ def _explained_elsewhere(known: Known, main: str, node: str) -> tuple[str, ...]:
     """Return the obstacles that have a problem of their own, with better advice than a restart."""
     decision = find_decision(known.snapshot.status.decisions, main)
     condition = decision.condition if decision and decision.holder == node else None
-    if condition in (Condition.OVERLOADED, Condition.MAINTENANCE):
+    if condition in (Condition.OVERLOADED, Condition.MAINTENANCE) or (decision and decision.needs):
         return CERTIFICATE_EXPIRED, SERVER_SILENT
     return (CERTIFICATE_EXPIRED,)
 

@@ -11,6 +11,7 @@ from paceline.model.service.decision import (
     Condition,
     Decision,
     State,
+    decision_json,
 )
 from paceline.model.service.observation import (
     AT_SERVICE,
@@ -118,16 +119,14 @@ class ServiceWatch:
         )
         self.observer.plan(evidence, attention, now_ms)
         self.ask_ms, self.look_ms = now_ms, now_ms + self._tick_ms(now_ms)
+        observation = self._choose_observation(evidence, condition, now_ms)
         values = {
-            OBSERVATION_PREFIX: self._choose_observation(evidence, condition, now_ms),
-            RESULT_PREFIX: result,
-            DECISION_PREFIX: self._verdict.decision if self._verdict else None,
+            OBSERVATION_PREFIX: msgspec.json.encode(observation).decode(),
+            RESULT_PREFIX: msgspec.json.encode(result).decode() if result else None,
+            DECISION_PREFIX: decision_json(self._verdict.decision) if self._verdict else None,
         }
         return Wanted(
-            attributes={
-                prefix + self.watched.resource: msgspec.json.encode(each).decode() if each else None
-                for prefix, each in values.items()
-            },
+            attributes={prefix + self.watched.resource: each for prefix, each in values.items()},
             marks=marks,
             silent=sorted(self._inbox.silent) if self._verdict else [],
             dead_addresses=self._find_dead_addresses(evidence),

@@ -18,10 +18,11 @@ from paceline.model.serving import CHANGING_TASKS, serving_in
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import NodeKind, NodeStatus, OperationOutcome
 from paceline.services.checks.configured import read_checked
-from paceline.services.checks.results import results_of
+from paceline.services.checks.results import results_of, verdict_of
 from paceline.services.databases import Database, database_in, outlasts_restart, read_databases
 from paceline.services.failover.handover import Failures
 from paceline.services.failover.rule import find_failover_rules
+from paceline.services.needs import Need, read_needs
 from paceline.services.readiness import find_avoided, find_obstacles
 from paceline.services.records import read_services
 
@@ -39,13 +40,15 @@ class Watched:
     is_promotable: bool
     is_warm: bool
     may_move: bool
+    needs: tuple[Need, ...] = ()
 
 
 def read_watched(configuration: Configuration) -> list[Watched]:
     """Return the resources with a check that runs, or with the rule that lets marks move them."""
     checked = {each.check.resource: each for each in read_checked(configuration)}
     rules = find_failover_rules(configuration)
-    services = {each.resources[0]: each for each in read_services(configuration).values()}
+    by_name = read_services(configuration)
+    services = {each.resources[0]: each for each in by_name.values()}
     resources = {str(each.id): each for each in with_inner(configuration.resources)}
     found = []
     for name in sorted(resources.keys() & {*checked, *rules}):
@@ -63,6 +66,7 @@ def read_watched(configuration: Configuration) -> list[Watched]:
             ),
             is_warm=bool(service and service.is_warm),
             may_move=name in rules,
+            needs=read_needs(configuration, by_name, service.name) if service else (),
         )
         found.append(watched)
     return found
@@ -98,6 +102,8 @@ class Standing:
     decision: Decision | None
     database: Database | None = None
     failures: Mapping[str, Failures] = field(default_factory=dict)
+    down_needs: tuple[str, ...] = ()
+    """The services that it needs and that are down."""
 
     @property
     def holder(self) -> str:
@@ -152,6 +158,7 @@ class Survey:
             routes={each.node: each.has_default_route for each in examined},
             results=tuple(results_of(status, watched.checks[0])) if watched.checks else (),
             decision=find_decision(status.decisions, name),
+            down_needs=tuple(x.name for x in watched.needs if self.why_down(x)),
         )
         if (database := self._databases.get(name)) is None:
             return standing
@@ -161,6 +168,14 @@ class Survey:
             database=database,
             failures={each.name: _read_failures(each, database) for each in self._members},
         )
+
+    def why_down(self, need: Need) -> str:
+        """Return a clause that says how a needed service is down; "" if it is up."""
+        if not all(self._serving.get(each) for each in need.parts):
+            return "is not running"
+        results = [each for each in self._snapshot.status.checks if each.resource == need.resource]
+        verdict = verdict_of(results)
+        return "does not answer" if verdict and verdict.is_outage else ""
 
     def _has_address(self, database: Database) -> bool:
         """A database's virtual IP is no part of its clone, and can be stopped by itself."""
@@ -183,6 +198,16 @@ class Survey:
             {base_name(each.id) for each in work.primitives() if not each.is_managed},
             {each.name for each in work.nodes if each.in_maintenance},
         )
+
+
+def find_down_needs(snapshot: Snapshot, resource: str) -> dict[Need, str]:
+    """Return what the service with this main resource needs and lacks, each with `why_down`."""
+    services = read_services(snapshot.configuration)
+    names = [each.name for each in services.values() if each.resources[0] == resource]
+    if not names or not (needs := read_needs(snapshot.configuration, services, names[0])):
+        return {}
+    survey = Survey(snapshot)
+    return {each: why for each in needs if (why := survey.why_down(each))}
 
 
 def _read_failures(node: NodeStatus, database: Database) -> Failures:

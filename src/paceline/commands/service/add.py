@@ -13,7 +13,7 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.waiting import check_wait
 from paceline.commands.service.addresses import with_interfaces
-from paceline.commands.service.answers import NODES, declaration, read_answers
+from paceline.commands.service.answers import NEEDS, NONE, all_options, declaration, read_answers
 from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import (
     BUILT_IN,
@@ -24,6 +24,7 @@ from paceline.commands.service.kinds import (
     why_unavailable,
 )
 from paceline.commands.service.lookup import make_job
+from paceline.commands.service.needs import check_needs, check_needs_run, order_changes
 from paceline.commands.service.parts import render
 from paceline.commands.service.plugins import Kinds
 from paceline.commands.service.preflight import check_nodes
@@ -63,6 +64,8 @@ def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
     check_wait(request, ports)
     job = _make_job(recipe, request, ports)
     if not job.is_configured:
+        check_needs(job)
+        check_needs_run(request, ports, job.answers[NEEDS.name].split(","), job.name)
         job = with_interfaces(job, addresses_in(job.answers))
     plan = recipe.plan(job)
     found: Found = {}
@@ -95,7 +98,7 @@ def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
 def _make_job(recipe: Recipe, request: Request, ports: Ports) -> Job:
     if len(request.arguments) > 1:
         raise UsageError()
-    root, nodes, options = read_cib(ports), cluster_names(ports), (*recipe.options, NODES)
+    root, nodes, options = read_cib(ports), cluster_names(ports), all_options(recipe)
     configuration = read_configuration(root)
     name = request.arguments[0] if request.arguments else ""
     answers = None
@@ -124,12 +127,12 @@ def _make_job(recipe: Recipe, request: Request, ports: Ports) -> Job:
 def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
     """Refuse to repeat `add` with other options: they would be ignored."""
     differences = [f"kind {service.kind}"] * (service.kind != recipe.kind)
-    for option in (*recipe.options, NODES):
+    for option in all_options(recipe):
         given, saved = request.value(option.name), service.answers.get(option.name, "")
         if (
             option.is_saved
             and given is not None
-            and {"": "yes", "no": ""}.get(given, given) != saved
+            and {"": "yes", "no": "", NONE: ""}.get(given, given) != saved
         ):
             differences.append(f"--{option.name} {saved}" if saved else f"no --{option.name}")
     if differences:
@@ -142,17 +145,18 @@ def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
 
 
 def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
-    hosts = check_nodes(job, plan)
+    check_nodes(job, plan)
     job.request.findings.stop_if_errors()
     commands = (
         *render(*plan.parts),
+        *order_changes(job, plan),
         *bans(job, plan),
         *group_settings(job, plan),
         *failover(job, plan),
         record(recipe, job, plan, planned_check(plan)),
     )
     plan.check_result(job.steps.check_configure(commands))
-    found = agree_on_units(job, hosts)
+    found = agree_on_units(job, dict.fromkeys(job.nodes, (*plan.units, *plan.timers)))
     offer_ports(job, plan)
     # What can fail comes first: until its units are stopped, the old service is still up.
     prepare_nodes(job, plan)
@@ -185,7 +189,7 @@ def _undo(
 
 
 def _command(recipe: Recipe) -> Command:
-    options = (*recipe.options, NODES)
+    options = all_options(recipe)
     refused = refused_options(recipe)  # Declared to say why not.
     described = (
         f"--{each.name}: {each.help}{f' (default: {each.default})' if each.default else ''}."

@@ -10,6 +10,7 @@ from paceline.commands.request.contract import Request
 from paceline.commands.request.questions import ask_value, ask_yes_no
 from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe, addresses_in
 from paceline.model.errors import refusal
+from paceline.model.service import services
 
 PORT_MAX = 65_535
 NONE = "none"
@@ -20,6 +21,24 @@ NODES = Option(
     is_advanced=True,
     help="Nodes that may run the service, separated by commas (default: all)",
 )
+NEEDS = Option(
+    name=services.NEEDS,
+    label="Services that it needs",
+    help="Services that must run before it starts, such as its database, separated by commas",
+    type=OptionType.NAMES,
+)
+_LISTS = (OptionType.ADDRESSES, OptionType.NAMES)
+"""`none` empties them."""
+
+
+def all_options(recipe: Recipe) -> tuple[Option, ...]:
+    """Return a recipe's options, and those that every kind has."""
+    return (*recipe.options, NEEDS, NODES)
+
+
+def changeable_of(recipe: Recipe) -> tuple[str, ...]:
+    """Return the names of the options that `service update` can change."""
+    return (*recipe.changeable, NEEDS.name)
 
 
 def declaration(option: Option) -> str:
@@ -46,7 +65,7 @@ def read_answers(
             answers[name] = "yes"
         elif option.type is OptionType.SWITCH and request.has(name):
             answers[name] = "yes" * ask_yes_no(request, name, "", default=False)
-        elif option.type is OptionType.ADDRESSES and request.value(name) == NONE:
+        elif option.type in _LISTS and request.value(name) == NONE:
             answers[name] = ""
         elif request.has(name) or (option.is_required and name not in saved):
             check = partial(find_problem, option, nodes)
@@ -96,6 +115,10 @@ def find_problem(option: Option, nodes: Sequence[str], value: str) -> str:
         return _find_address_problem(value)
     if option.type is OptionType.ADDRESSES:
         return next(filter(None, map(_find_address_problem, value.split(","))), "")
+    if option.type is OptionType.NAMES:
+        names = value.split(",")
+        is_list = all(names) and len({*names}) == len(names)
+        return "" if is_list else f"'{value}' is not a list of different names, such as a,b"
     if option.type is OptionType.PORT:
         is_number = value.isascii() and value.isdecimal() and len(value) <= len(str(PORT_MAX))
         is_port = is_number and 0 < int(value) <= PORT_MAX

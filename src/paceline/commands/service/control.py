@@ -16,6 +16,7 @@ from paceline.commands.request.temporary_change import Naming, Temporary, tempor
 from paceline.commands.service.kinds import find_recipe
 from paceline.commands.service.lookup import find_job, unknown_service
 from paceline.commands.service.marks import clear_mark, read_marks
+from paceline.commands.service.needs import check_needs_run, find_needing
 from paceline.commands.service.state import retry_failed_starts
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.display.status.view import StatusView, find_resources, primitives
@@ -38,6 +39,7 @@ def start(request: Request, ports: Ports) -> Outcome:
     """Enable all resources of a service, and wait until they run."""
     service = _find(request, ports)
     check_managed(request, ports, service)
+    check_needs_run(request, ports, service.needs, service.name)
     retry_failed_starts(Steps(request, ports), ports, service.resources)
     return _run(request, ports, service, "resource", "enable", *service.resources, "--wait")
 
@@ -46,6 +48,10 @@ def stop(request: Request, ports: Ports) -> Outcome:
     """Disable all resources of a service, and wait until they have stopped."""
     service = _find(request, ports)
     check_managed(request, ports, service)
+    view = view_of_snapshot(ports.cib.read(), ports.now_ms())
+    for each in (x for x in find_needing(ports, service.name) if serving_nodes(view, x.resources)):
+        message = f"service '{each.name}' needs '{service.name}', and keeps running without it"
+        request.findings.warn("service-needed", message)
     return _run(request, ports, service, "resource", "disable", *service.resources, "--wait")
 
 
@@ -55,6 +61,7 @@ def restart(request: Request, ports: Ports) -> Outcome:
     A service without either is held there by a temporary constraint.
     """
     service = _find(request, ports)
+    check_needs_run(request, ports, service.needs, service.name)
     if (recipe := find_recipe(service.kind)) and recipe.restart:
         if request.is_forced:
             raise UsageError(f"--force is not supported for a {service.kind} service")
@@ -151,6 +158,7 @@ def move(request: Request, ports: Ports) -> Outcome:
     if is_disabled(view, main):
         advice = f"  To start it: {request.program} service start {service.name}"
         raise refusal("service-not-running", f"'{service.name}' is stopped", advice=advice)
+    check_needs_run(request, ports, () if service.is_warm else service.needs, service.name)
     if service.is_warm:
         standbys = {*serving_nodes(view, service.resources[-1:])} - {*serving_nodes(view, (main,))}
         _check_answers(request, ports, service, target or sorted(standbys))

@@ -37,6 +37,8 @@ class Resource:
     meta: Mapping[str, str] = field(default_factory=dict)
     group: str = ""
     clone: Clone | None = None
+    is_own_unit: bool = False
+    """Its unit is one of the plan's files, so it does not exist yet when the plan is checked."""
 
     def __post_init__(self) -> None:
         """Raise ValueError for a resource that cannot be created."""
@@ -146,6 +148,7 @@ def _create(resource: Resource) -> Iterator[Words]:
         *operation_words(resource.operations),
         *meta,
         *(("group", resource.group) if resource.group else ()),
+        *(("--force",) if resource.is_own_unit else ()),
     )
     if clone is None:
         yield words

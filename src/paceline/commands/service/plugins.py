@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, TypeVar
 
 from paceline.commands.request.options import EVERYWHERE, Takes, options_by_name
-from paceline.commands.service.answers import NODES, declaration
+from paceline.commands.service.answers import NEEDS, NODES, declaration
 from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe
 from paceline.model.errors import InvalidRequestError, PacelineError, refusal
 
@@ -29,7 +29,7 @@ FOLDER = "/usr/local/lib/paceline/recipes"
 _NAME = re.compile(r"[a-z][a-z0-9-]{1,31}")
 _NAME_RULE = "2 to 32 lowercase letters, digits and dashes, beginning with a letter"
 _RESERVED = EVERYWHERE | {
-    NODES.name, "take-over", "open-ports", "wait", "dry-run", "check", "force", "json",
+    NEEDS.name, NODES.name, "take-over", "open-ports", "wait", "dry-run", "check", "force", "json",
     "output-format", "request-timeout",
 }  # fmt: skip
 """The options of `service add` and `update` themselves."""
@@ -180,7 +180,7 @@ def _check_declaration(recipe: Recipe, others: Sequence[Recipe]) -> None:
             raise _UnusableError(f"its option --{option.name} {problem}")
     if not isinstance(recipe.help, str):
         raise _UnusableError("its help is not text")
-    if unknown := sorted({*recipe.changeable} - {*names, NODES.name}):
+    if unknown := sorted({*recipe.changeable} - {*names, NEEDS.name, NODES.name}):
         raise _UnusableError(f"'changeable' names --{unknown[0]}, which is not one of its options")
     own = _update_options(recipe)
     for other in others:  # `service update` is one command for all kinds.

@@ -46,6 +46,7 @@ def prepare_nodes(job: Job, plan: Plan) -> None:
 
 def disable_units(job: Job, plan: Plan, *, stops: bool = False) -> None:
     """Keep the units from starting at boot. `stops` is only for nodes outside the cluster."""
-    for node, host in job.inspect(InspectHost(units=plan.units)).items() if plan.units else ():
+    wanted = InspectHost(units=(*plan.units, *plan.timers))
+    for node, host in job.inspect(wanted).items() if wanted.units else ():
         if units := [n for n, x in host.units.items() if x.is_enabled or (stops and x.is_active)]:
             disable(job, node, units, stops=stops)

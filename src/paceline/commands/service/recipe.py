@@ -44,6 +44,8 @@ class OptionType(StrEnum):
     """An IP address with an optional prefix length."""
     ADDRESSES = "addresses"
     """Several of those, separated by commas."""
+    NAMES = "names"
+    """Names, separated by commas. The recipe checks them."""
     PATH = "path"
     PORT = "port"
     NODE = "node"
@@ -214,9 +216,13 @@ class Plan:
     """Further ports that clients may use. A standby's firewall is examined for them too."""
     programs: tuple[str, ...] = ()
     units: tuple[str, ...] = ()
+    timers: tuple[str, ...] = ()
+    """They are taken over like `units`. One that runs on a standby does not make it unready."""
     files: tuple[OwnFile, ...] = ()
     synced: SyncedFiles = field(default_factory=SyncedFiles)
     """By the configuration of the job's first node."""
+    obsolete_files: tuple[str, ...] = ()
+    """Paths that `service update` removes from all nodes, once it has changed the resources."""
     changes: tuple[tuple[str, HostChange], ...] = ()
     prepare: Callable[[], None] | None = None
     finish: Callable[[], None] | None = None

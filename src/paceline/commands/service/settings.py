@@ -10,7 +10,7 @@ from paceline.cib.tree import has_id
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import view_of_snapshot
-from paceline.commands.service.answers import NODES
+from paceline.commands.service.answers import all_options
 from paceline.commands.service.parts import Words, pairs, resources_in
 from paceline.commands.service.recipe import Check, Job, Plan, Recipe, addresses_in, ban, ban_id
 from paceline.display.services import serving_nodes
@@ -83,7 +83,7 @@ def _is_group(job: Job, plan: Plan) -> bool:
 
 def record(recipe: Recipe, job: Job, plan: Plan, of_checks: Mapping[str, str]) -> Words:
     """Return the command that records the service, and sets these attributes of its checks."""
-    names = (each.name for each in (*recipe.options, NODES) if each.is_saved)
+    names = (each.name for each in all_options(recipe) if each.is_saved)
     answers = {name: plan.detected.get(name, job.answers[name]) for name in names}
     answers[WARM] = "yes" if plan.move.is_warm else ""
     service = Service(name=job.name, kind=recipe.kind, resources=plan.resources, answers=answers)

@@ -30,7 +30,9 @@ def without_comments(text: str) -> str:
 def mount_points(job: Job) -> list[str]:
     """Return the folders that the cluster mounts. A standby does not have what is in them."""
     mounts = (x for x in configured_primitives(job) if x.agent.agent_type == "Filesystem")
-    return [folder for each in mounts if (folder := parameter_of(each, "directory").rstrip("/"))]
+    folders = [parameter_of(each, "directory") for each in mounts]
+    folders += () if job.is_configured else (job.answers["directory"],)
+    return [folder for each in folders if (folder := each.rstrip("/"))]
 
 
 def _on_own_disk(job: Job, paths: Iterable[str]) -> tuple[str, ...]:

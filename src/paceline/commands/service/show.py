@@ -17,7 +17,7 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import cluster_of
-from paceline.commands.service.answers import NODES
+from paceline.commands.service.answers import all_options, changeable_of
 from paceline.commands.service.kinds import find_recipe, installed_kinds, why_unavailable
 from paceline.commands.service.lookup import make_job, unknown_service
 from paceline.display.checks import caveat_text, check_state, check_text
@@ -45,6 +45,7 @@ from paceline.model.values.json import Json
 from paceline.services.checks.configured import read_all_checks
 from paceline.services.checks.results import results_of, verdict_of
 from paceline.services.records import present_answers, read_services
+from paceline.services.survey import find_down_needs
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -59,6 +60,8 @@ class Shown:
     checks: tuple[ServiceCheck, ...]
     results: Sequence[CheckResult]
     decision: Decision | None
+    lacking: tuple[str, ...] = ()
+    """A sentence for each service that it needs and that is down."""
     failover: Failover | None = None
     takeover: Takeover | None = None
     """Set if its addresses are stateless."""
@@ -85,7 +88,9 @@ class Shown:
     def notes(self) -> list[str]:
         """What the cluster does about a trouble, and what a passing check does not prove."""
         valid = [each for each in self.checks if not each.fault]
-        texts = decision_text(self.decision), caveat_text(valid, verdict_of(self.results))
+        is_said = self.lacking and self.decision and self.decision.needs
+        decided = "It stays where it is." if is_said else decision_text(self.decision)
+        texts = *self.lacking, decided, caveat_text(valid, verdict_of(self.results))
         return [each for each in texts if each]
 
 
@@ -123,7 +128,9 @@ def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict
         main, nodes = service.resources[0], serving_nodes(view, service.resources)
         own = (each for each in configured if each.id in service.resources)
         check = next((each for each in checks.get(main, ()) if not each.fault), None)
+        lacking = find_down_needs(cluster, main) if service.needs else {}
         found[name] = Shown(
+            lacking=tuple(f"It needs {need.name}, which {why}." for need, why in lacking.items()),
             service=replace(service, answers=present_answers(configuration, service)),
             state="running" if nodes else "disabled" if is_disabled(view, main) else "down",
             nodes=nodes,
@@ -309,9 +316,9 @@ def list_kinds(request: Request, _ports: Ports) -> Outcome:
             "help": each.help,
             "options": [
                 {**asdict(one), "label": one.label or one.name.replace("-", " ").capitalize()}
-                for one in (*each.options, NODES)
+                for one in all_options(each)
             ],
-            "changeable": list(each.changeable),
+            "changeable": list(changeable_of(each)),
         }
         for each in installed.recipes.values()
     ]

@@ -7,7 +7,7 @@ from posixpath import basename
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.ports.host_calls import HostInspected, RunProgram, UnitState
+from paceline.ports.host_calls import InspectHost, RunProgram, UnitState
 
 _FOLDER = "/etc/systemd/system"
 _LIST_LINKS = ("find", _FOLDER, "-maxdepth", "1", "-lname", "*/*", "-printf", r"%f %l\n")
@@ -16,11 +16,16 @@ Found = Mapping[str, Mapping[str, UnitState]]
 """By node: the units that were enabled or running."""
 
 
-def agree_on_units(job: Job, hosts: Mapping[str, HostInspected]) -> Found:
-    """Return the units to disable and stop. Raises InvalidRequestError without consent."""
+def agree_on_units(job: Job, wanted: Mapping[str, Sequence[str]]) -> Found:
+    """Return which of each node's units to disable and stop.
+
+    Raises InvalidRequestError without consent.
+    """
     found = {
         node: units
-        for node, host in hosts.items()
+        for node, names in wanted.items()
+        if names
+        for host in job.on(node).inspect(InspectHost(units=tuple(names))).values()
         if (units := {n: u for n, u in host.units.items() if u.is_enabled or u.is_active})
     }
     if not found:

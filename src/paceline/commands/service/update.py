@@ -22,7 +22,16 @@ from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.waiting import check_wait
 from paceline.commands.service.addresses import find_network_problem, with_interfaces
-from paceline.commands.service.answers import NODES, declaration, plan_recorded, read_answers
+from paceline.commands.service.answers import (
+    NEEDS,
+    NODES,
+    all_options,
+    changeable_of,
+    declaration,
+    plan_recorded,
+    read_answers,
+)
+from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.control import check_managed
 from paceline.commands.service.differences import has_same_structure, resource_changes
 from paceline.commands.service.examining import for_one_node
@@ -34,6 +43,7 @@ from paceline.commands.service.kinds import (
     installed_kinds,
 )
 from paceline.commands.service.lookup import configured_primitives, find_job, make_job
+from paceline.commands.service.needs import check_needs, check_needs_run, order_changes
 from paceline.commands.service.parts import Words
 from paceline.commands.service.plugins import Kinds
 from paceline.commands.service.preflight import check_nodes, check_unused_ports
@@ -73,8 +83,9 @@ def update(request: Request, ports: Ports) -> Outcome:
     before, service = find_job(request, ports, request.arguments[0])
     recipe = _find_recipe(request, service)
     check_managed(request, ports, service)
-    answers = read_answers(request, (*recipe.options, NODES), cluster_names(ports), before.answers)
+    answers = read_answers(request, all_options(recipe), cluster_names(ports), before.answers)
     job = make_job(request, ports, service.name, answers, is_configured=True)
+    _check_needs(job, service)
     had = {each.partition("/")[0] for each in addresses_in(before.answers)}
     job = with_interfaces(job, [x for x in addresses_in(answers) if x.partition("/")[0] not in had])
     recorded = make_job(request, ports, service.name, service.answers, is_configured=True)
@@ -84,16 +95,19 @@ def update(request: Request, ports: Ports) -> Outcome:
         plan = replace(plan, resources=service.resources)
     is_port_new = answers.get("port", "") != before.answers["port"]
     added = _check_changes(job, plan, before, is_port_new=is_port_new)
+    adjusting = plan.adjust() if plan.adjust else ()
     commands = (
-        *(plan.adjust() if plan.adjust else ()),
+        *adjusting,
         *_resource_changes(job, old, plan),
+        *order_changes(job, plan, service, adjusting),
         *(bans(job, plan) if request.has("nodes") or plan.resources != service.resources else ()),
         *(failover(job, plan) if not had or (plan.check and not old.check) else ()),
         record(recipe, job, plan, _change_checks(job, plan, old, before, recorded)),
     )
     plan.check_result(job.steps.check_configure(commands))
-    found = (
-        agree_on_units(job, job.on(*added).inspect(InspectHost(units=plan.units))) if added else {}
+    timers = tuple(each for each in plan.timers if each not in old.timers)
+    found = agree_on_units(
+        job, {node: (*plan.units, *plan.timers) if node in added else timers for node in job.nodes}
     )
     _apply(job, plan, commands, found, offers_ports=is_port_new or bool(added))
     if job.steps.is_dry_run:
@@ -105,13 +119,21 @@ def _find_recipe(request: Request, service: Service) -> Recipe:
     recipe = get_recipe(service.kind)
     check_options(recipe, request)
     for name in _changed_options(request):
-        if name not in recipe.changeable or name in recipe.fixed_options(service.answers):
+        if name not in changeable_of(recipe) or name in recipe.fixed_options(service.answers):
             raise refusal(
                 "not-changeable",
                 f"--{name} of service '{service.name}' cannot be changed",
                 advice=_ADD_AGAIN,
             )
     return recipe
+
+
+def _check_needs(job: Job, service: Service) -> None:
+    """Most changes restart or move the service, which a needed service that is down would block."""
+    check_needs(job)
+    view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
+    if {*_changed_options(job.request)} - {NEEDS.name} and serving_nodes(view, service.resources):
+        check_needs_run(job.request, job.ports, job.answers[NEEDS.name].split(","), job.name)
 
 
 def _changed_options(request: Request) -> list[str]:
@@ -223,6 +245,9 @@ def _apply(
 def _finish(job: Job, plan: Plan, *, is_port_new: bool) -> Iterator[str]:
     """Wait until the service serves clients again, and yield lines about it."""
     ports, main = job.ports, plan.resources[0]
+    if plan.obsolete_files:
+        job.steps.run("status", "wait", "10min")  # A unit needs its file until it has stopped.
+        remove_files(job, plan.obsolete_files)
     if is_disabled(view_of_snapshot(ports.cib.read(), ports.now_ms()), main):
         yield f"Service '{job.name}' was updated. It stays stopped."
         return
@@ -249,7 +274,7 @@ def _command(recipes: Iterable[Recipe]) -> Command:
     own = (x for each in recipes for x in each.options if x.name in each.changeable)
     options: dict[str, str] = {}
     first = (declaration(ADDRESS), declaration(MORE_ADDRESSES), "port=<port>", declaration(NODES))
-    for declared in (*first, *map(declaration, own)):
+    for declared in (*first, declaration(NEEDS), *map(declaration, own)):
         options.setdefault(option_name(declared), declared)
     return Command(
         words="service update",
@@ -258,10 +283,11 @@ def _command(recipes: Iterable[Recipe]) -> Command:
         right=Right.EVERYTHING,
         arguments="<name>",
         options=(*options.values(), *_COMMON),
-        help="Change the addresses, port, nodes, replication or end-to-end check of a service.",
+        help="Change the addresses, port, nodes, check or other options of a service.",
         details="All that depends on the change follows in the same step, such as the checks and "
         "the address that a database's standbys connect to. --more-addresses replaces the list of "
-        "further addresses; 'none' removes them. Before --port, change the server's own "
+        "further addresses, and --needs and --timer replace theirs; 'none' empties a list. "
+        "Before --port, change the server's own "
         "configuration on all nodes; --force goes on if the port is not found there, or if the "
         "URL of --check fails now. "
         "The other options are as for 'service add'. A database takes them without a restart. "

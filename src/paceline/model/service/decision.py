@@ -8,7 +8,8 @@ from collections.abc import Iterable
 from contextlib import suppress
 from enum import StrEnum
 
-from msgspec import Struct
+from msgspec import Struct, json
+from msgspec.structs import replace
 
 from paceline.model.values.stored_json import parse_stored
 
@@ -69,6 +70,8 @@ class Reason(StrEnum):
     UNMANAGED = "unmanaged"
     UNOBSERVED = "unobserved"
     """The active node publishes no observations: its API service is down, or is older."""
+    NEEDS_DOWN = "needs-down"
+    """A service that it needs is down, or has just come back. That explains a failing server."""
     TOO_EARLY = "too-early"
     NO_BETTER_NODE = "no-better-node"
     BACKING_OFF = "backing-off"
@@ -123,6 +126,17 @@ class Decision(Struct, frozen=True, kw_only=True, omit_defaults=True):
     trouble: Condition | None = None
     tried: tuple[str, ...] = ()
     rounds: int = 0
+    needs: tuple[str, ...] = ()
+    """The services that `NEEDS_DOWN` is about; empty with any other reason."""
+
+
+def decision_json(decision: Decision) -> str:
+    """Return a decision as it is published.
+
+    A node cannot read one with a reason that it does not know. So `needs` stands for its reason.
+    """
+    known = replace(decision, reason=Reason.TOO_EARLY) if decision.needs else decision
+    return json.encode(known).decode()
 
 
 def decisions_in(attributes: Iterable[tuple[str, str]]) -> list[Decision]:
@@ -131,7 +145,8 @@ def decisions_in(attributes: Iterable[tuple[str, str]]) -> list[Decision]:
     for name, value in attributes:
         if name.startswith(DECISION_PREFIX):
             with suppress(ValueError):
-                found.append(parse_stored(value, Decision))
+                read = parse_stored(value, Decision)
+                found.append(replace(read, reason=Reason.NEEDS_DOWN) if read.needs else read)
     return found
 
 

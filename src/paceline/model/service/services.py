@@ -5,6 +5,8 @@ from dataclasses import dataclass
 
 WARM = "warm"
 """The answer that records a warm move policy, for every kind."""
+NEEDS = "needs"
+"""The answer that names the services that it needs, for every kind."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -20,3 +22,8 @@ class Service:
     def is_warm(self) -> bool:
         """Its last resource is a server that runs on all nodes, so only the addresses move."""
         return bool(self.answers.get(WARM))
+
+    @property
+    def needs(self) -> tuple[str, ...]:
+        """The names of the services that it needs."""
+        return tuple(filter(None, self.answers.get(NEEDS, "").split(",")))

@@ -60,6 +60,7 @@ def forgive(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
     failures = {}
     # A preference for a node draws the service there as soon as its mark is gone.
     must_stay = memory.stay.condition in (Condition.OVERLOADED, Condition.MAINTENANCE)
+    must_stay = must_stay or bool(memory.lack.needs)
     # A fault that can be seen keeps the service away for as long as it lasts, and no longer.
     excused = {node for node in evidence.standbys if evidence.lost_addresses(node)}
     for node, failure in memory.failures.items():

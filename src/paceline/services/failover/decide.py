@@ -37,6 +37,7 @@ from paceline.services.failover.memory import (
     HARMLESS_FACTOR,
     SETTLED_MS,
     Failure,
+    Lack,
     Memory,
     Move,
     Search,
@@ -80,6 +81,7 @@ def recall(evidence: Evidence, last: Decision | None, now_ms: int) -> Memory:
         stay = replace(stay, had_route=last.had_route, has_served=last.has_served)
     return Memory(
         stay=stay,
+        lack=Lack(needs=last.needs if last else ()),
         search=search,
         move=move,
         failures={x: Failure(left_ms=now_ms) for x, mark in marks.items() if mark in FAILED_MARKS},
@@ -89,6 +91,7 @@ def recall(evidence: Evidence, last: Decision | None, now_ms: int) -> Memory:
 
 def decide(memory: Memory, evidence: Evidence, *, node: str, now_ms: int) -> Verdict:
     """Return what is to happen to a service now. `node` is the one that decides."""
+    memory = replace(memory, lack=memory.lack.follow(evidence.standing.down_needs, now_ms))
     memory = _follow_move(memory, evidence, now_ms)
     if (move := memory.move) and move.decision.state is State.MOVING:
         decision = move.decision
@@ -226,7 +229,10 @@ def _weigh(
         if node != source
     }
     targets: tuple[str, ...] = ()
-    reason = _find_veto(evidence, source) or policy_for(evidence).objection(memory, finding)
+    # The network's troubles have no failing checks: they are not explained by a needed service.
+    needs = memory.lack.needs if finding.failing else ()
+    reason = Reason.NEEDS_DOWN if needs else _find_veto(evidence, source)
+    reason = reason or policy_for(evidence).objection(memory, finding)
     if reason is None:
         search, targets, reason = _find_targets(memory, finding, prospects, now_ms)
         memory = replace(memory, search=search)
@@ -239,6 +245,7 @@ def _weigh(
         holder=source,
         prospects=tuple(prospects.items()),
         targets=targets,
+        needs=needs,
     )
 
 

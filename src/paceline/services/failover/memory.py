@@ -17,6 +17,8 @@ SETTLED_MS = 60_000
 """Load takes some time to follow an address. A move has helped once it has held for this long."""
 LASTING_MS = 8_000
 """A shorter overload may be a proxy that retries a dead backend, until its own check notices."""
+RECONNECT_MS = 15_000
+"""Time for an application to notice that a service that it needs is back."""
 AVOID_MS_MIN, AVOID_MS_MAX = 120_000, 1_920_000
 """How long a failed node is avoided if it cannot be asked. It doubles if a return there fails."""
 
@@ -95,6 +97,21 @@ class Stay:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Lack:
+    """The needed services that are down, or came back at `ended_ms`."""
+
+    needs: tuple[str, ...] = ()
+    ended_ms: int | None = None
+
+    def follow(self, down: tuple[str, ...], now_ms: int) -> "Lack":
+        """Return the lack now. It ends `RECONNECT_MS` after all are back."""
+        if down or not self.needs:
+            return Lack(needs=down)
+        ended_ms = now_ms if self.ended_ms is None else self.ended_ms
+        return replace(self, ended_ms=ended_ms) if now_ms - ended_ms < RECONNECT_MS else Lack()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Search:
     """The moves since a trouble began on `home`. In each round, each node is tried once."""
 
@@ -152,6 +169,7 @@ class Memory:
     """All that is kept between two decisions. Losing it costs time, and no safety."""
 
     stay: Stay = field(default_factory=Stay)
+    lack: Lack = field(default_factory=Lack)
     search: Search | None = None
     move: Move | None = None
     failures: Mapping[str, Failure] = field(default_factory=dict)

@@ -22,6 +22,8 @@ ROUTE_MS = 5_000
 """Time for the other nodes to report that they have lost their default route too."""
 LOAD_MS = 30_000
 """While load may be the cause. It would follow the address, and a move would drop requests."""
+NEEDS_MS = 14_000
+"""With its default times, the check of a needed service shows a hang within this time."""
 TRIAL_MS, START_MS = 20_000, 60_000
 """How long a server gets for its first answer on trial, and anywhere for opening its port."""
 
@@ -64,7 +66,13 @@ class PlainPolicy:
 
     def objection(self, memory: Memory, finding: Finding) -> Reason | None:
         """Return why the service should stay in spite of a trouble."""
-        is_starting = not memory.stay.has_served and not self._evidence.watched.is_warm
+        watched = self._evidence.watched
+        if watched.needs and finding.failing and not watched.is_warm:
+            # What it needs may have failed first. A warm standby would show that by failing too.
+            wait_ms = NEEDS_MS if finding.condition is Condition.HUNG else DOUBT_MS
+            if _proved_ms(memory, finding) < wait_ms:
+                return Reason.TOO_EARLY
+        is_starting = not memory.stay.has_served and not watched.is_warm
         return None if _is_certain(memory, finding, is_starting=is_starting) else Reason.TOO_EARLY
 
     def handover(self, _finding: Finding, /) -> None:

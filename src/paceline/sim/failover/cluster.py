@@ -23,7 +23,7 @@ from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, Opera
 from paceline.scheduler import schedule
 from paceline.sim.chance import Chance
 from paceline.sim.clock import Moment
-from paceline.sim.failover.layout import ADDRESS_IDS, FAILURES_MAX, SERVER, configure
+from paceline.sim.failover.layout import ADDRESS_IDS, DATABASE_UNIT, FAILURES_MAX, SERVER, configure
 from paceline.sim.failover.site import Site
 from paceline.sim.failover.troubles import Kind
 
@@ -83,6 +83,7 @@ class Cluster:
             standby=[each for each in self._nodes if site.has(each, Kind.STANDBY)],
             banned=[each for each in self._nodes if site.has(each, Kind.BAN)],
             is_managed=not site.has(site.layout.first, Kind.UNMANAGED),
+            is_database_stopped=site.has(site.layout.first, Kind.DATABASE),
         )
         self._announce()
         self._replan()
@@ -193,6 +194,8 @@ class Cluster:
                 if site.servers[node].requests or site.has(node, Kind.FROZEN, Kind.STUCK):
                     takes_ms = KILL_MS
                 site.stop_server(node)
+            elif (action.task, action.resource) == ("stop", DATABASE_UNIT):
+                site.switch_database(is_up=False)
             elif action.task == "stop":
                 site.remove_address(node, ADDRESS_IDS.index(action.resource))
             self._record()
@@ -205,6 +208,8 @@ class Cluster:
         self._running.remove(action)
         if (action.task, action.resource) == ("start", SERVER):
             is_ok = site.start_server(node)
+        elif (action.task, action.resource) == ("start", DATABASE_UNIT):
+            site.switch_database(is_up=True)
         elif action.task == "start":
             network = ADDRESS_IDS.index(action.resource)
             check(not site.holders[network], "an address is on one node at a time")

@@ -14,6 +14,7 @@ from paceline.services.records import record_of
 from paceline.sim.chance import Chance
 
 SERVICE, SERVER, CLONE = "web", "web-server", "web-server-clone"
+DATABASE, DATABASE_UNIT = "db", "db-unit"
 NETWORKS = ("192.0.2", "198.51.100")
 ADDRESSES = tuple(f"{each}.100" for each in NETWORKS)
 ADDRESS_IDS = ("web-ip", f"web-ip-{ADDRESSES[1]}")
@@ -52,6 +53,10 @@ class Layout:
     has_rate_limit: bool = False
     start_ms: int = 0
     """For this long after its unit has started, the server refuses connections."""
+    has_database: bool = False
+    """The site gives errors without this second service."""
+    names_database: bool = True
+    """The service was told that it needs that database."""
     lag_ms: int = 20
     """The longest time that a change takes to reach the cluster, and from there a node."""
 
@@ -97,6 +102,7 @@ def configure(
     standby: Collection[str] = (),
     banned: Collection[str] = (),
     is_managed: bool = True,
+    is_database_stopped: bool = False,
 ) -> Configuration:
     """Return the configuration. It has no fence device: `cluster` only waits for as long."""
     options = ("stonith-enabled=false", f"maintenance-mode={str(not is_managed).lower()}")
@@ -105,10 +111,11 @@ def configure(
         f"{_pairs('instance_attributes', node, ['standby=on'] if node in standby else [])}</node>"
         for number, node in enumerate(layout.nodes, 1)
     )
+    database = _database(layout, is_stopped=is_database_stopped) if layout.has_database else ""
     return read_configuration(
         '<cib epoch="1" validate-with="pacemaker-3.9"><configuration>'
         f"<crm_config>{_pairs('cluster_property_set', 'options', options)}</crm_config>"
-        f"<nodes>{''.join(nodes)}</nodes><resources>{_resources(layout)}</resources>"
+        f"<nodes>{''.join(nodes)}</nodes><resources>{_resources(layout)}{database}</resources>"
         f"<constraints>{''.join(_constraints(layout, banned))}</constraints>"
         "</configuration></cib>".encode()
     )
@@ -130,9 +137,20 @@ def _resources(layout: Layout) -> str:
     )
 
 
+def _database(layout: Layout, *, is_stopped: bool) -> str:
+    """It stays on the first node, so no standby has to be examined for it."""
+    answers = {"nodes": layout.first}
+    record = record_of(Service(name=DATABASE, kind="unit", resources=(DATABASE,), answers=answers))
+    role = f"target-role={'Stopped' if is_stopped else 'Started'}"
+    meta = _pairs("meta_attributes", DATABASE, (*record, role))
+    unit = _primitive(DATABASE_UNIT, 'class="systemd" type="mariadb"')
+    return f'<group id="{DATABASE}">{meta}{unit}</group>'
+
+
 def _service_meta(layout: Layout) -> Iterable[str]:
     yield from ("resource-stickiness=100", *_RETRY)
     answers = {"address": f"{ADDRESSES[0]}/24", "warm": "yes" if layout.is_warm else ""}
+    answers["needs"] = DATABASE if layout.has_database and layout.names_database else ""
     resources = (SERVICE, CLONE) if layout.is_warm else (SERVICE,)
     yield from record_of(Service(name=SERVICE, kind="web", resources=resources, answers=answers))
     for page in PAGES[: layout.checks]:
@@ -153,6 +171,11 @@ def _constraints(layout: Layout, banned: Collection[str]) -> Iterable[str]:
         f'<expression id="unmarked" attribute="{AVOID_PREFIX}{SERVICE}" operation="not_defined"/>'
         "</rule></rsc_location>"
     )
+    if layout.has_database:
+        yield f'<rsc_location id="db-at" rsc="{DATABASE}" node="{layout.first}" score="INFINITY"/>'
+    if layout.has_database and layout.names_database:
+        then = CLONE if layout.is_warm else SERVICE
+        yield f'<rsc_order id="needs" first="{DATABASE}" then="{then}" symmetrical="false"/>'
     if layout.prefers_first:
         yield f'<rsc_location id="prefers" rsc="{SERVICE}" node="{layout.first}" score="1000"/>'
     for node in banned:

@@ -13,6 +13,8 @@ WORKERS, BACKLOG, REQUESTS_PER_S = 150, 511, 50
 LOAD_TICK_MS = 500
 RISE_MS, RETURN_MS = 5_000, 30_000
 """How long the visitors of a spike take to arrive, and to try again after a move."""
+RECONNECT_MS = 10_000
+"""How long the application goes on failing after its database has come back."""
 
 
 class Response(Enum):
@@ -80,6 +82,8 @@ class Site:
         self.story: list[tuple[int, str, str]] = []
         self.dropped = 0
         self._dropped_ms = -RETURN_MS
+        self._connects_ms: int | None = 0
+        """From when on the application has its database; None while that is stopped."""
         self.record()
         self._follow_load()
 
@@ -125,6 +129,14 @@ class Site:
         self._drop_requests(node)
         server = self.servers[node]
         server.is_started, server.is_dead, server.requests, server.opens_ms = False, False, 0, 0
+
+    def switch_database(self, *, is_up: bool) -> None:
+        """Note that the database has started or stopped."""
+        if not is_up:
+            self._connects_ms = None
+        elif self._connects_ms is None:
+            self._connects_ms = self.clock.now_ms + RECONNECT_MS
+            self.clock.after_ms(RECONNECT_MS, self.record)
 
     def remove_address(self, node: str, network: int) -> None:
         """Take an address away. A warm server still works off requests that nobody waits for."""
@@ -180,6 +192,8 @@ class Site:
         server = self.servers[node]
         if server.is_dead or self.clock.now_ms < server.opens_ms or self.has(node, Kind.BROKEN):
             return Response.REFUSAL
+        if self._connects_ms is None or self.clock.now_ms < self._connects_ms:
+            return Response.BAD_GATEWAY
         found = (each for kind, each in _RESPONSES.items() if self.has(node, kind, part=page))
         return next(found, Response.PAGE) if self.troubles else Response.PAGE
 

@@ -59,13 +59,15 @@ class Kind(StrEnum):
     """The server answers all nodes with 403, and serves the clients."""
     STALL = "stall"
     """The API service exists, and does nothing."""
+    DATABASE = "database"
+    """An administrator stops the database that the site needs."""
 
 
 PATHS = (Kind.CABLE, Kind.DEAD_PATH, Kind.ISLAND)
 FILTERS = (Kind.PORT_DROPS, Kind.PORT_REJECTS, Kind.FIREWALL)
 SPIKES = (Kind.SPIKE, Kind.SHEDDING)
-SETTINGS = (Kind.STANDBY, Kind.BAN, Kind.UNMANAGED)
-_ONLY_SCRIPTED = (Kind.FIREWALL, Kind.MTU, Kind.ALLOW_LIST, Kind.STALL)
+SETTINGS = (Kind.STANDBY, Kind.BAN, Kind.UNMANAGED, Kind.DATABASE)
+_ONLY_SCRIPTED = (Kind.FIREWALL, Kind.MTU, Kind.ALLOW_LIST, Kind.STALL, Kind.DATABASE)
 """The judge has no allowances for these. Their stories state what they may cost."""
 _WEIGHTS = {Kind.BACKEND: 6, Kind.CABLE: 4, Kind.SPIKE: 3, Kind.NOT_READY: 3, Kind.API_DOWN: 2}
 _NEED_GATEWAY = (Kind.ISLAND, Kind.GATEWAY, Kind.NO_ROUTE)

@@ -59,6 +59,9 @@ OPTIONS = (
         is_saved=False,
     ),
 )
+DIRECTORY = Option(
+    name="directory", label="Mount point", help="Mount point of the disk", type=OptionType.PATH
+)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -73,6 +76,20 @@ class Disk:
     owner: str = "root"
     unmade: tuple[str, ...] = ()
     """The nodes that lack the mount point."""
+
+
+def has_disk(answers: Mapping[str, str]) -> bool:
+    """Say whether any of the options for a disk is given."""
+    return any(answers.get(each.name) for each in (*OPTIONS, DIRECTORY))
+
+
+def check_optional_disk(job: Job) -> Disk | None:
+    """Return the checked disk of a kind that can do without one. Raises InvalidRequestError."""
+    if not has_disk(job.answers):
+        return None
+    if not job.answers["directory"]:
+        raise refusal("disk-option", "a disk needs a mount point: add --directory PATH")
+    return check_disk(job, job.answers["directory"])
 
 
 def check_disk(job: Job, directory: str) -> Disk:

@@ -7,6 +7,7 @@ from functools import partial
 from shlex import quote
 
 from paceline.commands.service.builtin import disk as disks
+from paceline.commands.service.builtin import timers
 from paceline.commands.service.parts import Resource
 from paceline.commands.service.recipe import (
     ADDRESS,
@@ -56,11 +57,7 @@ def plan(job: Job) -> Plan:
                 f"the unit {unit} is not installed on {node}, or is masked",
                 f"Install it there. To check, run on {node}: systemctl cat {quote(unit)}",
             )
-    disk = None
-    if any(answers[name] for name in ("device", "drbd", "directory", "format")):
-        if not answers["directory"]:
-            raise refusal("disk-option", "a disk needs a mount point: add --directory PATH")
-        disk = disks.check_disk(job, answers["directory"])
+    disk = disks.check_optional_disk(job)
     triggers = sorted({each for host in hosts.values() for each in host.units[unit].triggers})
     # The unit may need its sockets. Timers and paths only start it, which the cluster does now.
     sockets = (each for each in triggers if each.endswith(".socket"))
@@ -68,7 +65,7 @@ def plan(job: Job) -> Plan:
         "There is no end-to-end check without --address and --port. To add one: "
         f"{job.request.program} service check add {job.name} URL"
     )
-    return Plan(
+    planned = Plan(
         parts=(
             *(disks.disk_parts(job, disk) if disk else ()),
             *address_resources(job, group=job.name),
@@ -82,6 +79,7 @@ def plan(job: Job) -> Plan:
         examine=partial(_examine, job, unit),
         notes=() if address and port else (no_check,),
     )
+    return timers.with_timers(job, planned)
 
 
 def _member(job: Job, suffix: str, unit: str) -> Resource:
@@ -104,6 +102,7 @@ def after_remove(job: Job) -> Sequence[str]:
     return (
         f"The unit {job.answers['unit']} was kept. It does not start at boot.",
         *disks.kept_data(job),
+        *timers.remove_targets(job),
     )
 
 
@@ -120,15 +119,12 @@ RECIPE = Recipe(
             name="port", help="TCP port of the unit, for the end-to-end check", type=OptionType.PORT
         ),
         *disks.OPTIONS,
-        Option(
-            name="directory",
-            label="Mount point",
-            help="Mount point of the disk",
-            type=OptionType.PATH,
-        ),
+        disks.DIRECTORY,
+        timers.OPTION,
     ),
     plan=plan,
-    changeable=("address", "more-addresses", "port", "nodes"),
+    changeable=("address", "more-addresses", "port", "nodes", "timer"),
+    hint_codes=(timers.HINT,),
     fixed_options=disks.fixed_options,
     default_name=default_name,
     after_remove=after_remove,

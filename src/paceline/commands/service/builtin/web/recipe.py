@@ -1,4 +1,4 @@
-"""The recipe `web`: Apache, nginx or haproxy in a group with a virtual IP.
+"""The recipe `web`: Apache, nginx or haproxy in a group with a virtual IP, and perhaps a disk.
 
 The server runs as its systemd unit, so that log rotation and reloads keep working. Without one,
 its OCF agent runs it (`status_page`). With `--warm` it runs on all nodes (`warm`),
@@ -7,11 +7,14 @@ and with `--stateless` its addresses do not wait for fencing (`stateless`).
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 
 from msgspec import structs
 
 from paceline.commands.request.questions import ask_value
 from paceline.commands.service.addresses import is_reached_at
+from paceline.commands.service.builtin import disk as disks
+from paceline.commands.service.builtin import timers
 from paceline.commands.service.builtin.web import servers, stateless, warm
 from paceline.commands.service.builtin.web.check import choose_check
 from paceline.commands.service.builtin.web.files import (
@@ -87,8 +90,10 @@ TimeoutStopFailureMode=kill
 def plan(job: Job) -> Plan:
     """Plan a group of the virtual IPs and the server."""
     job = stateless.with_warm(job)
+    warm.check_no_disk(job)
     layout = _choose_layout(job)
     refuse_if_managed(job, (layout.server, layout.unit))
+    disk = disks.check_optional_disk(job)
     hosts = job.inspect(
         InspectHost(
             programs=(*layout.programs, "wget", "curl"),
@@ -123,12 +128,17 @@ def plan(job: Job) -> Plan:
     is_stateless = stateless.choose(job, is_warm=is_warm)
 
     def examine(node: str) -> Setup | None:
+        disks.examine_disk(job, node)
         is_serving = is_warm and warm.check_answers(job, node, hosts[node], check)
         setup = _examine(job, layout, node, hosts[node], configs[node], port)
         return setup and structs.replace(setup, is_serving=is_serving)
 
-    return Plan(
-        parts=tuple(_parts(job, server, is_warm=is_warm, is_stateless=is_stateless)),
+    planned = Plan(
+        parts=(
+            *(disks.disk_parts(job, disk) if disk else ()),
+            *_parts(job, server, is_warm=is_warm, is_stateless=is_stateless),
+        ),
+        prepare=partial(disks.prepare_disk, job, disk) if disk else None,
         move=MovePolicy(is_warm=is_warm),
         adjust=lambda: (*warm.switch(job, is_warm=is_warm), *stateless.switch(job)),
         check_result=lambda document: stateless.check_result(job, document),
@@ -153,6 +163,7 @@ def plan(job: Job) -> Plan:
             f"after each change: {job.request.program} service sync {job.name}",
         ),
     )
+    return timers.with_timers(job, planned)
 
 
 def _parts(job: Job, server: Resource, *, is_warm: bool, is_stateless: bool) -> Iterator[Part]:
@@ -343,7 +354,11 @@ def after_remove(job: Job) -> Sequence[str]:
     pages = (f"{each.folder}/{STATUS_FILE}" for each in layouts if each.folder)
     drop_ins = (path.format(each.unit) for each in layouts for path in (_DROP_IN, _OLD_DROP_IN))
     remove_files(job, (*pages, *drop_ins))
-    return (f"The configuration and content of {server} were kept. It does not start at boot.",)
+    return (
+        f"The configuration and content of {server} were kept. It does not start at boot.",
+        *disks.kept_data(job),
+        *timers.remove_targets(job),
+    )
 
 
 def _advise_second(job: Job, service: Service, resource: str) -> str:
@@ -381,6 +396,9 @@ RECIPE = Recipe(
             type=OptionType.SWITCH,
         ),
         stateless.OPTION,
+        *disks.OPTIONS,
+        replace(disks.DIRECTORY, help="Mount point of the disk, such as the folder for uploads"),
+        timers.OPTION,
         Option(
             name="run-as",
             label="Run as",
@@ -391,10 +409,11 @@ RECIPE = Recipe(
         ),
     ),
     plan=plan,
-    changeable=("address", "more-addresses", "port", "nodes", "warm", "stateless"),
+    changeable=("address", "more-addresses", "port", "nodes", "warm", "stateless", "timer"),
+    fixed_options=disks.fixed_options,
     refusals_elsewhere={stateless.OPTION: stateless.refusal_for_kind},
-    # These rest only on the text of a configuration.
-    hint_codes=(warm.CANNOT_BE_WARM, "not-listening"),
+    # The first two rest only on the text of a configuration.
+    hint_codes=(warm.CANNOT_BE_WARM, "not-listening", timers.HINT),
     advise_second=_advise_second,
     after_remove=after_remove,
 )

@@ -11,6 +11,7 @@ from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.checks import read_facts
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.service.addresses import find_interface
+from paceline.commands.service.builtin.disk import has_disk
 from paceline.commands.service.lookup import narrow_job
 from paceline.commands.service.parts import Meta, Words, render
 from paceline.commands.service.recipe import Job, Option, OptionType, addresses_in
@@ -48,7 +49,13 @@ def refusal_for_kind(kind: str) -> InvalidRequestError:
 
 
 def with_warm(job: Job) -> Job:
-    """Return the job with the `--warm` that a stateless service implies."""
+    """Return the job with the `--warm` that a stateless service implies.
+
+    Raises InvalidRequestError if the service has something that only one node may have.
+    """
+    if job.answers[OPTION.name] and (why := _why_fenced(job)):
+        advice = "  Leave out --stateless, or end it with --stateless=no."
+        raise refusal(_CANNOT, f"service '{job.name}' cannot be stateless: {why}", advice=advice)
     if not job.answers[OPTION.name] or job.answers["warm"]:
         return job
     if job.request.has("warm") and job.request.has(OPTION.name):
@@ -61,6 +68,14 @@ def with_warm(job: Job) -> Job:
     return narrow_job(job, job.name, {**job.answers, "warm": "yes"})
 
 
+def _why_fenced(job: Job) -> str:
+    if has_disk(job.answers):
+        return "only fencing makes sure that a lost node no longer writes to its disk"
+    if job.answers["timer"]:
+        return "only fencing makes sure that a lost node no longer runs its timers"
+    return ""
+
+
 def choose(job: Job, *, is_warm: bool) -> bool:
     """Say whether the service is stateless. On a terminal a new warm one is offered that."""
     request = job.request
@@ -71,7 +86,7 @@ def choose(job: Job, *, is_warm: bool) -> bool:
     elif job.is_configured:
         return bool(job.answers[OPTION.name])
     else:
-        may_ask = is_warm and request.is_terminal and not any(_obstacles(job))
+        may_ask = is_warm and request.is_terminal and not (_why_fenced(job) or any(_obstacles(job)))
         is_chosen = may_ask and ask_yes_no(request, OPTION.name, _QUESTION, default=False)
     if is_chosen:
         _warn_without_gateway(job)

@@ -17,11 +17,13 @@ from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
 from paceline.commands.service.addresses import find_own_address
+from paceline.commands.service.builtin.disk import has_disk
 from paceline.commands.service.builtin.web.servers import Listen
 from paceline.commands.service.parts import Clone, Colocation, Order, Words, clone_command, render
 from paceline.commands.service.recipe import Check, Job, address_of
 from paceline.commands.service.setups import mount_points
 from paceline.display.services import serving_nodes
+from paceline.model.errors import refusal
 from paceline.model.service.check_settings import PAGE_MISSING
 from paceline.model.service.observation import Outcome
 from paceline.model.service.readiness import SERVER_SILENT
@@ -40,6 +42,16 @@ def clone_of(job: Job) -> str:
     return f"{job.name}-server-clone"
 
 
+def check_no_disk(job: Job) -> None:
+    """Raise InvalidRequestError if a service is to be warm, and has a disk."""
+    if job.answers["warm"] and has_disk(job.answers):
+        raise refusal(
+            CANNOT_BE_WARM,
+            "a service with a disk cannot be warm: only the active node can mount the disk",
+            advice="  Repeat the command without --warm.",
+        )
+
+
 def choose(
     job: Job, texts: Mapping[str, str], listens: Mapping[str, Sequence[Listen]], port: int
 ) -> bool:
@@ -49,6 +61,7 @@ def choose(
     )
     if not job.answers["warm"]:
         may_ask = not job.is_configured and not job.request.has("warm") and not obstacle
+        may_ask = may_ask and not has_disk(job.answers)
         return may_ask and ask_yes_no(job.request, "warm", _QUESTION, default=False)
     if obstacle:
         options = "--stateless=no " * bool(job.answers["stateless"]) + "--warm=no"
@@ -108,10 +121,14 @@ def switch(job: Job, *, is_warm: bool) -> Sequence[Words]:
         for each in root.iterfind("configuration/constraints/*")
         if clone in each.attrib.values()
     )
+    members = (
+        each.get("id", "") for each in root.iterfind(f".//group[@id='{job.name}']/primitive")
+    )
+    timer = next((each for each in members if each.startswith(f"{job.name}-timer-")), "")
     return (
         *(("constraint", "delete", each) for each in ids),
         ("resource", "unclone", server),
-        ("resource", "group", "add", job.name, server),
+        ("resource", "group", "add", job.name, server, *(("--before", timer) if timer else ())),
     )
 
 
