@@ -14,7 +14,7 @@ from paceline.model.health.problem import (
     problem_id,
     resource,
 )
-from paceline.model.service.file_state import Difference, FileState
+from paceline.model.service.file_state import Difference, FileState, Written
 from paceline.model.service.readiness import Readiness
 from paceline.model.service.services import Service
 from paceline.problems.known import Known
@@ -38,7 +38,10 @@ def file_problems(
         elif files.is_behind:
             yield _behind(service, node, files)
         if difference := find_file_difference(fresh[first][0], result):
-            yield _differing(service, {first: fresh[first][1], node: files}, difference)
+            for each in difference.written:
+                yield _written(service, each, node if each.node == first else first, holders)
+            if not difference.is_all_written:
+                yield _differing(service, {first: fresh[first][1], node: files}, difference)
 
 
 def _command(*words: str) -> str:
@@ -80,6 +83,39 @@ def _differing(service: Service, pair: dict[str, FileState], difference: Differe
         caused_by=tuple(
             problem_id(x, main, node) for x in ("files-behind", "not-ready") for node in nodes
         ),
+    )
+
+
+def _written(service: Service, written: Written, other: str, holders: Sequence[str]) -> Problem:
+    name, node = service.name, written.node
+    files = f"{written.count:,} file{'s' * (written.count != 1)}"
+    missing = "would be missing after a failover"
+    if other in holders:
+        missing = f"{'is' if written.count == 1 else 'are'} missing on {other}, the active node"
+    return Problem(
+        code="files-written",
+        severity=Severity.WARNING,
+        subject=resource(service.resources[0]),
+        key=node,
+        title=f"{files} that the server has written in {written.folder} on {node} {missing}",
+        cause=f"That folder is on no disk that moves with {name}. A sync copies only what exists "
+        "at that moment, so what is written later is lost again.",
+        evidence=written.names,
+        remedies=(
+            Remedy(
+                text="For uploads, remove the service, move the folder's files to a disk, and add "
+                "the service again with --device or --drbd, and --directory"
+            ),
+            Remedy(
+                text="To copy them once, or if you have put them there yourself",
+                command=_command("sync", name, "--from", node),
+            ),
+            Remedy(
+                text="If they are a cache, leave their folder out",
+                command=_command("files", "exclude", name, "PATH"),
+            ),
+        ),
+        affected=_at_risk(service),
     )
 
 

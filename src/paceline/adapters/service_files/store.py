@@ -136,6 +136,10 @@ class Store:
                 time.sleep(LOCK_LOOK_S)
             yield
 
+    def created_ms(self) -> int:
+        """Return when the first request was made. Nothing is ever written to the lock's file."""
+        return (self.folder / "lock").stat().st_mtime_ns // 1_000_000
+
     def load(self, name: str, kind: type[_Stored]) -> _Stored | None:
         """Return a record; None if it is missing or damaged. Without its base a node is careful."""
         with suppress(FileNotFoundError, ValueError):

@@ -13,7 +13,7 @@ from paceline.adapters.service_files.store import State, Store
 from paceline.adapters.service_files.tree import Tree
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.file_state import FileState
-from paceline.model.service.file_tree import Listing, Scope, path_text
+from paceline.model.service.file_tree import Listing, Scope, is_within, path_text
 from paceline.ports.file_calls import Declared, Examine, Shelf
 from paceline.services.files.merge import Verdict, find_own_changes
 
@@ -72,7 +72,12 @@ def summarize(tree: Tree, store: Store, state: State, request: Examine) -> Summa
     if last and request.is_periodic and 0 <= time.monotonic() - last.made_s < last.rest_s:
         return last
     roots, notes = resolve_roots(tree, request.declared.paths)
-    files = FileState(roots=tuple(map(path_text, roots)))
+    shared = (x for x in tree.shared_mounts() if any(is_within(root, x) for root in roots))
+    files = FileState(
+        roots=tuple(map(path_text, roots)),
+        watched_since_ms=store.created_ms(),
+        shared=tuple(sorted(map(path_text, shared))),
+    )
     try:
         scope = Scope(roots=roots, excludes=request.declared.excludes)
         found, has_changed = update_listing(tree, store, scope)

@@ -9,7 +9,7 @@ import hashlib
 import os
 import stat
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from paceline.adapters.service_files.attributes import Accounts, describe
@@ -21,6 +21,7 @@ LINKS_MAX = 40
 FOLDER_FLAGS = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW
 GONE = (errno.ENOENT, errno.ENOTDIR, errno.ELOOP)
 """There is no such file, or something else has taken the place of a folder."""
+_SHARED_TYPES = b"nfs nfs4 cifs smb3 gfs2 ocfs2 ceph fuse.ceph-fuse fuse.glusterfs lustre".split()
 
 
 class UnsupportedFileError(OSError):
@@ -58,6 +59,13 @@ class Tree:
     def __init__(self, root: Path) -> None:
         """Take all paths as below `root`."""
         self._root, self.accounts = root, Accounts()
+
+    def shared_mounts(self) -> set[bytes]:
+        """Return where file systems are mounted that several nodes can use at once."""
+        with suppress(FileNotFoundError):
+            rows = map(bytes.split, (self._root / "proc/self/mounts").read_bytes().splitlines())
+            return {row[1].replace(rb"\040", b" ") for row in rows if row[2] in _SHARED_TYPES}
+        return set()
 
     @contextmanager
     def folder(self, path: bytes) -> Iterator[int]:

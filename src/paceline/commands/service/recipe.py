@@ -181,6 +181,8 @@ class SyncedFiles:
     server: str = ""
     is_running: RunProgram | None = None
     workers: RunProgram | None = None
+    writers: tuple[str, ...] = ()
+    """The users that the application runs as. Their new files on one node only are reported."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

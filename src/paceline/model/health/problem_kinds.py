@@ -72,6 +72,7 @@ PROBLEM_KINDS = {
     "failover-in-doubt": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "setup-differs": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "files-differ": ProblemKind(Alert.NEVER, InStatus.HINTED),
+    "files-written": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "files-behind": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "files-unknown": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "site-certificate-expiring": ProblemKind(Alert.FAULT, InStatus.HINTED),

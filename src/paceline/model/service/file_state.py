@@ -16,6 +16,15 @@ class Generation(Struct, frozen=True, kw_only=True):
     time_ms: int = 0
 
 
+class Written(Struct, frozen=True, kw_only=True):
+    """The files that the server has written on one node only: where, how many, and the first."""
+
+    node: str
+    folder: str
+    count: int
+    names: tuple[str, ...]
+
+
 class Difference(Struct, frozen=True, kw_only=True):
     """The files that differ from another node's: how many, and the first names.
 
@@ -26,6 +35,9 @@ class Difference(Struct, frozen=True, kw_only=True):
     digests: tuple[str, str]
     count: int
     names: tuple[str, ...]
+    written: tuple[Written, ...] = ()
+    is_all_written: bool = False
+    """Nothing else differs."""
 
 
 class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -50,5 +62,11 @@ class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """How many files were changed here since the last sync."""
     conflicts: tuple[str, ...] = ()
     """The first of those that a sync has changed too."""
+    writers: tuple[str, ...] = ()
+    """The users that the server and its applications run as."""
+    watched_since_ms: int = 0
+    """When the node first looked at the files, which is when the service came to it."""
+    shared: tuple[str, ...] = ()
+    """The mount points of network and cluster file systems on which the files lie."""
     differences: tuple[Difference, ...] = ()
     """Of two nodes, the one whose name sorts last compares them."""

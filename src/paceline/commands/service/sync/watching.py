@@ -16,14 +16,13 @@ from paceline.commands.service.sync.syncing import is_behind
 from paceline.commands.service.sync.transfer import read_listing
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.file_state import SYNC_INTERRUPTED, Difference, FileState
-from paceline.model.service.file_tree import Listing, differing, path_text, unpack
+from paceline.model.service.file_tree import Listing, unpack
 from paceline.model.service.readiness import Obstacle, Readiness
 from paceline.model.service.services import Service
 from paceline.ports.file_calls import Examine
+from paceline.services.files.comparison import Side, compare
 from paceline.services.readiness import find_result
 
-NAMES_MAX, NAME_LENGTH_MAX = 10, 300
-"""A result must stay one small message."""
 SCAN_MS_MAX = 30_000
 """A periodic examination that takes a minute loses all results of the node, for all services."""
 
@@ -68,6 +67,7 @@ def examine_files(
         found.state,
         generation=found.generation.number if found.generation else 0,
         current=current.number if current else 0,
+        writers=files.writers,
         is_behind=is_behind(found.generation, current),
         is_rejected=current is not None and found.rejected == current.digest,
     )
@@ -113,6 +113,6 @@ def _compare(
             continue
         with suppress(InvalidRequestError, ValueError):  # The next examination tries again.
             ours, theirs = (unpack(read_listing(nodes, x), _Scanned) for x in (node, other.node))
-            paths = sorted(differing(ours.listing.entries, theirs.listing.entries))
-            names = tuple(path_text(each)[:NAME_LENGTH_MAX] for each in paths[:NAMES_MAX])
-            yield Difference(node=other.node, digests=digests, count=len(paths), names=names)
+            yield compare(
+                Side(node, files, ours.listing), Side(other.node, other.files, theirs.listing)
+            )

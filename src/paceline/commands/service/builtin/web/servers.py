@@ -156,6 +156,13 @@ def read_folders(text: str) -> list[str]:
     ]
 
 
+def read_aliases(text: str) -> list[str]:
+    """Return what is served from outside the document roots, except the system's own icons."""
+    pattern = r"""(?:^|[{;])[ \t]*alias[ \t]+(?:\S+[ \t]+)??("[^"\n]*"|[^\s;]+)[ \t]*(?:;|$)"""
+    paths = (each.strip("\"'").rstrip("/") for each in re.findall(pattern, text, re.I | re.M))
+    return [each for each in paths if _is_plain_path(each) and not each.startswith("/usr/")]
+
+
 def read_backends(server: str, text: str) -> list[str]:
     """Return the ports and socket files of other local programs that requests are passed to."""
     own = {str(each.socket.port) for each in read_listens(server, text)}

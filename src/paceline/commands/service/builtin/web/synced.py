@@ -19,6 +19,8 @@ from paceline.ports.host_calls import RunProgram
 _CERTBOT = "/etc/letsencrypt"
 """Taken whole: `live` has only links, and any node should be able to renew."""
 _CERTBOT_SCRATCH = (".certbot.lock", f"{_CERTBOT}/csr", f"{_CERTBOT}/keys")
+_USUAL_USERS = ("www-data", "apache", "wwwrun")
+"""PHP-FPM runs as one of these, whichever user the server has."""
 _EDITORS = (".*.sw[nop]",)
 _NGINX_WORKERS = RunProgram(argv=("pgrep", "-f", "^nginx: worker process"))
 """Its reload only sends a signal. If the master cannot use the configuration, it keeps these."""
@@ -28,7 +30,7 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
     """Return the files that the configuration of one node names."""
     folder = dirname(layout.folder or layout.config)
     # The site may write below a document root, so nothing there may name further paths.
-    roots = tuple(f"{each}/" for each in servers.read_folders(files.text))
+    roots = tuple(f"{each}/" for each in _content(files.text))
     trusted = {path: text for path, text in files.texts.items() if not path.startswith(roots)}
     text = without_comments("\n".join(trusted.values()))
     included = trusted if len(trusted) == len(files.texts) else ()
@@ -39,7 +41,7 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
     )
     program, *options = files.command.argv
     test = "-c" if layout.server == "haproxy" else "-t"
-    content = dict.fromkeys(servers.read_folders(text))
+    content = dict.fromkeys(_content(text))
     # A change of a certificate or an included file needs a reload, also below a document root.
     mixed = [x for x in content if any(y.startswith(f"{x}/") for y in (*files.texts, *named))]
     return SyncedFiles(
@@ -52,6 +54,7 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
         server=f"{job.name}-server",
         is_running=RunProgram(argv=("systemctl", "is-active", layout.unit)) if is_unit else None,
         workers=_NGINX_WORKERS if layout.server == "nginx" else None,
+        writers=tuple(sorted({servers.read_user(text), *_USUAL_USERS} - {"", "root"})),
     )
 
 
@@ -61,6 +64,10 @@ def _binding_errors(job: Job) -> Iterator[str]:
         with suppress(ValueError):
             address = ip_interface(parameter_of(each, "ip") or parameter_of(each, "ipv6addr")).ip
             yield f"bind() to [{address}]" if ":" in str(address) else f"bind() to {address}"
+
+
+def _content(text: str) -> list[str]:
+    return [*servers.read_folders(text), *servers.read_aliases(text)]
 
 
 def _reload(job: Job, layout: Layout, command: RunProgram, *, is_unit: bool) -> RunProgram:

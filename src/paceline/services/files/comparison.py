@@ -1,0 +1,72 @@
+"""Compare the files of two nodes, and tell which of them the server itself has written.
+
+A file counts as written if it belongs to one of the server's users, is newer than the service, and
+the other node lacks it or has an older content. So a `chown -R` of a site counts for nothing.
+"""
+
+from collections.abc import Collection, Sequence
+from posixpath import commonpath
+from typing import NamedTuple
+
+from paceline.model.service.file_state import Difference, FileState, Written
+from paceline.model.service.file_tree import (
+    Entry,
+    Kind,
+    Listing,
+    differing,
+    is_folder,
+    is_within,
+    parent_of,
+    path_text,
+)
+
+NAMES_MAX, NAME_LENGTH_MAX = 10, 300
+"""A result must stay one small message."""
+
+
+class Side(NamedTuple):
+    """One node's files."""
+
+    node: str
+    state: FileState
+    listing: Listing
+
+
+def compare(ours: Side, theirs: Side) -> Difference:
+    """Return what differs. A file system that both nodes share only seems to, between two scans."""
+    shared = [each.encode() for each in ours.state.shared if each in theirs.state.shared]
+    paths = differing(ours.listing.entries, theirs.listing.entries)
+    paths = {path for path in paths if not any(is_within(path, each) for each in shared)}
+    others, written = set(paths), []
+    for side, other in ((ours, theirs), (theirs, ours)):
+        entries, there = side.listing.entries, other.listing.entries
+        own = [x for x in paths if _is_written(entries.get(x), there.get(x), side.state)]
+        if files := sorted(x for x in own if not is_folder(entries.get(x))):
+            written.append(_describe(side.node, files))
+            others.difference_update(own)
+    return Difference(
+        node=theirs.node,
+        digests=(ours.state.digest, theirs.state.digest),
+        count=len(paths),
+        names=_names((*sorted(others), *sorted(paths - others))),
+        written=tuple(written),
+        is_all_written=bool(written) and not others,
+    )
+
+
+def _is_written(entry: Entry | None, other: Entry | None, state: FileState) -> bool:
+    if entry is None or entry.owner not in state.writers:
+        return False
+    if entry.kind is Kind.FOLDER:
+        return other is None
+    is_newer = other is None or (entry.content != other.content and entry.mtime_ns > other.mtime_ns)
+    return is_newer and entry.mtime_ns // 1_000_000 >= state.watched_since_ms
+
+
+def _describe(node: str, files: Collection[bytes]) -> Written:
+    (folder,) = _names([commonpath([parent_of(each) or b"/" for each in files])])
+    return Written(node=node, folder=folder, count=len(files), names=_names(list(files)))
+
+
+def _names(paths: Sequence[bytes]) -> tuple[str, ...]:
+    return tuple(path_text(each)[:NAME_LENGTH_MAX] for each in paths[:NAMES_MAX])
