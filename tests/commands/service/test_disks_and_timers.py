@@ -44,6 +44,22 @@ def test_disk_is_mounted_before_the_server_and_is_kept(cluster):
     assert f"The data on {DISK} was kept." in cluster.run("paceline service remove web")
 
 
+def test_file_system_on_drbd_is_seen_in_spite_of_a_stale_cache(cluster):
+    said = {"sh-dev": "/dev/drbd0", "sh-ll-dev": "/dev/sdb", "dstate": "UpToDate/UpToDate"}
+    said |= {"role": "Secondary/Secondary", "dump": "fence-peer"}
+    for system in map(cluster.system, NODES):
+        system.programs |= {"drbdadm", "mkfs.ext4", "/usr/lib/ocf/resource.d/linbit/drbd"}
+
+        def run(program, system=system):
+            is_flushed = any("--flushbufs" in getattr(x, "argv", ()) for x in system.changes)
+            content = "TYPE=xfs" if is_flushed and program.argv[0] == "blkid" else ""
+            return HostChanged(out=said.get(program.argv[1], content))
+
+        system.run = run
+    refusal = cluster.run(f"{WEB} --drbd data --directory /srv/uploads --format ext4", 1)
+    assert "holds data (xfs)" in refusal
+
+
 def test_what_only_one_node_may_have_is_refused_for_all(cluster):
     assert "--directory" in cluster.refused(f"{WEB} --device {DISK}")
     assert "cannot be warm" in cluster.refused(f"{WEB} {UPLOADS} --warm")
@@ -54,6 +70,7 @@ def test_what_only_one_node_may_have_is_refused_for_all(cluster):
     assert "writes to its disk" in cluster.refused("paceline service update web --stateless")
 
 
+@pytest.mark.long
 def test_timer_is_taken_over_and_stays_last_through_updates(cluster):
     cluster.run(f"{WEB} --timer cron.timer")
     assert not [each for each in mistakes(cluster) if "web" in each]
@@ -72,6 +89,7 @@ def test_timer_is_taken_over_and_stays_last_through_updates(cluster):
     assert not [each for each in cluster.system("node2").paths if "paceline-timer" in each]
 
 
+@pytest.mark.long
 def test_unusable_timer_is_refused(cluster):
     del cluster.system("node2").units["mail.service"]
     assert "mail.service is not installed on node2" in cluster.refused(f"{WEB} --timer mail")

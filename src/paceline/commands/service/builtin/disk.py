@@ -217,8 +217,11 @@ def _check_drbd(job: Job, disk: Disk) -> tuple[Disk, dict[str, DiskState]]:
 
 def _probe_backing_disk(job: Job, node: str, path: str) -> DiskState:
     """A secondary cannot be read, so look at the disk below it, ignoring DRBD's own signature."""
-    argv = ("blkid", "--probe", "--match-types", "nodrbd", "--output", "export", path)
-    done = job.hosts.query(node, RunProgram(argv=argv))
+    # DRBD writes past the kernel's cache of that disk, which may still show it as blank.
+    done = job.hosts.query(node, RunProgram(argv=("blockdev", "--flushbufs", path)))
+    if not done.status:
+        argv = ("blkid", "--probe", "--match-types", "nodrbd", "--output", "export", path)
+        done = job.hosts.query(node, RunProgram(argv=argv))
     if done.status not in (0, _BLKID_NOTHING_FOUND) or done.err:
         job.error("disk-unreadable", f"cannot read {path} on {node}: {done.err.strip()}")
     found = dict(line.split("=", 1) for line in done.out.splitlines() if "=" in line)
