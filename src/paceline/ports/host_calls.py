@@ -35,6 +35,8 @@ class InspectHost(Struct, frozen=True, kw_only=True):
     neighbors: tuple[str, ...] = ()
     certificates: tuple[str, ...] = ()
     sites: tuple[tuple[str, str], ...] = ()
+    waits_long: bool = False
+    """Each site gets 30 seconds for its answer instead of 2."""
     connections: tuple[tuple[str, int], ...] = ()
     with_network: bool = False
 

@@ -24,6 +24,7 @@ from paceline.ports.file_calls import (
     Restore,
     Write,
 )
+from paceline.ports.host_calls import HostInspected, InspectHost
 from paceline.services.files.scope import why_forbidden
 
 MAIN, PAGE = "etc/site/main", "srv/www/index"
@@ -49,6 +50,17 @@ def test_standbys_test_and_reload_before_the_active_node(cluster: FolderCluster)
     cluster.sync("c")
     assert texts(cluster, MAIN) == ["2", "2", "2"]
     assert cluster.log == ["c test", *(f"{x} {y}" for x in "abc" for y in ("test", "reload"))]
+
+
+def test_site_that_is_slow_after_its_reload_keeps_the_new_files(cluster: FolderCluster) -> None:
+    def inspect(request: InspectHost) -> HostInspected:
+        is_late = "c reload" in cluster.log and not request.waits_long
+        return HostInspected(sites=("no answer within 2 s" * is_late,))
+
+    cluster.nodes["c"].inspect = inspect
+    cluster.nodes["c"].write(MAIN, "2")
+    cluster.sync("c")
+    assert texts(cluster, MAIN) == ["2", "2", "2"]
 
 
 def test_content_needs_no_reload(cluster: FolderCluster) -> None:

@@ -41,7 +41,7 @@ from paceline.ports.host_calls import (
 )
 
 ASK_MS_MAX = 20_000
-SITES_MAX, SITE_MS_MAX = 10, 2_000
+SITES_MAX, SITE_MS_MAX, SLOW_SITE_MS_MAX = 10, 2_000, 30_000
 _FAMILIES = {"debian": "debian", "rhel": "redhat", "fedora": "redhat", "suse": "suse"}
 _BLKID_NOTHING_FOUND = 2
 _UNIT = re.compile(r"[A-Za-z0-9_][A-Za-z0-9:_.@\\-]*")
@@ -69,7 +69,8 @@ class LocalSystem:
         for path in paths:
             _check_path(path)
         interfaces = self.neighbors.addresses() if request.with_network else {}
-        answers = _ask_sites(request.sites) if request.sites else ()
+        site_ms = SLOW_SITE_MS_MAX if request.waits_long else SITE_MS_MAX
+        answers = _ask_sites(request.sites, site_ms) if request.sites else ()
         return HostInspected(
             family=_family(),
             programs={name: found for name in request.programs if (found := self._which(name))},
@@ -230,7 +231,7 @@ def _expiry_ms(path: str) -> int:
     return 0
 
 
-def _ask_sites(sites: Sequence[tuple[str, str]]) -> tuple[Answer, ...]:
+def _ask_sites(sites: Sequence[tuple[str, str]], timeout_ms: int) -> tuple[Answer, ...]:
     from paceline.adapters.clients.service_probe import probe  # TLS is slow to load
     from paceline.model.service.check_settings import parse_target
 
@@ -240,7 +241,7 @@ def _ask_sites(sites: Sequence[tuple[str, str]]) -> tuple[Answer, ...]:
         targets = [parse_target(url, name) for url, name in sites]
     except ValueError as error:
         raise refusal("bad-request", str(error)) from error
-    return tuple(probe(each, SITE_MS_MAX) for each in targets)
+    return tuple(probe(each, timeout_ms) for each in targets)
 
 
 def _family() -> str:

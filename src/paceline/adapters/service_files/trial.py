@@ -70,13 +70,16 @@ class Trial:
         for attempt in range(ATTEMPTS if self._sites else 0):
             if attempt or self.is_reloaded:
                 time.sleep(SETTLE_S)
-            if not (failure := next(filter(None, map(self._ask, self._sites)), "")):
+            # A reload empties caches, such as PHP's, so the first answer can take much longer.
+            answers = (self._ask(each, waits_long=not attempt) for each in self._sites)
+            if not (failure := next(filter(None, answers), "")):
                 break
         return failure
 
-    def _ask(self, site: Site) -> str:
+    def _ask(self, site: Site, *, waits_long: bool = False) -> str:
         url, host, is_strict = site
-        problem = "".join(self._system.inspect(InspectHost(sites=((url, host),))).sites)
+        wanted = InspectHost(sites=((url, host),), waits_long=waits_long)
+        problem = "".join(self._system.inspect(wanted).sites)
         is_bad = problem and (is_strict or problem not in PAGE_MISSING)
         return masked_output(f"the check of {url} failed: {problem}") if is_bad else ""
 
