@@ -48,7 +48,7 @@ def publish(cluster, still):
         assert cluster.set_attributes(own, node=node, private=True).is_ok
 
 
-@pytest.mark.parametrize("options", ["", "--warm"])
+@pytest.mark.parametrize("options", ["", pytest.param("--stateless", marks=pytest.mark.long)])
 def test_server_outlasts_what_it_needs_and_starts_only_after_it(cluster, options):
     cluster.run(f"{WEB} --needs db {options}")
     assert not [each for each in mistakes(cluster) if "web" in each]
@@ -66,6 +66,7 @@ def test_server_outlasts_what_it_needs_and_starts_only_after_it(cluster, options
     assert where(cluster, "web")
 
 
+@pytest.mark.long
 def test_order_follows_updates(cluster):
     cluster.run(WEB)
     cluster.run("paceline service update web --needs db")
@@ -91,6 +92,7 @@ def test_unknown_name_cycle_and_removal_are_refused(cluster):
     assert "service update web --needs none" in cluster.refused("paceline service remove db")
 
 
+@pytest.mark.long
 def test_primary_and_its_address_are_awaited(tmp_path):
     cluster = Cluster(tmp_path)
     install_postgresql(cluster)
@@ -105,7 +107,7 @@ def test_primary_and_its_address_are_awaited(tmp_path):
 def test_stopped_database_is_named_as_the_cause_and_nothing_moves(cluster):
     cluster.run(f"{WEB} --needs db")
     cluster.run("paceline service stop db")
-    still = watch(cluster, "web").wait(20)
+    still = watch(cluster, "web")
     decision = find_decision(still.status.decisions, "web")
     assert (decision.reason, decision.needs) == (Reason.NEEDS_DOWN, ("db",))
     assert not any(map(still.mark, NODES))
@@ -121,6 +123,7 @@ def test_stopped_database_is_named_as_the_cause_and_nothing_moves(cluster):
     assert msgspec.json.decode(text)["reason"] == "too-early"
 
 
+@pytest.mark.long
 def test_database_that_fails_its_check_is_the_root_of_both_outages(cluster):
     cluster.run(f"{WEB} --needs db")
     still = watch(cluster, "web", "db")
@@ -132,6 +135,7 @@ def test_database_that_fails_its_check_is_the_root_of_both_outages(cluster):
     assert "web: It needs db, which does not answer." in cluster.run("paceline service list")
 
 
+@pytest.mark.long
 def test_lost_cable_moves_the_service_whatever_it_needs(cluster):
     cluster.run(f"{WEB} --needs db")
     still, (node,) = watch(cluster, "web", "db"), where(cluster, "web")

@@ -92,6 +92,7 @@ def test_web_ui_gets_a_form_and_may_run_only_its_options(cluster: Cluster, folde
     assert [x["name"] for x in kinds(cluster)["cache"]["options"]] == [
         "address",
         "interval",
+        "needs",
         "nodes",
     ]
     assert find_action([*CACHE.split()[1:], "--interval=5s", "--take-over"])

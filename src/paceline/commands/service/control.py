@@ -48,10 +48,10 @@ def stop(request: Request, ports: Ports) -> Outcome:
     """Disable all resources of a service, and wait until they have stopped."""
     service = _find(request, ports)
     check_managed(request, ports, service)
-    view = view_of_snapshot(ports.cib.read(), ports.now_ms())
-    for each in (x for x in find_needing(ports, service.name) if serving_nodes(view, x.resources)):
-        message = f"service '{each.name}' needs '{service.name}', and keeps running without it"
-        request.findings.warn("service-needed", message)
+    for each in find_needing(ports, service.name):
+        if serving_nodes(view_of_snapshot(ports.cib.read(), ports.now_ms()), each.resources):
+            message = f"service '{each.name}' needs '{service.name}', and keeps running without it"
+            request.findings.warn("service-needed", message)
     return _run(request, ports, service, "resource", "disable", *service.resources, "--wait")
 
 

@@ -24,9 +24,6 @@ from paceline.model.stateless import find_stateless
 from paceline.services.needs import all_needs, awaited_resources, needing
 from paceline.services.records import read_services
 
-LEVEL_MIN = 6
-"""The feature level from which no member moves a service by its own decision."""
-
 
 def check_needs(job: Job) -> None:
     """Raise InvalidRequestError if the command names services that this one cannot need."""
@@ -49,13 +46,6 @@ def check_needs(job: Job) -> None:
                 f"--needs: '{each}' needs '{name}'{how}, so neither could start first",
                 advice=f"  To see what it needs: {program} service show {each}",
             )
-    if int(job.ports.daemon.internals().values.get("feature-level", LEVEL_MIN)) < LEVEL_MIN:
-        raise refusal(
-            "needs-newer-release",
-            "--needs: a node runs a release before 0.5.0, which would move the service while what "
-            "it needs is down",
-            advice=f"  Upgrade all nodes first. To see their releases: {program} upgrade status",
-        )
 
 
 def check_needs_run(request: Request, ports: Ports, needs: Sequence[str], name: str) -> None:

@@ -131,8 +131,10 @@ def _find_recipe(request: Request, service: Service) -> Recipe:
 def _check_needs(job: Job, service: Service) -> None:
     """Most changes restart or move the service, which a needed service that is down would block."""
     check_needs(job)
+    if not job.answers[NEEDS.name] or {*_changed_options(job.request)} <= {NEEDS.name}:
+        return
     view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
-    if {*_changed_options(job.request)} - {NEEDS.name} and serving_nodes(view, service.resources):
+    if serving_nodes(view, service.resources):
         check_needs_run(job.request, job.ports, job.answers[NEEDS.name].split(","), job.name)
 
 

@@ -56,8 +56,17 @@ def timers_in(answers: Mapping[str, str]) -> tuple[str, ...]:
     return tuple(f"{each.removesuffix('.timer')}.timer" for each in names)
 
 
-def member_id(job: Job, timer: str) -> str:
-    """Return the id of the resource that runs a timer."""
+def target_text(timer: str, unit: str) -> str:
+    """Return the unit file of the target for a timer and the unit that it starts."""
+    return _TARGET.format(timer=timer, job=unit)
+
+
+def runs_timer(job: Job, resource: str) -> bool:
+    """Say whether a member of the service's group is one of its timers."""
+    return resource.startswith(_member_id(job, ""))
+
+
+def _member_id(job: Job, timer: str) -> str:
     return f"{job.name}-timer-{_stem(timer)}"
 
 
@@ -74,7 +83,7 @@ def with_timers(job: Job, plan: Plan) -> Plan:
         for timer in timers:
             settings = _show(job, node, timer)
             unit = settings.get("Unit") or f"{timer.removesuffix('.timer')}.service"
-            files.append(OwnFile(node, _path(timer), _TARGET.format(timer=timer, job=unit)))
+            files.append(OwnFile(node, _path(timer), target_text(timer, unit)))
             if timer not in had:
                 _check_new(job, plan, node, timer, settings, unit)
     gone = tuple(_path(x) for x in had if _path(x) not in map(_path, timers))
@@ -109,7 +118,7 @@ def _path(timer: str) -> str:
 
 def _member(job: Job, timer: str) -> Resource:
     return Resource(
-        id=member_id(job, timer),
+        id=_member_id(job, timer),
         agent=f"systemd:{_target(timer)}",
         operations=(UNIT_MONITOR,),
         meta={"critical": "false"},
@@ -194,6 +203,6 @@ def _find_faults(job: Job, node: str) -> Iterator[tuple[str, str]]:
         elif state.is_enabled:
             message = f"the timer {timer} starts at boot on {node}, outside the cluster"
             yield message, f"Run on {node}: systemctl disable {timer}"
-        elif is_wanted and not state.is_active and serving_nodes(view, (member_id(job, timer),)):
+        elif is_wanted and not state.is_active and serving_nodes(view, (_member_id(job, timer),)):
             message = f"the timer {timer} is not running on {node}, the active node"
             yield message, f"Run on {node}: systemctl start {timer}"

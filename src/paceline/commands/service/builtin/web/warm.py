@@ -18,6 +18,7 @@ from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
 from paceline.commands.service.addresses import find_own_address
 from paceline.commands.service.builtin.disk import has_disk
+from paceline.commands.service.builtin.timers import runs_timer
 from paceline.commands.service.builtin.web.servers import Listen
 from paceline.commands.service.parts import Clone, Colocation, Order, Words, clone_command, render
 from paceline.commands.service.recipe import Check, Job, address_of
@@ -124,7 +125,7 @@ def switch(job: Job, *, is_warm: bool) -> Sequence[Words]:
     members = (
         each.get("id", "") for each in root.iterfind(f".//group[@id='{job.name}']/primitive")
     )
-    timer = next((each for each in members if each.startswith(f"{job.name}-timer-")), "")
+    timer = next((each for each in members if runs_timer(job, each)), "")
     return (
         *(("constraint", "delete", each) for each in ids),
         ("resource", "unclone", server),
