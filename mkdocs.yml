@@ -89,6 +89,7 @@ nav:
       - Larger setups:
           - guide/services.md
           - guide/site-files.md
+          - guide/wordpress.md
           - guide/own-service-kinds.md
           - guide/shared-storage.md
           - guide/postgresql.md

@@ -14,6 +14,7 @@ policy=/usr/sbin/policy-rc.d
 saved=$policy.before-paceline
 unpacked=/usr/local/lib/pacemaker-remote
 alternatives=/usr/local/lib/paceline-alternatives
+wordpress=/usr/local/lib/paceline-wordpress
 
 have() { command -v "$1" >/dev/null 2>&1; }
 say() { printf '%s\n' "$*"; }
@@ -156,6 +157,8 @@ missing_more_machines() {
     have bc || say bc - "MariaDB's agent compares positions with it"
     have rsync || say rsync - "Galera copies its state by it"
     have busybox || say busybox-static - "the web server in their image"
+    [ -d $wordpress ] || say wordpress - "the guide's site, with Apache, PHP and certbot, unpacked in $wordpress"
+    have sfdisk || say fdisk - "the partitions of its two DRBD disks"
     missing_remoted
 }
 
@@ -231,6 +234,11 @@ install_with_apt() {
         # shellcheck disable=SC2046
         set -- $(printf '%s\n' "$@" | grep -vx alternatives) ;;
     esac
+    case " $* " in *" wordpress "*)
+        unpack_wordpress || { apt-get update -q && unpack_wordpress; }
+        # shellcheck disable=SC2046
+        set -- $(printf '%s\n' "$@" | grep -vx wordpress) ;;
+    esac
     before=$(enabled $(services "$@"))
     apt_install "$@" || { apt-get update -q && apt_install "$@"; }
     # Enabled by their packages: they would start at the next boot.
@@ -252,17 +260,24 @@ unpack_remoted() (
         for package in "$@"; do dpkg-deb -x "$package"_*.deb $unpacked || return; done
 )
 
-# Unpacked aside with the dependencies that this machine lacks, so that they add no service, no
-# account and no Python module to it.
-unpack_alternatives() (
-    set -- keepalived patroni python3-etcd etcd-server
+unpack_alternatives() { unpack_aside $alternatives keepalived patroni python3-etcd etcd-server; }
+
+unpack_wordpress() {
+    unpack_aside $wordpress wordpress wordpress-theme-twentytwentythree apache2 libapache2-mod-php certbot pebble
+}
+
+# Unpacks packages in a folder, with the dependencies that this machine lacks, so that they add no
+# service, no account and no Python module to it.
+unpack_aside() (
+    target=$1
+    shift
     folder=$(mktemp -d)
-    trap 'rm -rf "$folder" $alternatives.new' EXIT
+    trap 'rm -rf "$folder" "$target.new"' EXIT
     lacking=$(LC_ALL=C apt-get install -s --no-install-recommends "$@" | awk '$1 == "Inst" { print $2 }')
     # shellcheck disable=SC2046,SC2086
     cd "$folder" && chown _apt . && apt-get download -q $(printf '%s\n' "$@" $lacking | sort -u) &&
-        for package in *.deb; do dpkg-deb -x "$package" $alternatives.new || return; done &&
-        mv $alternatives.new $alternatives
+        for package in *.deb; do dpkg-deb -x "$package" "$target.new" || return; done &&
+        mv "$target.new" "$target"
 )
 
 # Those of the services that start at boot, in one line.
@@ -293,7 +308,7 @@ services() {
             dlm-controld) say dlm ;;
             prometheus-hacluster-exporter) say ha_cluster_exporter ;;
             nfs-kernel-server) say nfs-server nfs-blkmap nfs-client.target rpcbind rpcbind.socket ;;
-            mariadb-server) say mariadb ;;
+            mariadb-server) say mariadb mariadb.socket ;;
             haproxy) say haproxy ;;
             nginx-light) say nginx ;;
             redis-server | postgresql) say "$package" ;;
