@@ -249,6 +249,12 @@ BEFORE: Mapping[str, tuple[Step, ...]] = {
             "list", "show", "remove", "restart", "move", "stop", "start",
         )
     },
+    "service update shop --needs": (
+        install_servers,
+        "resource delete web",
+        "service add web",
+        "service add unit",
+    ),
     "service sync": (*SHOP, change_page),
     "service files": (*SHOP, change_page, "service sync shop"),
     "service files remove": (*SHOP, "service files exclude"),
