@@ -187,6 +187,20 @@ def test_fencing_by_watchdog_fails_when_the_node_is_still_there():
     )
 
 
+@pytest.mark.parametrize("has_missed", [False, True])
+def test_member_counts_as_reset_after_a_new_view_only_if_it_knew_of_its_fencing(has_missed):
+    bus = Guard()
+    bus.dropped = lambda _sender, receiver: has_missed and receiver == "worker2"
+    bus.plan(fence(1, "worker2"))
+    bus.dropped = lambda _sender, _receiver: False
+    bus.split(NAMES)
+    bus.tick(9000)
+    assert (bus.fed_for_ms("worker2") > 0) == has_missed
+    bus.split(["worker1", "worker3"], ["worker2"])
+    bus.tick(1500)
+    assert bus.status().fencing[-1].state == ("failed" if has_missed else "done")
+
+
 @pytest.mark.parametrize(
     ("then", "state", "reason"),
     [

@@ -340,14 +340,15 @@ class FenceOrders:
         """Another view while a watchdog has its time: go on, begin anew, or give up.
 
         The time counts only where nobody can have seen the target meanwhile: where all come here
-        straight from the view before. A target that has been a member all along knows of its
-        fencing, and no longer feeds its watchdog.
+        straight from the view before. A target that has been a member all along no longer feeds
+        its watchdog, if it has applied the entry that began its fencing.
         """
-        direct = {each.node for each in view.proposal.hellos if each.last_view == self._last_view}
+        direct = [each for each in view.proposal.hellos if each.last_view == self._last_view]
         is_direct = len(direct) == len(view.proposal.hellos)
+        informed = {each.node for each in direct if each.position >= run.flight.position}
         if self._has_booted(run):
             run.was_reset()
-        elif run.target in view.nodes and (run.is_for_loss or run.target not in direct):
+        elif run.target in view.nodes and (run.is_for_loss or run.target not in informed):
             is_needless = run.is_for_loss and not run.is_committed
             run.abandon(f"{run.target} came back", is_needless=is_needless)
         elif not excludes_others(view):
