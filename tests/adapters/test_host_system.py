@@ -45,6 +45,19 @@ def test_writing_replaces_a_link_instead_of_following_it(tmp_path: Path) -> None
     assert ((tmp_path / "other").read_text(), (tmp_path / "link").read_text()) == ("kept", "new")
 
 
+def test_disk_is_read_past_a_stale_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    disk = tmp_path / "disk"
+    disk.write_bytes(bytes(1 << 20))
+
+    def drop_cache(_fd: int, offset: int, length: int, advice: int) -> None:
+        if (offset, length, advice) == (0, 0, os.POSIX_FADV_DONTNEED):
+            assert not SYSTEM.change(RunProgram(argv=("mkswap", str(disk)), user=USER)).status
+
+    monkeypatch.setattr(os, "posix_fadvise", drop_cache)
+    monkeypatch.setattr("paceline.adapters.host.system._is_disk", lambda _: True)
+    assert SYSTEM.inspect(InspectHost(disks=(str(disk),))).disks[str(disk)].content == "swap"
+
+
 def test_relative_path_is_refused() -> None:
     with pytest.raises(InvalidRequestError, match="not an absolute path"):
         SYSTEM.inspect(InspectHost(paths=("etc",)))

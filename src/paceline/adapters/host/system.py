@@ -176,6 +176,8 @@ class LocalSystem:
         # blkid gives the same exit status for an empty device and for one that it cannot open.
         try:
             with open(path, "rb", buffering=0) as device:
+                # Another node may have written since this one cached the disk as blank.
+                os.posix_fadvise(device.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
                 device.read(512)
                 size = device.seek(0, os.SEEK_END)
         except OSError as error:
