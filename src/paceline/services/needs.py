@@ -36,8 +36,12 @@ def needing(services: Mapping[str, Service], name: str) -> list[str]:
 
 
 def awaited_resources(configuration: Configuration, service: Service) -> dict[str, bool]:
-    """Return the top-level resources that clients use, and whether each must be promoted."""
+    """Return the resources that clients use, and whether each must be promoted."""
     main, address = service.resources[0], f"{service.name}-ip"
+    unit = f"{service.name}-unit"
+    group = (each for each in configuration.resources if each.id == main)
+    if any(each.id == unit for each in primitives_in(group)):
+        return {unit: False}  # Not its whole group: a stopped timer there must block nothing.
     own = {main: bool(database_in(configuration, main))}
     return own | ({address: False} if address in service.resources else {})
 

@@ -14,10 +14,12 @@ from paceline.cib.options.service_meta import (
 )
 from paceline.model.configuration import (
     Configuration,
+    ConfiguredResource,
+    Primitive,
 )
 from paceline.model.errors import refusal
 from paceline.model.resource_tree import own_meta, primitives_in, with_inner
-from paceline.model.service.services import Service
+from paceline.model.service.services import TIMER_PREFIX, Service
 from paceline.model.stateless import is_marked
 
 
@@ -47,6 +49,11 @@ def read_services(configuration: Configuration) -> dict[str, Service]:
                 answers=_read_answers(meta.get(OPTIONS, "")),
             )
     return found
+
+
+def is_timer(resource: ConfiguredResource) -> bool:
+    """Say whether a resource runs a service's timer. The service is up without it."""
+    return isinstance(resource, Primitive) and resource.agent.agent_type.startswith(TIMER_PREFIX)
 
 
 def check_unambiguous(configuration: Configuration, name: str) -> None:

@@ -24,7 +24,7 @@ from paceline.services.failover.handover import Failures
 from paceline.services.failover.rule import find_failover_rules
 from paceline.services.needs import Need, read_needs
 from paceline.services.readiness import find_avoided, find_obstacles
-from paceline.services.records import read_services
+from paceline.services.records import is_timer, read_services
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -41,6 +41,8 @@ class Watched:
     is_warm: bool
     may_move: bool
     needs: tuple[Need, ...] = ()
+    timers: tuple[str, ...] = ()
+    """The `parts` that run timers."""
 
 
 def read_watched(configuration: Configuration) -> list[Watched]:
@@ -55,9 +57,10 @@ def read_watched(configuration: Configuration) -> list[Watched]:
         service, checks = services.get(name), checked[name].checks if name in checked else ()
         members = service.resources if service else (name,)
         own = _keep_addresses(*virtual_ips(resources[each] for each in members).values())
+        parts = primitives_in((resources[name],))
         watched = Watched(
             resource=name,
-            parts=tuple(each.id for each in primitives_in((resources[name],))),
+            parts=tuple(each.id for each in parts),
             checks=checks,
             addresses=own or _keep_addresses(*(parse_target(each.url).host for each in checks)),
             has_own_addresses=bool(own),
@@ -67,6 +70,7 @@ def read_watched(configuration: Configuration) -> list[Watched]:
             is_warm=bool(service and service.is_warm),
             may_move=name in rules,
             needs=read_needs(configuration, by_name, service.name) if service else (),
+            timers=tuple(each.id for each in parts if is_timer(each)),
         )
         found.append(watched)
     return found
@@ -138,7 +142,8 @@ class Survey:
     def standing_of(self, watched: Watched) -> Standing:
         """Return how a service stands."""
         name, status = watched.resource, self._snapshot.status
-        places = [self._serving.get((x, watched.is_promotable), set()) for x in watched.parts]
+        needed = (each for each in watched.parts if each not in watched.timers)
+        places = [self._serving.get((each, watched.is_promotable), set()) for each in needed]
         pending = [each for part in watched.parts for each in self._pending.get(part, ())]
         examined = [each for each in status.readiness if each.resource == name]
         standing = Standing(

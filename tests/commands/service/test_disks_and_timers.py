@@ -5,8 +5,10 @@ import json
 import pytest
 from tests.commands.service.hosts_with_servers import DISK, RUNNING
 from tests.commands.service.test_add import NODES, WEB, Cluster, mistakes
+from tests.commands.service.test_needs import DB, watch, where
 from tests.commands.service.test_update import members
 
+from paceline.model.service.decision import find_decision
 from paceline.ports.host_calls import DiskState, HostChanged, PathKind, PathState, UnitState
 
 UPLOADS = f"--device {DISK} --directory /srv/uploads"
@@ -77,6 +79,7 @@ def test_timer_is_taken_over_and_stays_last_through_updates(cluster):
     for system in map(cluster.system, NODES):
         assert system.units["cron.timer"] == INSTALLED
         assert "PropagatesStopTo=cron.timer cron.service" in system.paths[TARGET].text
+    assert "interval=0s timeout=300s" in cluster.run("pcs resource config web-timer-cron")
     cluster.run("paceline service update web --warm")
     assert members(cluster) == ["web-ip", "web-timer-cron"]
     cluster.run("paceline service update web --warm=no")
@@ -87,6 +90,18 @@ def test_timer_is_taken_over_and_stays_last_through_updates(cluster):
     assert TARGET not in cluster.system("node2").paths
     assert "mail.timer was kept" in cluster.run("paceline service remove web")
     assert not [each for each in cluster.system("node2").paths if "paceline-timer" in each]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("timer", ["web-timer-cron", "db-timer-mail"])
+def test_disabled_timer_prevents_no_failover(cluster, timer):
+    cluster.run(f"{DB} --timer mail")
+    cluster.run(f"{WEB} --needs db --timer cron")
+    (node,) = where(cluster, "web")
+    cluster.run(f"pcs resource disable {timer}")
+    assert find_decision(watch(cluster, "web").wait(1).status.decisions, "web").targets
+    cluster.run(f"pcs node standby {node}")
+    assert cluster.run("pcs status query resource web-server is-state started").strip() == "True"
 
 
 @pytest.mark.long

@@ -70,11 +70,11 @@ def test_server_outlasts_what_it_needs_and_starts_only_after_it(cluster, options
 def test_order_follows_updates(cluster):
     cluster.run(WEB)
     cluster.run("paceline service update web --needs db")
-    assert orders(cluster) == ["start resource 'db' then start resource 'web'"]
+    assert orders(cluster) == ["start resource 'db-unit' then start resource 'web'"]
     cluster.run("paceline service update web --warm")
-    assert "start resource 'db' then start resource 'web-server-clone'" in orders(cluster)
+    assert "start resource 'db-unit' then start resource 'web-server-clone'" in orders(cluster)
     cluster.run("paceline service update web --warm=no")
-    assert orders(cluster) == ["start resource 'db' then start resource 'web'"]
+    assert orders(cluster) == ["start resource 'db-unit' then start resource 'web'"]
     cluster.run("paceline service update web --needs none")
     assert not orders(cluster)
     cluster.run("paceline service remove db")

@@ -26,7 +26,7 @@ from paceline.model.service.check_settings import (
 )
 from paceline.model.values.booleans import is_true
 from paceline.services.failover.rule import find_failover_rules, why_check_cannot_move
-from paceline.services.records import read_services
+from paceline.services.records import is_timer, read_services
 
 
 def read_checks(configuration: Configuration) -> dict[str, ServiceCheck]:
@@ -138,7 +138,7 @@ def read_checked(configuration: Configuration) -> tuple[Checked, ...]:
         family = tuple(with_inner((top,)))
         for resource in (each for each in family if each.id in checks):
             around = [each for each in family if resource in with_inner((each,))]
-            metas = [own_meta(each) for each in (*around, *with_inner((resource,)))]
+            metas = [own_meta(x) for x in (*around, *with_inner((resource,))) if not is_timer(x)]
             is_disabled = any(meta.get("target-role", "").lower() == "stopped" for meta in metas)
             valid = tuple(
                 each

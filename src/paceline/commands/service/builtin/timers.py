@@ -18,12 +18,13 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.lookup import configured_primitives
-from paceline.commands.service.parts import Resource
+from paceline.commands.service.parts import Operation, Resource
 from paceline.commands.service.recipe import UNIT_MONITOR, Job, Option, OptionType, OwnFile, Plan
 from paceline.commands.service.unit_settings import UnitSettings
 from paceline.display.services import serving_nodes
 from paceline.model.errors import refusal
 from paceline.model.service.readiness import Setup
+from paceline.model.service.services import TIMER_PREFIX
 from paceline.model.values.durations import parse_duration_ms
 from paceline.ports.host_calls import InspectHost, RunProgram
 from paceline.services.records import read_services
@@ -37,7 +38,9 @@ OPTION = Option(
 HINT = "timer"
 """The code of what an examination finds. It never makes a node not ready."""
 STOP_MS_MAX = 90_000
-"""systemd's default for a job. The cluster fences a node on which a stop takes over 100 s."""
+"""systemd's default for a job. It applies to each of ExecStop, SIGTERM and ExecStopPost."""
+_STOP = Operation(name="stop", interval="0s", timeout="300s")
+"""The cluster fences a node on which a stop takes longer. The default would be only 20 s."""
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9:_.-]*(@[A-Za-z0-9:_.-]+)?\.timer")
 _TARGET = """\
 # Written by 'paceline service'. The cluster starts this on the active node of a service.
@@ -109,7 +112,7 @@ def _stem(timer: str) -> str:
 
 
 def _target(timer: str) -> str:
-    return f"paceline-timer-{_stem(timer)}.target"
+    return f"{TIMER_PREFIX}{_stem(timer)}.target"
 
 
 def _path(timer: str) -> str:
@@ -120,7 +123,7 @@ def _member(job: Job, timer: str) -> Resource:
     return Resource(
         id=_member_id(job, timer),
         agent=f"systemd:{_target(timer)}",
-        operations=(UNIT_MONITOR,),
+        operations=(UNIT_MONITOR, _STOP),
         meta={"critical": "false"},
         group=job.name,
         is_own_unit=True,
