@@ -133,7 +133,9 @@ def _follow_move(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
         return replace(memory, move=move)
     search = memory.search
     if search and evidence.holder == source:  # It could not start anywhere else.
-        search = search.with_tried(*move.decision.targets, now_ms=now_ms)
+        # A target that was lost meanwhile has not been tried, and may be when it is back.
+        members = (each for each in move.decision.targets if each in standing.marks)
+        search = search.with_tried(*members, now_ms=now_ms)
     # Only an administrator's move shows that the service can do without a default route.
     had_route = memory.stay.had_route
     stay = Stay(holder=evidence.holder, condition_ms=now_ms, excused_ms=now_ms, had_route=had_route)

@@ -210,6 +210,15 @@ class Judge:
         is_again = any(x.target == move.target and x.at_ms < move.at_ms for x in self._moves)
         return LONG_TRIAL_MS if is_deaf or is_again else TRIAL_MS + load_ms
 
+    def _detour_ms(self, move: Move) -> int:
+        """A target that fails as the service arrives is a second outage, with its own wait."""
+        is_unlucky = any(
+            each.node == move.target and each.at_ms > move.at_ms - RECOVERY_MS
+            for each in self._before(move)[-1].troubles
+        )
+        outage_ms = OUTAGE_MS + self._load_ms(move.at_ms, move.until_ms) if is_unlucky else 0
+        return max(self._trial_ms(move), outage_ms)
+
     def _is_untried(self, move: Move) -> bool:
         """Say whether no client is served, and the target has not served since it booted.
 
@@ -257,7 +266,7 @@ class Judge:
             if each.target not in (node, each.source) and each.at_ms < until_ms
             if each.until_ms > at_ms and each.at_ms + LONG_TRIAL_MS > at_ms
         ]
-        wait_ms += sum(self._trial_ms(x) + self._move_ms for x in detours[: layout.size - 1])
+        wait_ms += sum(self._detour_ms(x) + self._move_ms for x in detours[: layout.size - 1])
         if any(each.target == node and each.until_ms < until_ms for each in self._moves):
             wait_ms += PAUSE_MS + max(0, at_ms - self._moves[0].at_ms)
         return wait_ms + self._move_ms
