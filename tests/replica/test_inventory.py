@@ -39,6 +39,10 @@ ELSEWHERE = {
         "lab/test_monitoring_live.py",
         "test_other_hosts_need_the_setting_or_a_token_that_only_reads",
     ),
+    ("property", "paceline-synced"): (
+        "commands/service/test_sync_commands.py",
+        "test_first_sync_asks_and_undo_keeps_its_record",
+    ),
     ("resource", "paceline-stateless"): (
         "sim/admins/test_stateless.py",
         "test_successor_takes_the_address_of_an_unplugged_node_and_data_waits",
