@@ -1,6 +1,6 @@
 """What the decision remembers. Times are by the deciding node's monotonic clock."""
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 
 from paceline.model.service.decision import NETWORK_TROUBLES, TROUBLES, Condition, Decision
@@ -33,6 +33,7 @@ class Stay:
     """How the service has done since it came to its node."""
 
     holder: str = ""
+    last_holder: str = ""
     condition: Condition = Condition.UNCONFIRMED
     condition_ms: int = 0
     has_served: bool = False
@@ -53,11 +54,7 @@ class Stay:
         """Return the stay with the present condition of the server."""
         stay = self
         if evidence.holder != self.holder:
-            # Nobody has chosen the node that replaces a lost one, so it needs the route too.
-            had_route = self.had_route and self.holder not in evidence.standing.marks
-            stay = Stay(
-                holder=evidence.holder, condition_ms=now_ms, excused_ms=now_ms, had_route=had_route
-            )
+            stay = self.begin_next(evidence.holder, evidence.standing.marks, now_ms)
         if not evidence.standing.is_up:
             # The cluster counts the restarts that it makes by itself.
             stay = replace(stay, condition=condition, has_served=False, excused_ms=now_ms)
@@ -75,6 +72,21 @@ class Stay:
             has_served=stay.has_served or condition is Condition.SERVING,
             excused_ms=now_ms if is_excused or not evidence.is_managed else stay.excused_ms,
             overloaded_ms=now_ms if condition is Condition.OVERLOADED else stay.overloaded_ms,
+        )
+
+    def begin_next(self, holder: str, members: Collection[str], now_ms: int) -> "Stay":
+        """Return the stay after a stop or a start.
+
+        A restart in place, or the loss of a node, does not show that no route is needed.
+        """
+        last = self.holder or self.last_holder
+        is_chosen = holder not in ("", last) and last in members
+        return Stay(
+            holder=holder,
+            last_holder=last,
+            condition_ms=now_ms,
+            excused_ms=now_ms,
+            had_route=self.had_route and not is_chosen,
         )
 
     def follow_route(self, routes: Mapping[str, bool | None], now_ms: int) -> "Stay":
