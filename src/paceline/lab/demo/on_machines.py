@@ -204,6 +204,6 @@ def _wait_until_whole(stage: Stage, node: str) -> None:
     stage.shell(
         node,
         "paceline status wait >/dev/null; paceline status",
-        expect=(r"web-server.*Started",),
+        expect=(r"web-ip.*Started", r"Started: \[ worker1 worker2 \]"),
         unexpected=("Stopped", "FAILED", "UNCLEAN", "Failed Resource"),
     )
