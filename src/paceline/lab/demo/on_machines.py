@@ -148,7 +148,7 @@ def _lose(stage: Stage, lab: Lab, what: str, fault: Callable[[str], object]) -> 
         stage.outside(f"paceline lab {fault.__name__} {lost}")
         fault(lost)
         stage.until(CLIENT, _FETCH, expect=(other,), seconds=_STEP_SECONDS)
-    fenced = (rf"reboot of {lost} successful",)
+    fenced = (f"was able to reboot node {lost}",)
     stage.until(other, "pcs stonith history", expect=fenced, seconds=_STEP_SECONDS, is_shown=False)
     # One that was off already is not switched before it gets its power back.
     switched = {name for name, power in lab.state.members if power in ("off", "booting")}
