@@ -301,6 +301,9 @@ EXCEPTIONS: Mapping[str, tuple[str, ...]] = {
         "problem", "logs",
     ),
     "needs the API service, whose end-to-end checks are not simulated": ("service check",),
+    "works on the nodes' files, which have a property test of their own": (
+        "service sync", "service files",
+    ),
     "only combines or reverts other edits, and pushes the result as 'cluster apply' does": (
         "config batch", "config undo",
     ),
