@@ -95,6 +95,7 @@ def _ports(places: Places) -> Ports:
         daemon=Nobody(),
         corosync_conf_path="corosync.conf",
         now_ms=lambda: 1_780_315_200_000,
+        open_agent_runner=_not_here,
         open_node=_not_here,
         open_peers=_not_here,
         open_engine_tools=_not_here,
