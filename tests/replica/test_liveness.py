@@ -16,6 +16,7 @@ A, B, C = (MemberAddress(NodeId(number), 10) for number in (1, 2, 3))
 def test_member_is_silent_when_nothing_was_heard_for_too_long() -> None:
     liveness = Liveness()
     liveness.begin_view((A, B), 0)
+    liveness.heard(A, SILENT_MS - ALIVE_MS)
     assert liveness.silent(A, SILENT_MS - 1) == ()
     assert liveness.silent(A, SILENT_MS) == (B,)
     liveness.heard(B, SILENT_MS)

@@ -156,6 +156,17 @@ def test_daemon_that_says_no_hello_is_left_out_of_the_next_view():
     assert {each.target.node_id for each in bus.said(Suspect)} == {3}
 
 
+@pytest.mark.parametrize("has_new_ring", [True, False])
+def test_nobody_is_suspected_while_corosync_delivers_nothing(has_new_ring):
+    """It delivers the suspicions when it goes on, and a healthy member would be left out."""
+    bus = Script()
+    bus.dropped = lambda *_: True
+    if has_new_ring:
+        bus.lose("worker3")
+    bus.tick(60_000)
+    assert bus.said(Suspect) == []
+
+
 def test_member_that_does_not_send_its_state_is_left_out():
     bus = Script()
     bus.lose("worker3")

@@ -48,7 +48,12 @@ class Liveness:
         return now_ms - self._said_ms >= ALIVE_MS
 
     def silent(self, me: MemberAddress | None, now_ms: int) -> tuple[MemberAddress, ...]:
-        """Return the members that were not heard for too long."""
+        """Return the members that were not heard for too long.
+
+        If this member does not hear its own entries either, Corosync is delivering nothing.
+        """
+        if me is not None and now_ms - self._heard.get(me, now_ms) > 2 * ALIVE_MS:
+            return ()
         return tuple(
             member
             for member, heard_ms in sorted(self._heard.items())

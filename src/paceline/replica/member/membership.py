@@ -275,12 +275,18 @@ class Membership:
     # Silence
 
     def _suspect_silent(self) -> None:
-        """Members without a Hello that fits ours, or the base without its state, hold it up."""
+        """Suspect the members without a Hello that fits ours, or the base without its state.
+
+        Until our own Hello is back, theirs may be waiting too: Corosync delivers nothing while it
+        synchronizes, which lasts as long as a quorum device takes to answer.
+        """
         me = self.word.address
         if self._log.view is not None or me is None:
             return
-        for target in self._log.holding_up(me):
-            self._outlet.send(Suspect(target=target, members=self.word.members))
+        own = self._log.hellos.find_hello(me)
+        if own is not None and own.number == self._hellos:
+            for target in self._log.holding_up(me):
+                self._outlet.send(Suspect(target=target, members=self.word.members))
         self._outlet.set_timer(self._silent, SILENT_MS)
 
     def _show_life(self) -> None:
