@@ -357,6 +357,7 @@ def test_more_seeds_pass():
         pytest.param(98427, id="target freezes just before a move in a spike"),
         pytest.param(98581, id="target loses power during a move, and returns"),
         pytest.param(91831, id="witness returns while load is shed"),
+        pytest.param(100030, id="holder without a gateway finds the standby blocked"),
     ],
 )
 def test_seed_that_found_a_wrong_decision_passes(seed):

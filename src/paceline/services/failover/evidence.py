@@ -63,6 +63,11 @@ class Evidence:
                 return each
         return Link(address=address)
 
+    def hears_service(self, node: str) -> bool:
+        """Say whether all of the service's addresses answer on a standby's links."""
+        heard = (self.link(node, each).hearing for each in self.watched.addresses)
+        return all(each is not None and each.address for each in heard)
+
     def better_links(self, node: str, address: str) -> Iterator[Link]:
         """Yield the links on which other nodes hear hosts that this node does not."""
         own = self.link(node, address).hearing

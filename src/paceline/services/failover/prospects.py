@@ -128,8 +128,10 @@ def _ask_check(
     if now_ms - own.streak.ended_ms > ANSWER_MS_MAX or not overlap(own.streak, trouble):
         return Prospect.UNASKED
     remote = _from_holder(evidence, check, node)
-    # A holder that has only lost its default route still reaches the standby.
-    is_holder_cut_off = finding.condition in (Condition.NO_CARRIER, Condition.CUT_OFF)
+    # A holder that has only lost its gateway or its default route still reaches the standby.
+    is_holder_cut_off = finding.condition is Condition.NO_CARRIER or (
+        finding.condition is Condition.CUT_OFF and not evidence.hears_service(node)
+    )
     if remote is None or remote.outcome.passes or is_holder_cut_off:
         return Prospect.ANSWERS
     # The firewall that blocks the active node's clients may block its own requests too.
