@@ -4,7 +4,9 @@ from collections.abc import Sequence
 
 from paceline.display.status.view import StatusView, find_resources, primitives
 from paceline.model.identifiers import base_name
+from paceline.model.service.services import TIMER_PREFIX
 from paceline.model.serving import is_serving
+from paceline.model.state import ResourceState
 
 
 def serving_nodes(view: StatusView, resources: Sequence[str]) -> tuple[str, ...]:
@@ -18,7 +20,7 @@ def serving_nodes(view: StatusView, resources: Sequence[str]) -> tuple[str, ...]
         if not states:
             return ()
         for state in states:
-            for each in primitives((state,)):
+            for each in _essential_parts((state,)):
                 nodes = found.setdefault(base_name(each.id), set())
                 nodes.update(
                     on.node
@@ -30,4 +32,11 @@ def serving_nodes(view: StatusView, resources: Sequence[str]) -> tuple[str, ...]
 
 def is_disabled(view: StatusView, resource: str) -> bool:
     """Say whether a resource, or part of it, was stopped on purpose."""
-    return any(each.is_disabled for each in primitives(find_resources(view.resources, resource)))
+    states = find_resources(view.resources, resource)
+    return any(each.is_disabled for each in _essential_parts(states))
+
+
+def _essential_parts(states: Sequence[ResourceState]) -> list[ResourceState]:
+    """Return the primitives in some resources. A service is up without its timers."""
+    parts = list(primitives(states))
+    return [each for each in parts if not each.agent_type.startswith(TIMER_PREFIX)] or parts

@@ -8,6 +8,7 @@ from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.service.services import Service
 from paceline.model.serving import Service as Offer
 from paceline.services.databases import database_in
+from paceline.services.records import is_timer
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -58,6 +59,7 @@ def read_needs(
             for top in with_inner(configuration.resources)
             if top.id in awaited
             for each in primitives_in((top,))
+            if not is_timer(each)
         )
         found.append(Need(name=service.name, resource=service.resources[0], parts=parts))
     return tuple(found)
