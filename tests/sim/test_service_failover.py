@@ -358,6 +358,7 @@ def test_more_seeds_pass():
         pytest.param(98581, id="target loses power during a move, and returns"),
         pytest.param(91831, id="witness returns while load is shed"),
         pytest.param(100030, id="holder without a gateway finds the standby blocked"),
+        pytest.param(102092, id="server sheds load and denies the page to its witness"),
     ],
 )
 def test_seed_that_found_a_wrong_decision_passes(seed):

@@ -120,7 +120,8 @@ def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
         return Finding(condition=Condition.MAINTENANCE)
     if not evidence.has_ever_passed(check.key):
         return Finding(condition=Condition.NEVER_PASSED)
-    if own and own.outcome.is_timeout and outcomes == {Outcome.MISSING}:
+    is_denied = outcomes == {Outcome.MISSING}
+    if is_denied and own and (own.outcome.is_timeout or own.outcome is Outcome.ERROR):
         able = {evidence.holder: own}  # A busy server may deny the page to the witnesses alone.
     witness = _choose_witness(able)
     seen = _while_connected(able[witness], evidence.link(witness, address))
