@@ -359,6 +359,7 @@ def test_more_seeds_pass():
         pytest.param(91831, id="witness returns while load is shed"),
         pytest.param(100030, id="holder without a gateway finds the standby blocked"),
         pytest.param(102092, id="server sheds load and denies the page to its witness"),
+        pytest.param(105853, id="maintenance stops a move that has begun"),
     ],
 )
 def test_seed_that_found_a_wrong_decision_passes(seed):

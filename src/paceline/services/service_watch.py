@@ -191,10 +191,11 @@ class ServiceWatch:
             return {}
         has_crashed = not standing.holder and any(x.count for x in standing.failures.values())
         is_failing = standing.is_up and condition is not Condition.SERVING
-        if self.watched.may_move and (has_crashed or is_failing):
+        last = self._verdict
+        is_stalled = last and last.memory.move and not (standing.is_up or standing.is_changing)
+        if self.watched.may_move and (has_crashed or is_failing or is_stalled):
             is_managed = self._survey.is_managed(self.watched, standing.holder)
             evidence = replace(evidence, is_managed=is_managed)
-        last = self._verdict
         memory = last.memory if last else recall(evidence, self._decision, now_ms)
         self._verdict = decide(memory, evidence, node=self._node, now_ms=now_ms)
         self._decision, marks = self._verdict.decision, self._verdict.marks

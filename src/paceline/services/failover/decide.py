@@ -132,8 +132,9 @@ def _follow_move(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
     if may_still_leave and now_ms - move.active_ms < SCHEDULER_MS:
         return replace(memory, move=move)
     search = memory.search
-    if search and evidence.holder == source:  # It could not start anywhere else.
-        # A target that was lost meanwhile has not been tried, and may be when it is back.
+    if search and evidence.holder == source and evidence.is_managed:
+        # It could not start anywhere else. A target that was lost meanwhile has not been tried,
+        # and neither has any if maintenance has stopped the move.
         members = (each for each in move.decision.targets if each in standing.marks)
         search = search.with_tried(*members, now_ms=now_ms)
     # Only an administrator's move shows that the service can do without a default route.
