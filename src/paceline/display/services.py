@@ -38,5 +38,5 @@ def is_disabled(view: StatusView, resource: str) -> bool:
 
 def _essential_parts(states: Sequence[ResourceState]) -> list[ResourceState]:
     """Return the primitives in some resources. A service is up without its timers."""
-    parts = list(primitives(states))
+    parts = list(primitives(tuple(states)))
     return [each for each in parts if not each.agent_type.startswith(TIMER_PREFIX)] or parts

@@ -11,7 +11,7 @@ if TYPE_CHECKING:  # its library is slow to load, and commands on a file need no
 NO_QUORUM = "no-quorum"
 """The code of a change that was refused for lack of quorum; a forced one is taken."""
 NODE_ABSENT = "node-absent"
-"""The code of a change that an absent node must not miss; a forced one is taken."""
+"""The code of a change that must wait for an absent or unprobed node; a forced one is taken."""
 
 
 class VersionMovedError(PacelineError):

@@ -63,3 +63,25 @@ def test_copy_at_an_outdated_address_blocks_a_second_one(without_node1, change, 
     else:
         assert cluster.nodes_of("R") == ["remote1"]
         assert "paceline release R remote1" in cluster.run("pcs status").out
+
+
+@pytest.mark.parametrize("change", [READDRESS, DELETE])
+def test_remote_node_stays_until_it_is_reached_after_all_members_have_rebooted(change):
+    with calm_cluster(nodes=3, is_empty=True, remotes=1) as cluster:
+        cluster.change(*CREATE, "pcs property set maintenance-mode=true")
+        unplug(cluster, "node1", "node2", "node3")
+        plug_in(cluster, "node1", "node2", "node3")
+        end = cluster.run(change)
+        assert end.status == 1 and "remote1 has not been reached" in end.err
+        cluster.change("pcs property set maintenance-mode=false")
+        cluster.change(READDRESS)
+        assert cluster.nodes_of("R") == ["remote1-new"]
+        assert cluster.violations() == []
+
+
+def test_remote_node_that_was_disabled_can_be_changed_after_all_members_have_rebooted():
+    with calm_cluster(nodes=3, is_empty=True, remotes=1) as cluster:
+        cluster.change("pcs resource disable remote1")
+        unplug(cluster, "node1", "node2", "node3")
+        plug_in(cluster, "node1", "node2", "node3")
+        assert cluster.run(READDRESS).status == 0

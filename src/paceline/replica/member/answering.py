@@ -31,7 +31,11 @@ from paceline.replica.member.pending_requests import (
     refused,
     wants_durable,
 )
-from paceline.replica.member.remote_addresses import why_address_must_wait
+from paceline.replica.member.remote_addresses import (
+    enabled_addresses,
+    why_address_must_wait,
+    why_probe_must_come_first,
+)
 from paceline.replica.member.settings import SettingsReader
 from paceline.replica.member.stateless.withdrawal import Withdrawals
 from paceline.replica.requests import (
@@ -63,6 +67,8 @@ class Answering:
         core = log.state.core.value
         self._safe_version = "" if core.lineage.forced else core.version
         self._pending = PendingRequests(identity.node)
+        self._inherited: dict[str, str] | None = None
+        """The remote nodes' addresses when this member first had quorum."""
         self._relay = FenceRelay(log, settings)
         self._vouched: set[tuple[NodeId, tuple[MemberAddress, ...]]] = set()
         self._deadline = Timer(name="requests", owner=self._give_up_overdue)
@@ -160,12 +166,14 @@ class Answering:
                 self._outlet.send(made)
 
     def _find_refusal(self, view: View, request: Request) -> RequestAnswer | None:
-        """Return the refusal of a change that an absent node must not miss."""
+        """Return the refusal of a change of remote nodes that could make a resource run twice."""
         state = self._log.state
         version = state.core.value.version
         if not isinstance(request, Configure) or request.is_forced or request.based_on != version:
             return None
         why = why_address_must_wait(view, state.configuration.value, request.configuration)
+        if not why and self._inherited and self._settings.read().is_fencing_on:
+            why = why_probe_must_come_first(state, self._inherited, request.configuration)
         return refused("node-absent", why, version) if why else None
 
     def _vouch(self) -> None:
@@ -203,8 +211,10 @@ class Answering:
         """No view comes without a node's copy: a person may have said that it is off."""
         self._outlet.want(Turn.REQUESTS)
 
-    def view_established(self, _: ViewEstablished) -> None:
+    def view_established(self, happening: ViewEstablished) -> None:
         """Requests can be sent, and what was applied may be safe."""
+        if self._inherited is None and happening.view.is_quorate:
+            self._inherited = enabled_addresses(self._log.state)
         self._answer_all()
         self._outlet.want(Turn.REQUESTS)
 

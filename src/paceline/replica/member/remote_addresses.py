@@ -1,9 +1,13 @@
 """The addresses of remote nodes: a copy there is found again only through the same address."""
 
+from collections.abc import Mapping
+
 from paceline.cib.tree import parse_cib
 from paceline.model.activation import address_of
 from paceline.model.errors import InvalidRequestError
 from paceline.model.identifiers import NodeName
+from paceline.model.status import Reach
+from paceline.replica.log.apply_activations import records_of
 from paceline.replica.log.tables import State
 from paceline.replica.log.views import View, configured_nodes, votes_of
 
@@ -62,13 +66,47 @@ def why_address_must_wait(view: View, running: bytes, submitted: bytes) -> str:
     )
 
 
-def _read_addresses(document: bytes) -> dict[str, str]:
+def enabled_addresses(state: State) -> dict[str, str]:
+    """Return the addresses of the remote nodes whose connections are not disabled."""
+    return _read_addresses(state.configuration.value, with_disabled=False)
+
+
+def why_probe_must_come_first(state: State, inherited: Mapping[str, str], submitted: bytes) -> str:
+    """Return why a change may not remove or readdress a remote node yet; empty if it may.
+
+    What runs on a remote node is not stored. After all members have restarted, only a probe at its
+    `inherited` address finds it.
+    """
+    seen = {name for name, row in state.remotes.items() if row.reach is not Reach.UNSEEN}
+    unseen = {
+        (name, address)
+        for name, address in inherited.items()
+        if name not in seen and not records_of(state, NodeName(name))
+    }
+    if unseen:
+        unseen &= _read_addresses(state.configuration.value).items()
+        unseen -= _read_addresses(submitted).items()
+    if not unseen:
+        return ""
+    return (
+        f"remote node {min(unseen)[0]} has not been reached since the cluster started, and may "
+        "still run resources, which would then run twice; wait until it is connected or fenced, "
+        "or make sure that it is off and repeat the command with --force"
+    )
+
+
+def _read_addresses(document: bytes, *, with_disabled: bool = True) -> dict[str, str]:
+    if b"remote" not in document:  # Most clusters have none, and need no parsing.
+        return {}
     try:
         root = parse_cib(document)
     except InvalidRequestError:
         return {}
     addresses = {}
     for connection in root.iterfind(".//primitive[@provider='pacemaker'][@type='remote']"):
+        roles = connection.iterfind("meta_attributes/nvpair[@name='target-role']")
+        if not with_disabled and any(x.get("value", "").lower() == "stopped" for x in roles):
+            continue
         name = connection.get("id", "")
         pairs = connection.iterfind("instance_attributes/nvpair")
         values = {pair.get("name", ""): pair.get("value", "") for pair in pairs}
