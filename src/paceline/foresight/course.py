@@ -10,26 +10,24 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from paceline.cib.fencing.ability import Obstacle, Unfenceable, find_unfenceable
-from paceline.foresight.agent_effects import gets_score, with_agent_effects
+from paceline.foresight.agent_effects import gets_score
 from paceline.foresight.databases import find_waiting_commits
 from paceline.foresight.duration import Estimate, estimate, times_of
 from paceline.foresight.events import Events, OperationResult, apply_events
 from paceline.foresight.outage import ExpectedOutage, Turn, find_outages, turns_of
-from paceline.foresight.world import Step, carry_out, without_fenced_guests
+from paceline.foresight.rounds import Rounds, is_fencing
+from paceline.foresight.world import Step
 from paceline.model.activation import ActiveRole
 from paceline.model.corosync.votes import Votes
 from paceline.model.history import Timings
 from paceline.model.identifiers import NodeName
-from paceline.model.plan import ActionKind, Plan, PlannedAction
+from paceline.model.plan import Plan, PlannedAction
 from paceline.model.serving import Service, serving_in
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, NodeKind
 from paceline.scheduler.run import run
 from paceline.scheduler.transition.plan import make_plan
 from paceline.scheduler.work import Work
-
-ROUNDS_MAX = 12
-"""The number of plans that one step is followed for. A start can fail once on each node."""
 
 Change = Callable[[Snapshot], Snapshot]
 """One step of a command: what it does to the configuration or the status."""
@@ -43,25 +41,7 @@ class Round(NamedTuple):
     steps: tuple[Step, ...]
 
 
-class Played(NamedTuple):
-    """The cluster after a plan. With `has_news`, a failure or an attribute makes it plan again."""
-
-    snapshot: Snapshot
-    steps: tuple[Step, ...]
-    has_news: bool
-
-
-def play_plan(
-    snapshot: Snapshot, plan: Plan, failing: Sequence[OperationResult], promotion_score: str = ""
-) -> Played:
-    """Carry a plan out, with what its agents do to node attributes. Every forecast uses this."""
-    world = carry_out(snapshot, plan, failing)
-    after = with_agent_effects(world.snapshot, world.steps, promotion_score)
-    has_news = after != world.snapshot or any(step.lines for step in world.steps)
-    return Played(after, world.steps, has_news or plan.has_more)
-
-
-class Course:
+class Course(Rounds):
     """A cluster that is followed from its present state. Times are milliseconds since then."""
 
     def __init__(
@@ -79,14 +59,13 @@ class Course:
 
         With `do_devices_work`, fence devices that have failed before succeed now.
         """
-        self.snapshot = now
+        super().__init__(now, failing, promotion_score)
         self.rounds: list[Round] = []
         self.estimate = Estimate(0, 0, 0)
         self.fenced: list[str] = []
         """The nodes that were rebooted by fencing."""
         self.unfenced: dict[str, Unfenceable] = {}
         self._now, self._timings, self._votes = now, timings, votes
-        self._failing, self._promotion_score = failing, promotion_score
         self._at_first = _serving(now.status)
         self._turns: dict[Service, list[Turn]] = {}
         self._handed_over: set[Service] = set()
@@ -97,9 +76,7 @@ class Course:
         """Make each change when the cluster has come to rest after the one before."""
         for change in changes:
             self._take(change(self.snapshot))
-            for _ in range(ROUNDS_MAX):
-                if not self._play_round():
-                    break
+            self.settle()
         return self
 
     def outages(self) -> tuple[ExpectedOutage, ...]:
@@ -122,25 +99,22 @@ class Course:
                 for node in (*sorted(new - old), *sorted(old - new))
             )
 
-    def _play_round(self) -> bool:
-        """Decide and act once; say whether the cluster would decide again."""
-        before = self.snapshot
-        work = run(before, with_reasons=self._with_reasons)
+    def _decide(self) -> Plan:
+        now = self.snapshot
+        work = run(now, with_reasons=self._with_reasons)
         plan = make_plan(work)
+        self.rounds.append(Round(work, plan, ()))
         # A new promotion score halts the plan: what waits for that start is decided again.
-        scoring = {a.id for a in plan.actions if self._promotion_score and gets_score(before, a)}
-        possible = (a for a in plan.actions if self._is_possible(a, work))
-        able = replace(plan, actions=tuple(a for a in possible if scoring.isdisjoint(a.after)))
-        start = before if self.unfenced else without_fenced_guests(before, plan)
-        after, steps, has_news = play_plan(start, able, self._failing, self._promotion_score)
-        self.rounds.append(Round(work, plan, steps))
-        self._note_steps(steps)
-        self.snapshot = after
-        return self._note_departures(steps) or has_news
+        scoring = {a.id for a in plan.actions if self._promotion_score and gets_score(now, a)}
+        return replace(plan, actions=tuple(a for a in plan.actions if scoring.isdisjoint(a.after)))
 
-    def _is_possible(self, action: PlannedAction, work: Work) -> bool:
-        if not _is_fencing(action):
-            return True
+    def _note(self, before: Snapshot, steps: tuple[Step, ...]) -> bool:
+        self.rounds[-1] = self.rounds[-1]._replace(steps=steps)
+        self._note_steps(before, steps)
+        return self._note_departures(steps)
+
+    def _fence(self, action: PlannedAction) -> bool:
+        work = self.rounds[-1].work
         found = find_unfenceable(
             self.snapshot.configuration,
             self.snapshot.status,
@@ -152,15 +126,15 @@ class Course:
         self.unfenced[action.node] = found
         return False
 
-    def _note_steps(self, steps: Sequence[Step]) -> None:
+    def _note_steps(self, before: Snapshot, steps: Sequence[Step]) -> None:
         """Record when services begin and cease, and advance the clock."""
         done = Plan(actions=tuple(step.action for step in steps))
         times = times_of(done, self._now.status, self._timings)
-        serving, turns = _serving(self.snapshot.status), dict[Service, list[Turn]]()
+        serving, turns = _serving(before.status), dict[Service, list[Turn]]()
         for step in steps:
             action, at = step.action, times[step.action.id]
             found = list(turns_of(action, at))
-            if _is_fencing(action) or action.task == "guest-fenced":
+            if is_fencing(action) or action.task == "guest-fenced":
                 ceases = Turn(at.begins_ms, False, action.node, at.unknown_before)
                 found = [(each, ceases) for each in serving if action.node in serving[each]]
             for service, turn in found:
@@ -183,7 +157,7 @@ class Course:
 
     def _note_departures(self, steps: Sequence[Step]) -> bool:
         """Count the votes after nodes have left; say whether that leads to another decision."""
-        fencings = [step.action for step in steps if _is_fencing(step.action)]
+        fencings = [step.action for step in steps if is_fencing(step.action)]
         self.fenced += [each.node for each in fencings if each.task == "reboot"]
         left = tuple(step.action.node for step in steps if step.action.task == "do_shutdown")
         if not fencings and not left:
@@ -211,7 +185,3 @@ def _serving(status: ClusterStatus) -> dict[Service, set[str]]:
                     service = Service(record.resource, is_promotion)
                     recorded.setdefault(service, set()).add(node.name)
     return recorded | serving_in(status)
-
-
-def _is_fencing(action: PlannedAction) -> bool:
-    return action.kind is ActionKind.FENCE and action.task != "on"

@@ -1,6 +1,6 @@
 """Say for each service whether it would survive the loss of its node, and where it would go."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from functools import partial
 from typing import NamedTuple
 
@@ -8,18 +8,16 @@ from paceline.cib.fencing.shared_power import devices_lost_with
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, view_of
 from paceline.foresight.course import Course
-from paceline.foresight.databases import find_unfit_successors
-from paceline.foresight.events import Events, OperationResult, apply_events
-from paceline.foresight.known_failures import RC_ERROR
+from paceline.foresight.events import Events, apply_events
+from paceline.foresight.standbys import failing_starts, find_standbys
 from paceline.model.corosync.votes import Votes
 from paceline.model.history import Timings
-from paceline.model.identifiers import NodeName
 from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.replica.log.interlock import Limits
-from paceline.services.failover.marks import FAILED_MARKS, NETWORK_MARKS, marks_of
-from paceline.services.readiness import find_obstacles, find_result
+from paceline.services.failover.marks import FAILED_MARKS, marks_of
+from paceline.services.readiness import find_result
 
 YES, NO, UNKNOWN = "yes", "no", "unknown"
 
@@ -51,17 +49,15 @@ def foresee_failovers(
     now: Snapshot, view: StatusView, services: Sequence[Service], votes: Votes, limits: Limits
 ) -> dict[str, Failover]:
     """Return the outlook of each service that runs on exactly one node, by its name."""
-    places = {each.name: serving_nodes(view, each.resources) for each in services}
-    unfit = {each.name: _find_unfit(now, each) for each in services}
-    failing = [start for each in services for start in _starts(now, each, unfit[each.name])]
+    standbys = find_standbys(now, view, services)
+    failing = failing_starts(standbys)
     found = {}
-    for holder in sorted({nodes[0] for nodes in places.values() if len(nodes) == 1}):
+    for holder in sorted({each.holder for each in standbys}):
         has_quorum = now.status.is_quorate and votes.keeps_quorum((holder,))
         lose = partial(_after, Events(nodes_failed=(holder,), quorum=has_quorum))
         course = Course(now, Timings(), votes, failing=failing).follow([lose])
         then = view_of(course.snapshot, updated_ms=now.status.now_ms)
-        for service in (each for each in services if places[each.name] == (holder,)):
-            others = {node: why for node, why in unfit[service.name].items() if node != holder}
+        for service, unfit in ((x.service, x.unfit) for x in standbys if x.holder == holder):
             targets = [each for each in serving_nodes(then, service.resources) if each != holder]
             waiting = [x.why for x in course.outages() if x.why and x.resource == service.name]
             if targets and waiting:
@@ -74,8 +70,8 @@ def foresee_failovers(
                 found[service.name] = Failover(NO, why="no other node is online")
             elif holder in course.unfenced:
                 found[service.name] = Failover(NO, why=f"{holder} cannot be fenced")
-            elif others:
-                found[service.name] = Failover(NO, why=next(iter(others.values())))
+            elif unfit:
+                found[service.name] = Failover(NO, why=next(iter(unfit.values())))
             else:
                 why = "no other node may run it" if has_quorum else "quorum would be lost"
                 found[service.name] = Failover(NO, why=why)
@@ -108,32 +104,6 @@ def _power_caveat(now: Snapshot, view: StatusView, holder: str) -> str:
 
 def _after(events: Events, now: Snapshot) -> Snapshot:
     return apply_events(now, events)[0]
-
-
-def _find_unfit(now: Snapshot, service: Service) -> dict[str, str]:
-    """Return why each of some nodes could not serve the clients."""
-    main = service.resources[0]
-    obstacles = find_obstacles(now.status.readiness, main)
-    found = {
-        node: x.text for node, own in obstacles.items() for x in reversed(own) if not x.is_shared
-    }
-    found = find_unfit_successors(now, main) | found
-    for node, mark in marks_of(now.status.nodes, main).items():
-        if mark in NETWORK_MARKS:
-            found[node] = f"{node} cannot reach its network"
-    return found
-
-
-def _starts(now: Snapshot, service: Service, nodes: Mapping[str, str]) -> list[OperationResult]:
-    own = (x for x in with_inner(now.configuration.resources) if x.id in service.resources)
-    return [
-        OperationResult(
-            resource=each.id, task=task, interval_ms=0, node=NodeName(node), rc=RC_ERROR
-        )
-        for each in primitives_in(own)
-        for node in nodes
-        for task in ("start", "promote")
-    ]
 
 
 def _arrival(now: Snapshot, service: Service, node: str) -> Failover:

@@ -131,10 +131,32 @@ def test_node_that_was_not_examined_is_unknown_and_not_green(cluster):
     assert "readiness-unknown" in titles(cluster)
 
 
+def test_node_whose_examination_failed_is_unknown_and_not_green(cluster):
+    cluster.network.silent.add("node2")
+    assert "node2: unknown" in cluster.run("paceline service verify", 1)
+    cluster.network.silent.clear()
+    listed = cluster.run("paceline service list")
+    assert "web may be unable to fail over: node2 has not been examined" in listed
+
+
 def test_ready_standby_that_may_not_run_the_service_is_no_failover(cluster):
     cluster.run("paceline constraint location web avoids node2")
     assert "web cannot fail over: no other node may run it" in cluster.run("paceline service list")
     assert overview(cluster)["failovers"][0]["level"] == "warning"
+
+
+def test_foresee_agrees_with_the_service_list_about_a_standby_that_is_not_ready(cluster):
+    def findings():
+        return json.loads(cluster.run("paceline foresee table --json"))["findings"]
+
+    assert "standby-not-ready" not in str(findings())
+    del cluster.system("node2").paths["/srv/www"]
+    cluster.run("paceline service verify web", 1)
+    why = "/srv/www is missing or empty on node2"
+    assert f"web cannot fail over: {why}" in cluster.run("paceline service list")
+    said = " ".join(cluster.run("paceline foresee --only node1", 1).split())
+    assert f"node2 is not ready to take over web: {why}." in said
+    assert "standby-not-ready" in str(findings())
 
 
 def test_overview_is_not_green_while_the_forecast_finds_no_failover(cluster):

@@ -31,6 +31,14 @@ def shown(cluster):
     return json.loads(cluster.run("paceline service show web --json"))
 
 
+def test_foresee_does_not_count_on_a_successor_that_is_not_ready(cluster):
+    cluster.run(f"{WEB} --stateless")
+    cluster.system("node2").programs.discard("apache2ctl")
+    cluster.run("paceline service verify web", 1)
+    assert "web cannot fail over" in cluster.run("paceline service list")
+    assert "node2 is not ready to take over web" in cluster.run("paceline foresee --only node1", 1)
+
+
 def test_new_service_is_warm_and_marked_and_has_a_successor(cluster):
     said = cluster.run(f"{WEB} --stateless")
     assert MARK in said

@@ -126,6 +126,7 @@ def why_lost(steady: Steady, played: Played, lost: Sequence[str]) -> Reason:
         return _blocked(steady, blocked)
     return (
         _find_old_ban(company, broken)
+        or _find_unready(steady, main, lost, broken)
         or _find_old_failure(steady, company)
         or _decided(found, broken)
     )
@@ -414,6 +415,26 @@ def _find_old_ban(found: Sequence[_Explained], broken: Sequence[Copy]) -> Reason
         for facts in (dict(cause.facts) for cause in each.explanation.causes):
             if facts.get("source", "").startswith(BY_HAND) and "ban" in facts:
                 return _left_by_move(facts["source"], f"prevents its promotion on {facts['node']}")
+    return None
+
+
+def _find_unready(
+    steady: Steady, main: Partition, lost: Sequence[str], broken: Sequence[Copy]
+) -> Reason | None:
+    """Return why a node that is left is not ready for a service that is lost."""
+    left = {*main.left, *steady.remotes} - {copy.node for copy in broken}
+    for each in steady.standbys:
+        name = each.service.name
+        parts = (part for part in each.primitives if part in steady.services)
+        is_lost = any(_names(steady, part) & set(lost) for part in parts)
+        if is_lost and (node := next((x for x in each.unfit if x in left), None)):
+            return Reason(
+                code="standby-not-ready",
+                subject=name,
+                why=f"{node} is not ready to take over {name}: {each.unfit[node]}.",
+                advice=f"`paceline service verify {quote(name)}` examines the nodes again, and"
+                " says what to do.",
+            )
     return None
 
 

@@ -4,7 +4,6 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from paceline.foresight.course import Played, play_plan
 from paceline.foresight.events import (
     RC_NOT_RUNNING,
     Events,
@@ -15,21 +14,21 @@ from paceline.foresight.events import (
     with_entry,
 )
 from paceline.foresight.known_failures import RC_ERROR
+from paceline.foresight.rounds import Rounds, play_plan
 from paceline.foresight.survey.decisions import Decisions
 from paceline.foresight.survey.faults import Fault, FaultKind, Faults, dead_nodes, subjects
 from paceline.foresight.survey.fencing import Fencing, fence
 from paceline.foresight.survey.ring import Side
 from paceline.foresight.survey.steady import Copy, Steady
 from paceline.foresight.takeover import takeover_ms
-from paceline.foresight.world import Step, without_fenced_guests
+from paceline.foresight.world import Step
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, Plan, PlannedAction, Succession
+from paceline.model.snapshot import Snapshot
 from paceline.model.status import NodeStatus
 from paceline.model.values.scores import INFINITY
 from paceline.scheduler.reading import read_state
 
-ROUNDS_MAX = 25
-"""What is still tried after so many decisions counts as tried for ever."""
 UNMEASURED_MS = 1000
 """What a fencing, or an operation that changes something, takes that was never measured."""
 RISES = ("start", "promote", "migrate_from")
@@ -44,7 +43,7 @@ class Turn(NamedTuple):
     is_up: bool
 
 
-class Partition:
+class Partition(Rounds):
     """One side of the cluster after faults. Times are milliseconds since these."""
 
     def __init__(
@@ -70,10 +69,13 @@ class Partition:
         self.has_order_cycle = False
         """The recovery is caught in a cycle of orders."""
         self._failed_starts: set[Copy] = set()
-        self._failing: list[OperationResult] = list(steady.failing)
+        self._last_failed_starts: list[Copy] = []
+        self._fencings: dict[int, Fencing] = {}
+        """Those of the plan that is being carried out, by action."""
         lost = tuple(name for name in steady.online if name not in side)
         self.now_ms = steady.ring.notice_ms if lost else 0
-        self.snapshot, _ = apply_events(steady.snapshot, Events(nodes_failed=lost))
+        snapshot, _ = apply_events(steady.snapshot, Events(nodes_failed=lost))
+        super().__init__(snapshot, steady.failing)
         if lost or subjects(faults, FaultKind.QUORUM_DEVICE):
             self._count_votes()
         self.taken_over: list[str] = []
@@ -88,24 +90,16 @@ class Partition:
             self._carry_out(plan)
             ended_ms = max(ended_ms, self.now_ms)
         self.now_ms = ended_ms
+        # A restart counts as a retry only among the plans for both faults together.
+        self._failed_starts.clear()
+        self.retried = None
 
-    def settle(self, *, is_thorough: bool = False) -> None:
-        """Decide and act until a plan goes through; `is_thorough`: until nothing is planned."""
-        for _ in range(ROUNDS_MAX):
-            if not self.left or self.retried is not None or self.has_order_cycle:
-                return
-            plan, left = self._decisions.plan_for(self.snapshot), self.left
-            self.first_plan = self.first_plan or plan
-            if _promotes_in_cycle(plan):
-                self.has_order_cycle = True
-                plan = replace(plan, actions=tuple(a for a in plan.actions if a.task not in RISES))
-            _, steps, has_news = self._carry_out(plan)
-            failed = [step.action for step in steps if step.lines]
-            self._note_retries(failed)
-            is_idle = all(s.action.kind is ActionKind.PSEUDO or s.action.notify for s in steps)
-            if is_idle or not (is_thorough or has_news or left != self.left):
-                return
-        self.retried = next((Copy(a.resource, a.node) for a in failed if a.task == "start"), None)
+    def settle(self, *, is_thorough: bool = False) -> bool:
+        """Decide and act. A start that still fails in the last round is `retried` for ever."""
+        is_at_rest = super().settle(is_thorough=is_thorough)
+        if not is_at_rest:
+            self.retried = next(iter(self._last_failed_starts), None)
+        return is_at_rest
 
     def take_back(self, name: str) -> None:
         """Let a node join that has booted."""
@@ -129,6 +123,8 @@ class Partition:
         is_sound = node in self.side and not any(
             node in each.nodes for each in faults if each.kind is FaultKind.SERVICE
         )
+        failing = {(x.resource, x.task) for x in self._failing if x.node == node}
+        is_sound &= not any((each.resource, each.task) in failing for each in succession.starts)
         dead = dead_nodes(faults)
         has_quorum = self.snapshot.status.is_quorate and self._steady.ring.keeps_quorum(dead)
         if succession.holder in dead and is_sound and has_quorum:
@@ -185,20 +181,28 @@ class Partition:
         self.snapshot = change_node(self.snapshot, copy.node, fail)
         self.now_ms = max(self.now_ms, monitor.interval_ms // (2 if steady.is_typical else 1))
 
-    def _carry_out(self, plan: Plan) -> Played:
-        """Do what can be done of a plan: nothing that waits for a fencing which fails."""
-        fencings = {
-            action.id: self._fence(action)
-            for action in plan.actions
-            if action.kind is ActionKind.FENCE and action.task != "on"
-        }
+    def _decide(self) -> Plan | None:
+        if not self.left or self.retried is not None or self.has_order_cycle:
+            return None
+        plan = self._decisions.plan_for(self.snapshot)
+        self.first_plan = self.first_plan or plan
+        if _promotes_in_cycle(plan):
+            self.has_order_cycle = True
+            return replace(plan, actions=tuple(a for a in plan.actions if a.task not in RISES))
+        return plan
+
+    def _fence(self, action: PlannedAction) -> bool:
+        has_majority = self._steady.ring.has_majority(self.left, has_device=self._has_device)
+        fencing = fence(self._steady, self._faults, action, self.left, has_majority=has_majority)
+        self.needed.update(fencing.tried)
+        self._fencings[action.id] = fencing
+        return fencing.is_done
+
+    def _note(self, before: Snapshot, steps: tuple[Step, ...]) -> bool:
+        fencings, self._fencings, left = self._fencings, {}, self.left
         self.unfenced = {each.target: each for each in fencings.values() if not each.is_done}
-        able = (a for a in plan.actions if a.id not in fencings or fencings[a.id].is_done)
-        before = self.snapshot if self.unfenced else without_fenced_guests(self.snapshot, plan)
-        world = play_plan(before, replace(plan, actions=tuple(able)), self._failing)
-        self.snapshot = world.snapshot
         ends: dict[int, int] = {}
-        for step in world.steps:
+        for step in steps:
             action = step.action
             begins_ms = max((ends[first] for first in action.after), default=self.now_ms)
             ends[action.id] = begins_ms + self._took_ms(step, fencings.get(action.id))
@@ -207,13 +211,8 @@ class Partition:
             else:
                 self._note_turns(step, begins_ms, ends[action.id])
         self.now_ms = max(ends.values(), default=self.now_ms)
-        return world
-
-    def _fence(self, action: PlannedAction) -> Fencing:
-        has_majority = self._steady.ring.has_majority(self.left, has_device=self._has_device)
-        fencing = fence(self._steady, self._faults, action, self.left, has_majority=has_majority)
-        self.needed.update(fencing.tried)
-        return fencing
+        self._note_retries([step.action for step in steps if step.lines])
+        return left != self.left
 
     def _took_ms(self, step: Step, fencing: Fencing | None) -> int:
         action = step.action
@@ -253,7 +252,8 @@ class Partition:
 
     def _note_retries(self, failed: list[PlannedAction]) -> None:
         """A start that fails twice in one place, with no threshold in sight, goes on so."""
-        for copy in (Copy(each.resource, each.node) for each in failed if each.task == "start"):
+        self._last_failed_starts = [Copy(x.resource, x.node) for x in failed if x.task == "start"]
+        for copy in self._last_failed_starts:
             if copy in self._failed_starts and copy.resource in self._steady.services:
                 work, _ = read_state(self.snapshot)
                 rsc = next(each for each in work.primitives() if each.agent_id == copy.resource)

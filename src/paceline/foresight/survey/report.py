@@ -6,6 +6,7 @@ from html import escape
 from paceline.display.dates import length_text
 from paceline.display.paragraphs import COMMAND, paragraph
 from paceline.foresight.design.mistake import Mistake
+from paceline.foresight.standbys import failing_starts
 from paceline.foresight.survey.fencing import NO_ANSWER_MS
 from paceline.foresight.survey.partition import UNMEASURED_MS
 from paceline.foresight.survey.steady import Steady
@@ -251,8 +252,11 @@ def _assumptions(survey: Survey) -> Iterator[str]:
             f"Single failures were simulated from all {count} placements that the resources reach"
             " through reboots, standby and failovers."
         )
-    if steady.failing or any(steady.device_failures.values()):
+    has_failed = len(steady.failing) > len(failing_starts(steady.standbys))
+    if has_failed or any(steady.device_failures.values()):
         yield "Operations and fence devices that have failed, and not worked since, fail again."
+    if steady.standbys:
+        yield "A service does not start on a node that is not ready for it."
     if not survey.racks:
         yield "No nodes share a rack (`pcs node attribute NODE rack=NAME`, or --racks ATTRIBUTE)."
     if any(copy.is_promoted for copy in steady.copies):

@@ -8,17 +8,19 @@ from msgspec.structs import replace
 
 from paceline.cib.fencing.ability import DeviceFailures, device_failures
 from paceline.cib.parse.attributes import number_or
+from paceline.display.status.view import view_of
 from paceline.foresight.agent_effects import attribute_of_agent
 from paceline.foresight.course import Change, Course
 from paceline.foresight.duration import Length, measured_lengths
 from paceline.foresight.events import Events, OperationResult, apply_events
 from paceline.foresight.known_failures import known_failures
+from paceline.foresight.standbys import Standbys, failing_starts, find_standbys
 from paceline.foresight.survey.ring import Ring, Side
 from paceline.foresight.takeover import find_successions
 from paceline.model.configuration import ConfiguredNode, TicketConstraint
 from paceline.model.history import Timings
 from paceline.model.identifiers import NodeName, base_name
-from paceline.model.plan import ActionKind, Succession
+from paceline.model.plan import Succession
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus
 from paceline.scheduler.options import Options
@@ -26,8 +28,8 @@ from paceline.scheduler.reading import read_state
 from paceline.scheduler.state.failures import find_operation
 from paceline.scheduler.state.parameters import resource_parameters
 from paceline.scheduler.work import Resource, Role, Work
+from paceline.services.records import read_services
 
-SETTLING_ROUNDS_MAX = 8
 PROMOTION_SCORE = "1"
 """Of an instance whose agent has named none: it can be promoted, and any other goes first."""
 
@@ -62,7 +64,9 @@ class Steady(Struct, frozen=True, kw_only=True):
     monitors: Mapping[Copy, HistoryEntry]
     """The quickest monitor of all that is watched."""
     failing: tuple[OperationResult, ...]
-    """The operations that have failed, and are taken to fail again."""
+    """The operations that have failed and are taken to fail again, and starts on unfit nodes."""
+    standbys: tuple[Standbys, ...]
+    """Of the services that have a standby which is not ready."""
     device_failures: Mapping[str, DeviceFailures]
     """By the node to be fenced, the fence devices that are known not to work."""
     stateless: frozenset[str] = frozenset()
@@ -104,7 +108,8 @@ def come_to_rest(snapshot: Snapshot, ring: Ring, timings: Timings) -> Steady:
     status = snapshot.status
     is_assumed = not any(node.is_online for node in status.nodes)
     snapshot = _with_agents_attributes(_all_up(snapshot, ring) if is_assumed else snapshot)
-    failing = known_failures(snapshot.status)
+    standbys = _find_unready(snapshot)
+    failing = (*known_failures(snapshot.status), *failing_starts(standbys))
     names = [str(node.name) for node in snapshot.status.nodes]
     return _steady(
         _settled(snapshot, ring, failing),
@@ -112,6 +117,7 @@ def come_to_rest(snapshot: Snapshot, ring: Ring, timings: Timings) -> Steady:
         length_of=measured_lengths(status, timings),
         is_assumed=is_assumed,
         failing=failing,
+        standbys=standbys,
         devices={name: device_failures(snapshot.status, name) for name in names},
     )
 
@@ -127,17 +133,21 @@ def after_changes(steady: Steady, changes: Sequence[Change]) -> Steady:
         length_of=steady.length_of,
         is_assumed=steady.is_assumed,
         failing=steady.failing,
+        standbys=steady.standbys,
         devices=steady.device_failures,
     )
 
 
+def _find_unready(now: Snapshot) -> tuple[Standbys, ...]:
+    if not (services := read_services(now.configuration)):
+        return ()
+    found = find_standbys(now, view_of(now, updated_ms=now.status.now_ms), services.values())
+    return tuple(each for each in found if each.unfit)
+
+
 def _settled(snapshot: Snapshot, ring: Ring, failing: Sequence[OperationResult]) -> Snapshot:
     course = Course(snapshot, Timings(), ring, failing=failing)
-    for _ in range(SETTLING_ROUNDS_MAX):
-        steps = course.follow((lambda same: same,)).rounds[-1].steps
-        is_idle = all(step.action.kind is ActionKind.PSEUDO for step in steps)
-        if is_idle or any(step.lines for step in steps):
-            break
+    course.settle(is_thorough=True)
     return course.snapshot
 
 
@@ -148,6 +158,7 @@ def _steady(
     length_of: Length,
     is_assumed: bool,
     failing: tuple[OperationResult, ...],
+    standbys: tuple[Standbys, ...],
     devices: Mapping[str, DeviceFailures],
 ) -> Steady:
     work, _ = read_state(snapshot)
@@ -168,6 +179,7 @@ def _steady(
         sole=frozenset(name for rsc in serving for name in _sole(rsc)),
         monitors=dict(_monitors(work)),
         failing=failing,
+        standbys=standbys,
         device_failures=devices,
         stateless=frozenset(_service(rsc) for rsc in serving if rsc.stateless_address),
         successions=find_successions(snapshot),
