@@ -1,7 +1,7 @@
 """Lost redundancy that the members report about their own hosts."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from shlex import join
 
 from paceline.display.dates import date_text, length_text
@@ -154,19 +154,25 @@ def _shortage(report: NodeReport) -> Iterator[Problem]:
         )
 
 
+def boot_problem(name: str, disabled: Collection[str]) -> Problem | None:
+    """Return the problem of a node that does not start these units at boot. Also for `doctor`."""
+    if not (units := [unit for unit in _NOT_AT_BOOT if unit in disabled]):
+        return None
+    what, cause = _NOT_AT_BOOT[units[0]]
+    remedies = []
+    if "paceline" in units:  # This enables the quorum device too.
+        remedies.append(Remedy(text="Enable it", command=join(("pcs", "cluster", "enable", name))))
+        units = [unit for unit in units if unit == "paceline-api"]
+    if units:
+        command = join(("systemctl", "enable", *units))
+        remedies.append(Remedy(text=f"On {name}, run", command=command))
+    return _warning("not-at-boot", name, f"{name} {what}", cause, *remedies)
+
+
 def _services(report: NodeReport) -> Iterator[Problem]:
     name = report.node
-    if units := [unit for unit in _NOT_AT_BOOT if unit in report.not_at_boot]:
-        what, cause = _NOT_AT_BOOT[units[0]]
-        remedies = []
-        if "paceline" in units:  # This enables the quorum device too.
-            command = join(("pcs", "cluster", "enable", name))
-            remedies.append(Remedy(text="Enable it", command=command))
-            units = [unit for unit in units if unit == "paceline-api"]
-        if units:
-            command = join(("systemctl", "enable", *units))
-            remedies.append(Remedy(text=f"On {name}, run", command=command))
-        yield _warning("not-at-boot", name, f"{name} {what}", cause, *remedies)
+    if problem := boot_problem(name, report.not_at_boot):
+        yield problem
     if report.api_down_since_ms:
         yield _warning(
             "api-down",
@@ -213,22 +219,34 @@ def _superseded(report: NodeReport) -> Iterator[Problem]:
         )
 
 
-def _differing(file: str, reports: Sequence[NodeReport], now_ms: int) -> Iterator[Problem]:
-    """Take the most common version as the right one; of equally common ones, the older."""
-    copies = {each.node: one for each in reports for one in each.files if one.name == file}
-    changed_ms = max((each.since_ms for each in copies.values()), default=0)
-    if 0 <= now_ms - changed_ms < FILE_SETTLE_MS:
-        return
+def reported_copies(file: str, reports: Sequence[NodeReport]) -> dict[str, SharedFile]:
+    """Return each member's copy of a shared file."""
+    return {each.node: one for each in reports for one in each.files if one.name == file}
+
+
+def file_problems(copies: Mapping[str, SharedFile]) -> Iterator[Problem]:
+    """Yield a problem for each node whose copy is missing or wrong. Also for `doctor`.
+
+    The most common version is taken as the right one; of equally common ones, the older.
+    """
     counts = Counter(each.digest for each in copies.values())
     present = sorted(
         (-counts[each.digest], each.since_ms, name) for name, each in copies.items() if each.digest
     )
     source = present[0][2] if present else ""
     for name, copy in copies.items():
-        # A missing key for remote nodes matters only with such nodes: see remote-key-missing.
-        is_wrong = copy.digest != copies[source].digest if copy.digest else file != REMOTE_KEY
-        if is_wrong:
+        if not copy.digest or copy.digest != copies[source].digest:
             yield _wrong_file(name, copy, source)
+
+
+def _differing(file: str, reports: Sequence[NodeReport], now_ms: int) -> Iterator[Problem]:
+    copies = reported_copies(file, reports)
+    changed_ms = max((each.since_ms for each in copies.values()), default=0)
+    if 0 <= now_ms - changed_ms < FILE_SETTLE_MS:
+        return
+    if file == REMOTE_KEY:  # A missing one matters only with such nodes: see remote-key-missing.
+        copies = {name: each for name, each in copies.items() if each.digest}
+    yield from file_problems(copies)
 
 
 def _wrong_file(name: str, copy: SharedFile, source: str) -> Problem:
@@ -240,7 +258,10 @@ def _wrong_file(name: str, copy: SharedFile, source: str) -> Problem:
         remedies = [Remedy(text=f"Restore {what} from a backup before any node restarts")]
     elif copy.name == COROSYNC_KEY:
         remedies = [Remedy(text=text, command="pcs cluster authkey corosync /etc/corosync/authkey")]
-    elif copy.name == REMOTE_KEY:
+        if copy.digest:
+            text = f"If that is refused because Corosync runs on {name}, first run"
+            remedies.append(Remedy(text=text, command=join(("pcs", "cluster", "stop", name))))
+    elif copy.name == REMOTE_KEY and copy.digest:
         command = "rm -f /var/lib/paceline/cluster/remote-authkey /etc/pacemaker/authkey"
         remedies = [
             Remedy(text=f"If the one on {source} is right, run on {name}", command=command),

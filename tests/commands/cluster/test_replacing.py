@@ -65,7 +65,7 @@ def test_sync_brings_keys_certificates_and_the_settings_of_sbd(network: MemoryNe
 def test_doctor_names_the_missing_key_and_its_advice_brings_it(network: MemoryNetwork) -> None:
     key = network.nodes["n3"].files.pop(FileName.REMOTE_AUTHKEY)
     status, out, _ = prompt(network)("doctor")
-    assert (status, out.count("FAIL  remote key    missing")) == (1, 1)
+    assert (status, out.count("FAIL  remote key    the key for remote nodes is missing")) == (1, 1)
     assert "pcs cluster sync" in out
     prompt(network).ok("cluster sync")
     assert network.nodes["n3"].files[FileName.REMOTE_AUTHKEY] == key
@@ -76,7 +76,7 @@ def test_other_key_is_reported_and_never_overwritten(network: MemoryNetwork) -> 
     network.nodes["n1"].files[FileName.REMOTE_AUTHKEY] = b"other"
     prompt(network).ok("cluster sync")
     assert network.nodes["n3"].files[FileName.REMOTE_AUTHKEY] != b"other"
-    assert "FAIL  remote key    differs between nodes" in prompt(network)("doctor")[1]
+    assert "the key for remote nodes on n1 differs from that on n2" in prompt(network)("doctor")[1]
 
 
 def test_key_in_use_may_be_sent_to_a_running_cluster(network: MemoryNetwork) -> None:

@@ -3,12 +3,14 @@
 import dataclasses
 
 from msgspec.structs import replace
-from tests.commands.command_line import AgentsInMemory, CommandLine
+from tests.commands.command_line import AgentsInMemory, CibInMemory, CommandLine
 from tests.commands.nodes_in_memory import PASSWORD, MemoryNetwork, ask, ports_of
 
 from paceline.commands.cluster.setup import set_up
 from paceline.commands.doctor.doctor import examine_nodes
 from paceline.commands.host import auth_hosts
+from paceline.model.health.node_report import COROSYNC_KEY, NodeReport, SharedFile
+from paceline.model.status import ClusterStatus
 from paceline.ports.node_calls import DatagramsTried, FileName, NodeFacts, TryDatagrams
 
 NODES = ("worker1", "worker2")
@@ -84,8 +86,8 @@ def test_doctor_does_not_blame_the_firewall_for_one_of_two_links() -> None:
 
 def test_doctor_warns_of_a_node_that_will_not_start_at_boot() -> None:
     text = examine_nodes(ask("doctor").request, ports_of(_running(), "worker1")).text
-    assert "active/disabled: it will not rejoin after a reboot or fencing" in text
-    assert "-> pcs cluster enable worker2" in text
+    assert "warn  services      worker2 will not start the cluster at boot" in text
+    assert "-> Enable it:  pcs cluster enable worker2" in text
 
 
 def test_doctor_takes_links_as_cut_when_both_nodes_run() -> None:
@@ -145,9 +147,35 @@ def test_doctor_names_the_file_that_differs_and_blames_no_firewall_for_it() -> N
     network = _running()
     network.nodes["worker2"].files[FileName.COROSYNC_AUTHKEY] = b"another"
     outcome = examine_nodes(ask("doctor").request, ports_of(network, "worker1"))
-    assert "FAIL  cluster       'corosync authkey' differs between nodes" in outcome.text
-    assert "'corosync.conf' is not" not in outcome.text
+    assert "FAIL  cluster       the Corosync key on worker2 differs from that on" in outcome.text
+    assert (outcome.status, outcome.text.count("FAIL  cluster")) == (1, 1)
+    assert "corosync.conf" not in outcome.text
     assert "--add-port" not in outcome.text
+
+
+def test_doctor_names_the_node_that_lacks_corosync_conf_and_where_to_get_it() -> None:
+    network = _running()
+    del network.nodes["worker1"].files[FileName.COROSYNC_CONF]
+    outcome = examine_nodes(ask("doctor", *NODES).request, ports_of(network, "worker2"))
+    assert (outcome.status, outcome.text.count("FAIL  cluster")) == (1, 1)
+    assert "corosync.conf is missing on worker1" in outcome.text
+    assert "-> On worker2, run:  pcs cluster sync" in outcome.text
+
+
+def test_doctor_blames_the_same_one_of_two_nodes_as_the_problems_and_advises_once() -> None:
+    network = _running()
+    network.nodes["worker1"].files[FileName.COROSYNC_AUTHKEY] = b"another"
+    reports = tuple(
+        NodeReport(node=name, files=(SharedFile(name=COROSYNC_KEY, digest=name, since_ms=since),))
+        for name, since in (("worker1", 1000), ("worker2", 0))
+    )
+    cib = CibInMemory()
+    read = cib.read()._replace(status=ClusterStatus(now_ms=0, is_quorate=True, reports=reports))
+    cib.read = lambda: read
+    ports = dataclasses.replace(ports_of(network, "worker1"), cib=cib, agents=AgentsInMemory())
+    text = examine_nodes(ask("doctor").request, ports).text
+    assert text.count("the Corosync key on worker1 differs from that on worker2") == 2
+    assert text.count("pcs cluster authkey corosync") == 1
 
 
 def test_doctor_names_settings_for_pacemaker_that_have_no_effect() -> None:

@@ -21,7 +21,14 @@ from paceline.commands.peers.trouble import (
 )
 from paceline.display.problems import remedy_text
 from paceline.model.corosync.corosync_conf import UDP_PORT
-from paceline.model.health.problem import problem_id
+from paceline.model.health.node_report import (
+    COROSYNC_CONF,
+    COROSYNC_KEY,
+    REMOTE_KEY,
+    NodeReport,
+    SharedFile,
+)
+from paceline.model.health.problem import Problem, node
 from paceline.model.values.node_name import find_name, is_address
 from paceline.ports.node_calls import (
     DatagramsTried,
@@ -32,9 +39,14 @@ from paceline.ports.node_calls import (
     ServiceState,
 )
 from paceline.ports.peers import PORT, PeerProblem, Trouble
-from paceline.problems.hosts import SET_CLOCKS, disk_problem
+from paceline.problems.hosts import (
+    SET_CLOCKS,
+    boot_problem,
+    disk_problem,
+    file_problems,
+    reported_copies,
+)
 
-DIGEST_SHOWN = 8
 _AT_BOOT = ("enabled", "alias", "static", "unknown")
 _OUR_UNITS = {"pcsd": "paceline-api", "pacemaker_remote": "paceline-remote"}
 
@@ -68,7 +80,8 @@ class Examined:
     what each node heard of the others' datagrams, by node and port; `ports` are the links' UDP
     ports with the addresses that use each (none: all do). `node_names` are by Corosync's node id.
     `names_as_addresses` are the names that have to lead to their nodes. `problem_ids` are the
-    finder's problems, which are shown with their remedies in a section of their own.
+    finder's problems, which are shown with their remedies in a section of their own. `reports`
+    are those of the running daemons, which know when a file has changed.
     """
 
     names: tuple[str, ...]
@@ -81,6 +94,7 @@ class Examined:
     ports: tuple[tuple[int, frozenset[str]], ...] = ((UDP_PORT, frozenset()),)
     node_names: Mapping[int, str] = field(default_factory=dict)
     problem_ids: frozenset[str] = frozenset()
+    reports: Sequence[NodeReport] = ()
 
 
 def examine(found: Examined) -> tuple[tuple[str, tuple[Check, ...]], ...]:
@@ -243,15 +257,8 @@ def _check_tokens(name: str, facts: NodeFacts, found: Examined) -> Iterator[Chec
 
 def _check_services(name: str, facts: NodeFacts, found: Examined) -> Iterator[Check]:
     states = {each.service: each for each in facts.services}
-    service = states.get(Service.NODE_SERVICE)
-    if service is not None and service.enabled not in _AT_BOOT:
-        yield Check(
-            what="node service",
-            state=State.WARNING,
-            detail=f"is {service.enabled}: after a reboot, other nodes cannot send commands to "
-            "this node",
-            fix=(f"on {name}: systemctl enable paceline-api",),
-        )
+    if api := states.get(Service.NODE_SERVICE):
+        yield from _check_boot("node service", name, [api], found)
     if not facts.cluster_name:
         return
     wanted = [states[s] for s in (Service.COROSYNC, Service.PACELINE) if s in states]
@@ -263,16 +270,25 @@ def _check_services(name: str, facts: NodeFacts, found: Examined) -> Iterator[Ch
             detail=f"not running: {', '.join(down)}",
             fix=(f"pcs cluster start {name}",),
         )
-    elif wanted and wanted[-1].enabled not in _AT_BOOT:  # Paceline's unit starts Corosync.
-        is_listed = problem_id("not-at-boot", name) in found.problem_ids
-        yield Check(
-            what="services",
-            state=State.NOTE if is_listed else State.WARNING,
-            detail=f"{_service_words(wanted)}: it will not rejoin after a reboot or fencing",
-            fix=() if is_listed else (f"pcs cluster enable {name}",),
-        )
     elif wanted:
-        yield Check(what="services", detail=_service_words(wanted))
+        at_boot = _check_boot("services", name, wanted, found)
+        yield from at_boot or [Check(what="services", detail=_service_words(wanted))]
+
+
+def _check_boot(
+    what: str, name: str, states: Sequence[ServiceState], found: Examined
+) -> list[Check]:
+    """Return a warning if these units stay down after a reboot; a note if the finder says so."""
+    disabled = [each.service.value for each in states if each.enabled not in _AT_BOOT]
+    if (problem := boot_problem(name, disabled)) is None:
+        return []
+    state = State.NOTE if problem.id in found.problem_ids else State.WARNING
+    detail = f"{problem.title}; {_service_words(states)}"
+    return [Check(what=what, state=state, detail=detail, fix=_fix_unless_listed(problem, found))]
+
+
+def _fix_unless_listed(problem: Problem, found: Examined) -> tuple[str, ...]:
+    return () if problem.id in found.problem_ids else tuple(map(remedy_text, problem.remedies))
 
 
 def _check_settings(name: str, facts: NodeFacts) -> Iterator[Check]:
@@ -297,83 +313,44 @@ def _service_words(states: Sequence[ServiceState]) -> str:
 
 
 def _check_membership(name: str, facts: NodeFacts, found: Examined) -> Iterator[Check]:
-    """Compare what the nodes' corosync.conf say of the cluster."""
-    own = (facts.cluster_name, facts.cluster_nodes)
-    all_of_them = {(f.cluster_name, f.cluster_nodes) for f in found.facts.values()}
-    if len(all_of_them) > 1:
-        shown = f"'{own[0]}' with nodes {', '.join(own[1])}" if own[0] else "none"
-        yield Check(
-            what="cluster",
-            state=State.BROKEN,
-            detail=f"corosync.conf differs between nodes; on this node: {shown}",
-            fix=("on a node with the correct file: pcs cluster sync; then pcs cluster start NODE",),
-        )
-    elif own[0]:
-        yield Check(what="cluster", detail=f"'{own[0]}' with nodes {', '.join(own[1])}")
-        yield from _check_remote_key(facts, found)
-        for file in _differing_files(found):
+    """Name the node's cluster, and those of its shared files that are missing or wrong."""
+    if not any(each.cluster_name for each in found.facts.values()):
+        fix = f"pcs cluster setup NAME {' '.join(found.names)}"
+        yield Check(what="cluster", state=State.NOTE, detail="not set up yet", fix=(fix,))
+        return
+    if facts.cluster_name:
+        detail = f"'{facts.cluster_name}' with nodes {', '.join(facts.cluster_nodes)}"
+        yield Check(what="cluster", detail=detail)
+    # The keys of different clusters are meant to differ.
+    is_one = len({(each.cluster_name, each.cluster_nodes) for each in found.facts.values()}) == 1
+    for file in (COROSYNC_CONF, COROSYNC_KEY, REMOTE_KEY) if is_one else (COROSYNC_CONF,):
+        for problem in (x for x in _file_problems(file, found) if x.subject == node(name)):
             yield Check(
-                what="cluster",
+                what="remote key" if file == REMOTE_KEY else "cluster",
                 state=State.BROKEN,
-                detail=f"'{file}' differs between nodes (checksum on this node: "
-                f"{_digest(facts, file)})",
-                fix=_MADE_EQUAL[file],
+                detail=f"{problem.title}: {problem.cause}",
+                fix=_fix_unless_listed(problem, found),
             )
-    else:
-        yield Check(
-            what="cluster",
-            state=State.NOTE,
-            detail="not set up yet",
-            fix=(f"pcs cluster setup NAME {' '.join(found.names)}",),
-        )
 
 
-def _check_remote_key(facts: NodeFacts, found: Examined) -> Iterator[Check]:
-    """Compare the members' keys for remote nodes. A cluster in which none has one may need none."""
-    keys = {each.remote_key for each in found.facts.values() if each.remote_key}
-    if keys and facts.remote_key == "":
-        yield Check(
-            what="remote key",
-            state=State.BROKEN,
-            detail="missing: this node cannot connect to remote nodes, guest nodes or bundles",
-            fix=("on a node that has the key: pcs cluster sync",),
-        )
-    elif facts.remote_key and len(keys) > 1:
-        yield Check(
-            what="remote key",
-            state=State.BROKEN,
-            detail="differs between nodes (checksum on this node: "
-            f"{facts.remote_key[:DIGEST_SHOWN]})",
-            fix=(
-                "on each node with the wrong key: rm /var/lib/paceline/cluster/remote-authkey "
-                "/etc/pacemaker/authkey; then on a node with the correct key: pcs cluster sync",
-            ),
-        )
+def _file_problems(file: str, found: Examined) -> list[Problem]:
+    """Compare the files as they are now, also on stopped nodes. One that all lack is not needed."""
+    since_ms = {name: each.since_ms for name, each in reported_copies(file, found.reports).items()}
+    copies = {
+        name: SharedFile(name=file, digest=digest, since_ms=since_ms.get(name, 0))
+        for name, facts in found.facts.items()
+        if (digest := _digest(facts, file)) is not None
+    }
+    return list(file_problems(copies)) if any(each.digest for each in copies.values()) else []
 
 
-_MADE_EQUAL = {
-    FileName.COROSYNC_CONF.value: (
-        "on a node with the correct file: pcs cluster sync; then restart the cluster on the other "
-        "nodes",
-    ),
-    FileName.COROSYNC_AUTHKEY.value: (
-        "stop the cluster on each node with the wrong key; then on a node with the correct key: "
-        "pcs cluster authkey corosync /etc/corosync/authkey",
-    ),
-}
-
-
-def _differing_files(found: Examined) -> tuple[str, ...]:
-    """Return which of Corosync's files differ between nodes: those nodes never meet."""
-    return tuple(
-        file
-        for file in _MADE_EQUAL
-        if len({_digest(facts, file) for facts in found.facts.values()}) > 1
-    )
-
-
-def _digest(facts: NodeFacts, file: str) -> str:
-    return dict(facts.engine_files).get(file, "none")[:DIGEST_SHOWN]
+def _digest(facts: NodeFacts, file: str) -> str | None:
+    """Return "" for a file that is missing, and None if the node's release does not say."""
+    if file == REMOTE_KEY:
+        return facts.remote_key
+    stored = FileName.COROSYNC_CONF if file == COROSYNC_CONF else FileName.COROSYNC_AUTHKEY
+    # Outside a cluster, a corosync.conf is the example from the distribution's package.
+    return dict(facts.engine_files).get(stored.value, "") if facts.cluster_name else ""
 
 
 def _check_mtu(name: str, facts: NodeFacts, all_facts: Mapping[str, NodeFacts]) -> Check:
@@ -459,7 +436,9 @@ def _check_links(name: str, facts: NodeFacts, found: Examined) -> Iterator[Check
 def _link_fix(name: str, found: Examined, *, is_isolated: bool) -> tuple[str, ...]:
     """Blame the firewall only if a node answers requests, and its Corosync does on no link."""
     if is_isolated:
-        return () if _differing_files(found) else _open_udp(name, found)
+        # Nodes whose Corosync files differ never meet, whatever the firewall does.
+        differ = any(_file_problems(file, found) for file in (COROSYNC_CONF, COROSYNC_KEY))
+        return () if differ else _open_udp(name, found)
     if any(each.startswith("link-down:") for each in found.problem_ids):
         return ()
     ports = ", ".join(f"{port}/udp" for port, _ in found.ports)

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace as replace_fields
+from typing import NamedTuple
 
 from msgspec import to_builtins
 from msgspec.structs import replace
@@ -36,6 +37,7 @@ from paceline.model.corosync.corosync_conf import (
     read_nodes,
 )
 from paceline.model.errors import InvalidRequestError, UnreachableError
+from paceline.model.health.node_report import NodeReport
 from paceline.model.health.problem import Problem, flattened
 from paceline.model.rights import Right
 from paceline.model.values.json import Json, JsonRecord
@@ -86,8 +88,9 @@ def examine_nodes(request: Request, ports: Ports) -> Outcome:
     if request.user == "root":  # Others may see only a part of the configuration.
         for name in filter(peers.is_local, more):
             more[name] += _check_secrets(ports)
-    problems, of_cluster = _check_cluster(ports) if more else ((), ())
-    found = replace_fields(found, problem_ids=frozenset(x.id for x in flattened(problems)))
+    problems, of_cluster, reports = _check_cluster(ports) if more else _Cluster()
+    listed = frozenset(each.id for each in flattened(problems))
+    found = replace_fields(found, problem_ids=listed, reports=reports)
     checks = [(name, (*own, *more.get(name, ()))) for name, own in examine(found)]
     sections = [*checks, ("Cluster", of_cluster)] if of_cluster else checks
     status = 1 if is_broken(sections) or request.findings.has_errors() else 0
@@ -107,16 +110,23 @@ def _record(check: Check) -> dict[str, Json]:
     return {**names, "state": state, "detail": check.detail, "fix": check.fix}
 
 
-def _check_cluster(ports: Ports) -> tuple[tuple[Problem, ...], tuple[Check, ...]]:
-    """Return the running cluster's problems, and the same as checks."""
+class _Cluster(NamedTuple):
+    """The running cluster's problems, the same as checks, and its daemons' reports."""
+
+    problems: tuple[Problem, ...] = ()
+    checks: tuple[Check, ...] = ()
+    reports: Sequence[NodeReport] = ()
+
+
+def _check_cluster(ports: Ports) -> _Cluster:
     try:
         known = gather(ports, ports.cib.read(), Depth.DOCTOR)
     except (UnreachableError, InvalidRequestError) as error:
         why = "the cluster is not running on this node"
         detail = f"not checked: {why if isinstance(error, UnreachableError) else error}"
-        return (), (Check(what="problem", state=State.NOTE, detail=detail),)
+        return _Cluster(checks=(Check(what="problem", state=State.NOTE, detail=detail),))
     problems = find_problems(known)
-    return problems, tuple(cluster_checks(known, problems))
+    return _Cluster(problems, tuple(cluster_checks(known, problems)), known.snapshot.status.reports)
 
 
 def _check_members(ports: Ports, found: Examined, conf: Section) -> dict[str, list[Check]]:
