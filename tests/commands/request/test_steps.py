@@ -68,6 +68,12 @@ def test_configure_changes_nothing_if_a_later_command_fails(composite):
     assert "already exists" in err
 
 
+def test_command_on_the_copy_can_change_nothing_else(composite):
+    words = ("host", "deauth", "worker2")
+    status, _, err = composite(CommandLine(), lambda *both: Steps(*both).configure([words]))
+    assert (status, "does more than edit the configuration" in err) == (1, True)
+
+
 def test_dry_run_prints_and_checks_all_steps_and_changes_nothing(composite):
     pcs, done = CommandLine(), []
 

@@ -19,7 +19,6 @@ from paceline.commands.cluster.declarative.commands import (
 )
 from paceline.commands.cluster.declarative.script import begins_with_command, read_commands
 from paceline.commands.corosync.options import choice
-from paceline.commands.dispatch.run import Session
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.deleting import stopped_first
@@ -105,23 +104,13 @@ def _paths(ports: Ports, path: str) -> tuple[str, ...]:
     return tuple(f"{path}/{name}" for name in sorted(names) if name.lower().endswith(FILE_ENDINGS))
 
 
-def _session(request: Request) -> Session:
-    return Session(
-        program=request.program,
-        user=request.user,
-        cwd=request.cwd,
-        environment=request.environment,
-        waits=request.waits,
-    )
-
-
 def _wanted(
     request: Request, ports: Ports, commands: Sequence[Sequence[str]], current: Element
 ) -> Element:
     """Return the configuration that is described. Raises ErrorsHaveOccurredError."""
     forcing = Forcing(is_for_all=request.is_forced)
     with request.waits.saying():
-        wanted, problems = play(commands, current, _session(request), ports, forcing)
+        wanted, problems = play(commands, current, request.waits, ports, forcing)
     told = {report.message for report in request.findings.reports}
     for warning in forcing.warnings:
         if (message := f"forced in the configuration file: {warning}") not in told:
@@ -307,7 +296,7 @@ def export(request: Request, ports: Ports) -> Outcome:
 
     root = in_todays_words(read_cib(ports))
     with request.waits.saying("Checking the exported commands on a copy of the configuration."):
-        text = describe(root, _session(request), ports, form=wanted)
+        text = describe(root, request.waits, ports, form=wanted)
     if not request.arguments:
         return Outcome(text=text.rstrip("\n"), is_exact=True)
     if ports.files.exists(path) and not (request.is_forced or request.has("overwrite")):

@@ -3,7 +3,6 @@
 import json
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass
 from functools import partial
 
 from msgspec.structs import replace
@@ -30,7 +29,7 @@ from paceline.model.rights import Right
 from paceline.model.secrecy.masked_command import command_secrets, masked_command
 from paceline.model.secrecy.secret_names import MASK
 from paceline.model.text.command_line import split_command
-from paceline.ports.cib_store import CibSnapshot, PushOutcome
+from paceline.ports.cib_store import CibSnapshot
 
 _AREAS = ("resource", "stonith", "constraint", "property", "node", "acl", "alert", "tag", "service")
 _RESTORE = "config checkpoint restore"
@@ -38,21 +37,6 @@ _WAITING = ("resource move",)
 """These do more than edit: they wait for the cluster, and then edit again."""
 _DELETING = ("resource delete", "stonith delete")
 NOT_IN_A_BATCH = ("wait", "dry-run", "no-stop", "safe", "no-strict", "simulate")
-
-
-@dataclass(slots=True)
-class _Copy:
-    """A copy of the live cluster. It counts as live, so that commands make all their checks."""
-
-    snapshot: CibSnapshot
-    is_live: bool = True
-
-    def read(self) -> CibSnapshot:
-        return self.snapshot
-
-    def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:
-        self.snapshot = self.snapshot._replace(document=document)
-        return PushOutcome()
 
 
 def is_edit(command: Command) -> bool:
@@ -119,12 +103,11 @@ def _play(
 def _attempt(
     ports: Ports, read: CibSnapshot, words: Sequence[str], document: bytes
 ) -> Attempt[tuple[Report, ...]]:
-    copy = _Copy(read._replace(document=document))
     try:
-        reports = ports.rehearse(_for_copy(words), copy).reports
+        played = ports.rehearse(_for_copy(words), document, live=read)
     except InvalidRequestError as error:
-        reports = error.reports
-    return Attempt(document=copy.snapshot.document, is_ok=not has_errors(reports), said=reports)
+        return Attempt(document=document, is_ok=False, said=error.reports)
+    return Attempt(document=played.document, is_ok=played.is_ok, said=played.reports)
 
 
 def _for_copy(words: Sequence[str]) -> Sequence[str]:
@@ -179,8 +162,8 @@ def _show(
         raise refusal("step-failed", f"'{last.line}' failed: {why}")
     mask_document(root, secrets)
     status = read.status and masked_status(read.status, secrets)
-    copy = _Copy(read._replace(document=serialize(root), status=status))
-    shown = ports.rehearse(_for_copy(words) if is_edit(route.command) else words, copy)
+    words = _for_copy(words) if is_edit(route.command) else words
+    shown = ports.rehearse(words, serialize(root), live=read._replace(status=status))
     for report in shown.reports:
         request.findings.keep(report)
     if not wants_json(request):

@@ -7,12 +7,19 @@ from functools import partial
 
 from paceline import PCS_RELEASE, __version__
 from paceline.cib.options.service_meta import SERVICE
+from paceline.commands.dispatch.help import (
+    help_text,
+    show_unknown,
+    show_usage_error,
+    usage_of_route,
+)
 from paceline.commands.dispatch.reading import own_options, read_words
 from paceline.commands.dispatch.rehearsal_ports import on_copy
 from paceline.commands.dispatch.rendering import CLOSING_LINE, render_report, with_program
-from paceline.commands.dispatch.routing import Route, known_prefix, next_words, suggest
-from paceline.commands.dispatch.table import AREAS, SUMMARIES, commands_of
-from paceline.commands.dispatch.usage import overview, usage_of
+from paceline.commands.dispatch.routing import Route
+from paceline.commands.dispatch.table import AREAS
+from paceline.commands.dispatch.usage import overview
+from paceline.commands.request.cib_in_memory import CibInMemory
 from paceline.commands.request.contract import (
     Command,
     Outcome,
@@ -33,6 +40,7 @@ from paceline.commands.request.timer_ports import TimerPorts
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
 from paceline.model.reports import Report, Severity
+from paceline.model.rights import Right
 from paceline.model.text.safe_output import safe_output
 from paceline.model.values.durations import parse_duration_ms
 from paceline.ports.cib_store import CibSnapshot, CibStore
@@ -102,7 +110,7 @@ def run_words(
     try:
         return _run(words, session, safe, make_ports)
     except UsageError as error:
-        return _show_usage_error(error, safe, overview(session.program))
+        return show_usage_error(error, safe, overview(session.program))
 
 
 def _run(
@@ -121,32 +129,14 @@ def _run(
         (terminal.out if wants_help else terminal.err)(overview(session.program) + "\n")
         return 0 if wants_help else 1
     if wants_help:
-        terminal.out(f"{_help_text(rest, session.program)}\n")
+        terminal.out(f"{help_text(rest, session.program)}\n")
         return 0
     if route is None:
-        return _show_unknown(rest, session, terminal)
+        return show_unknown(rest, session.program, terminal)
     try:
         return _run_command(route, parsed, session, terminal, make_ports)
     except UsageError as error:
-        chosen, commands = route.command.words.split(), commands_of(route.words[0], route.words)
-        usage = usage_of(session.program, chosen, commands, route.words)
-        return _show_usage_error(error, terminal, usage)
-
-
-def _help_text(words: Sequence[str], program: str) -> str:
-    """Return the help of the commands that begin so, or the commands for the task they name."""
-    commands = commands_of(words[0], words)
-    if prefix := known_prefix(words, commands):
-        return usage_of(program, prefix, commands)
-    return _pointer(words[:1], program) or overview(program)
-
-
-def _pointer(words: Sequence[str], program: str) -> str:
-    """Return which commands to use instead of a term such as `failover`; "" for other words."""
-    from paceline.commands.dispatch.pointers import pointer_text  # only mistakes need it
-
-    table = pointer_text(program, words)
-    return table and f"'{' '.join(words)}' is not a command. You may want one of these:\n{table}"
+        return show_usage_error(error, terminal, usage_of_route(route, session.program))
 
 
 def _version_text(session: Session, *, is_full: bool) -> str:
@@ -222,7 +212,9 @@ def _run_command(
         ports = replace(
             ports,
             run_command=partial(_run_step, session, partial(_with_store, make_ports, ports.cib)),
-            rehearse=partial(_rehearse, request, session, make_ports),
+            rehearse=_Rehearser(
+                outer=request, outer_ports=ports, session=session, make_ports=make_ports
+            ),
         )
         outcome = _carry_out(route.command, request, ports)
     except ErrorsHaveOccurredError:
@@ -232,12 +224,8 @@ def _run_command(
         for report in error.reports:
             findings.keep(report)
         has_error = True
-    except UnreachableError as error:
-        last_words = [f"Error: {error}"]
-        has_error = True
-    except OSError as error:
-        where = f"{error.filename}: " if error.filename else ""
-        last_words = [f"Error: {where}{error.strerror or error}"]
+    except (UnreachableError, OSError) as error:
+        last_words = [f"Error: {_failure_text(error)}"]
         has_error = True
     except UsageError:
         told.tell_rest()
@@ -276,43 +264,104 @@ def _run_step(
     return run_words(words, session=session, terminal=terminal, make_ports=ports_for)
 
 
-def _rehearse(
-    outer: Request, session: Session, make_ports: PortsMaker, words: Sequence[str], copy: CibStore
-) -> Rehearsal:
-    """Play a command on a copy. It passes the same access check as if it were typed."""
-    printed: list[str] = []
-    findings = Findings(is_forced=False)
-    try:
-        parsed, route = read_words(words)
-        if route is None or route.command.is_in_place or {"f", "corosync_conf"} & {*parsed.options}:
+@dataclass(slots=True)
+class _KeptTerminal:
+    """Keeps what a command on a copy prints."""
+
+    out_text: str = ""
+    err_text: str = ""
+
+    def out(self, text: str) -> None:
+        self.out_text += text
+
+    def err(self, text: str) -> None:
+        self.err_text += text
+
+    def ask(self, prompt: str, *, is_secret: bool) -> str:
+        raise UsageError("a command in a batch or a configuration file cannot ask for input")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Rehearser:
+    """The one way to play a command on a copy: `Ports.rehearse` of the command `outer`."""
+
+    outer: Request
+    outer_ports: Ports
+    session: Session
+    make_ports: PortsMaker
+    """Makes the same access check as if the command were typed."""
+
+    def __call__(
+        self,
+        words: Sequence[str],
+        document: bytes,
+        *,
+        live: CibSnapshot | None = None,
+        checks_rights: bool = True,
+    ) -> Rehearsal:
+        copy, terminal = CibInMemory(document, live), _KeptTerminal()
+        findings = Findings(is_forced=False)
+        told, route = _Told(findings, terminal, self.session.program), None
+        player = self if checks_rights else replace(self, make_ports=lambda _: self.outer_ports)
+        try:
+            parsed, route = read_words(words)
+            if route is None:
+                show_unknown(parsed.words or ("",), self.session.program, terminal)
+                findings.error("usage", "this is not a command")
+            else:
+                player._play(route, parsed, copy, terminal, told)
+        except UsageError as error:
+            told.tell_rest()
+            show_usage_error(error, terminal, usage_of_route(route, self.session.program))
+            message = error.message or "the command has too few, too many or misplaced arguments"
+            findings.error("usage", message, advice=error.hint)
+        text, err = terminal.out_text.removesuffix("\n"), terminal.err_text
+        return Rehearsal(document=copy.document, text=text, err=err, reports=findings.reports)
+
+    def _play(
+        self, route: Route, parsed: ParsedWords, copy: CibStore, terminal: Terminal, told: "_Told"
+    ) -> None:
+        """Run the handler, and print its result and its findings. Raises UsageError."""
+        command, given, findings = route.command, parsed.options, told.findings
+        is_for_files = command.is_in_place or "f" in given or "corosync_conf" in given
+        if "help" in given or (copy.is_live and is_for_files):
             raise UsageError("this command cannot be played on a copy of the configuration")
-        _check_options(route.command, parsed)
-        findings.is_forced = "force" in parsed.options
-        request = replace(
-            outer,
-            words=route.words,
-            arguments=route.arguments,
-            options=parsed.options,
-            findings=findings,
-            progress=printed.append,
-        )
-        if outer.has("dry-run"):  # Otherwise the real push gives this warning.
+        _check_options(command, parsed)
+        findings.is_forced = "force" in given
+        request = _make_request(route, given, self.session, terminal, told)
+        request = replace(request, style=self.outer.style) if "classic" not in given else request
+        if self.outer.has("dry-run"):  # Otherwise the real push gives this warning.
             copy = IgnoredWarning(copy, partial(findings.warn, "option-without-effect"))
-        ports_for = partial(_ports_on_copy, make_ports, copy)
-        ports = ports_for(replace(_places(route.command, request, session), limit_ms=None))
-        ports = replace(ports, run_command=partial(_run_step, session, ports_for))
-        printed.append(route.command.handler(request, ports).text)
-    except InvalidRequestError as error:
-        for report in error.reports:
-            findings.keep(report)
-    except UsageError as error:
-        message = error.message or "the command has too few, too many or misplaced arguments"
-        findings.error("usage", message, advice=error.hint)
-    return Rehearsal(text="\n".join(filter(None, printed)), reports=findings.reports)
+
+        def ports_for(places: Places) -> Ports:
+            return on_copy(self.make_ports(places), copy, places.command)
+
+        has_failed = True
+        try:
+            ports = ports_for(replace(_places(command, request, self.session), limit_ms=None))
+            ports = replace(
+                ports,
+                run_command=partial(_run_step, self.session, ports_for),
+                rehearse=replace(self, outer=request, outer_ports=ports),
+            )
+            outcome = _handle(command, request, ports)
+            told.progress(outcome.text)
+            has_failed = bool(outcome.status) and command.right is not Right.READ
+        except InvalidRequestError as error:
+            for report in error.reports:
+                findings.keep(report)
+        except (UnreachableError, OSError) as error:
+            findings.error("command-failed", _failure_text(error))
+        if has_failed and not findings.has_errors():
+            findings.error("command-failed", "the command failed")
+        told.tell_rest()
 
 
-def _ports_on_copy(make_ports: PortsMaker, copy: CibStore, places: Places) -> Ports:
-    return on_copy(make_ports(places), copy, places.command)
+def _failure_text(error: UnreachableError | OSError) -> str:
+    if not isinstance(error, OSError):
+        return str(error)
+    where = f"{error.filename}: " if error.filename else ""
+    return f"{where}{error.strerror or error}"
 
 
 def _carry_out(command: Command, request: Request, ports: Ports) -> Outcome:
@@ -438,48 +487,3 @@ class _Told:
                 self._told.add(number)
                 text = with_program(render_report(report), self._program)
                 self._terminal.err(text + "\n")
-
-
-def _show_usage_error(error: UsageError, terminal: Terminal, usage: str) -> int:
-    """Show what is wrong with the words, and the usage where it helps; return 1."""
-    if error.message:
-        terminal.err(f"Error: {error.message}\n")
-    if error.hint:
-        terminal.err(f"Hint: {error.hint}\n")
-    if error.shows_usage:
-        terminal.err(f"\n{usage}\n")
-    return 1
-
-
-def _show_unknown(words: Sequence[str], session: Session, terminal: Terminal) -> int:
-    """Say that there is no such command, what is near, and what there is; return 1."""
-    from textwrap import fill  # only this error needs it
-
-    commands = commands_of(words[0], words)
-    prefix = known_prefix(words, commands)
-    if pointer := _pointer(words[: len(prefix) + 1], session.program):
-        terminal.err(f"{pointer}\n")
-        return 1
-    known = next_words(prefix, commands) if prefix else tuple(SUMMARIES)
-    unknown = words[len(prefix)] if len(prefix) < len(words) else ""
-    if prefix and unknown:
-        typed = " ".join((session.program, *prefix))
-        listed = fill(
-            ", ".join(known),
-            initial_indent="    ",
-            subsequent_indent="    ",
-            break_on_hyphens=False,
-        )
-        usage = f"Usage: {typed} COMMAND ...\n{listed}\nFor details: {typed} --help"
-    else:
-        usage = usage_of(session.program, prefix, commands) if prefix else overview(session.program)
-    terminal.err(f"\n{usage}\n")
-    near = suggest(unknown, known) if unknown and unknown not in known else ()
-    if near:
-        meant = " or ".join(f"'{' '.join((*prefix, word))}'" for word in near)
-        terminal.err(f"\n'{unknown}' is not a command. Did you mean {meant}?\n")
-    elif unknown in known:
-        terminal.err(f"\n'{unknown}' must be the first argument, before any option.\n")
-    elif unknown:
-        terminal.err(f"\n'{unknown}' is not a command.\n")
-    return 1

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, NoReturn, Protocol
 
 from paceline.model.errors import InvariantError, PacelineError, refusal
 from paceline.model.findings import Findings
-from paceline.model.reports import Report
+from paceline.model.reports import Report, has_errors
 from paceline.model.rights import Right
 from paceline.ports.agents import AgentLibrary
 from paceline.ports.cib_store import CibSnapshot, CibStore
@@ -145,10 +145,38 @@ class Outcome:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Rehearsal:
-    """What a command printed and reported when it was played on a copy of the configuration."""
+    """What came of a command that was played on a copy of the configuration.
 
+    `document` is the copy afterwards. `text` and `err` are what the command would have printed on
+    standard output and standard error. If it failed, `reports` has an error.
+    """
+
+    document: bytes
     text: str
+    err: str
     reports: tuple[Report, ...]
+
+    @property
+    def is_ok(self) -> bool:
+        """Say whether the command succeeded."""
+        return not has_errors(self.reports)
+
+
+class Rehearse(Protocol):
+    """Plays a command on a copy. The command can change nothing else, and cannot ask the user."""
+
+    def __call__(
+        self,
+        words: Sequence[str],
+        document: bytes,
+        *,
+        live: CibSnapshot | None = None,
+        checks_rights: bool = True,
+    ) -> Rehearsal:
+        """The copy counts as a file; with `live`, as that running cluster, with all its checks.
+
+        Without `checks_rights` the user needs no right to type the command, as for an export.
+        """
 
 
 def _no_machine() -> NoReturn:
@@ -159,7 +187,7 @@ def _no_commands(_words: Sequence[str], _terminal: Terminal, _cib: CibStore | No
     raise InvariantError("only the dispatcher can run commands")
 
 
-def _no_rehearsal(_words: Sequence[str], _copy: CibStore) -> Rehearsal:
+def _no_rehearsal(*_arguments: object, **_options: object) -> Rehearsal:
     raise InvariantError("only the dispatcher can run commands")
 
 
@@ -217,7 +245,7 @@ class Ports:
     """Returns the warnings that a change of the running cluster to a document would cause."""
     run_command: Callable[[Sequence[str], Terminal, CibStore | None], int] = _no_commands
     """Runs another command, optionally on another CIB, and returns its status. See `steps`."""
-    rehearse: Callable[[Sequence[str], CibStore], Rehearsal] = _no_rehearsal
+    rehearse: Rehearse = _no_rehearsal
     """Plays another command on a copy, without what follows a push to the running cluster."""
     open_node: Callable[[], "Node"]
     open_peers: Callable[[], "Peers"]

@@ -10,11 +10,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 from paceline.cib.tree import Element, parse_cib, serialize
+from paceline.commands.request.cib_in_memory import CibInMemory
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import edit_cib, forecast_of
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.secrecy.masked_command import masked_command
-from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
+from paceline.ports.cib_store import CibStore
 
 DRY_RUN_NOTICE = "Dry run: nothing was changed."
 NODE_NOT_CHECKED = "Validation for node existence in the cluster will be skipped"
@@ -42,23 +43,6 @@ class StepResult:
     def is_ok(self) -> bool:
         """Say whether the command succeeded."""
         return self.status == 0
-
-
-@dataclass(slots=True)
-class CibInMemory:
-    """A copy of the configuration, on which commands can be tried."""
-
-    document: bytes
-    is_live: bool = False
-
-    def read(self) -> CibSnapshot:
-        """Return the copy."""
-        return CibSnapshot(document=self.document, version="")
-
-    def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:
-        """Replace the copy."""
-        self.document = document
-        return PushOutcome()
 
 
 @dataclass(slots=True, kw_only=True)
@@ -171,14 +155,15 @@ class Steps:
     def _play(
         self, commands: Sequence[Sequence[str]], document: bytes, *, warns: bool = True
     ) -> bytes:
-        copy = CibInMemory(document)
         for words in commands:
-            result = self._call(words, _StepTerminal(request=self._request, is_shown=False), copy)
+            played = self._ports.rehearse(words, document)
+            result = StepResult(status=0 if played.is_ok else 1, err=played.err)
             if not result.is_ok:
                 raise step_failure(words, result)
             if warns:
                 self._warn(result)
-        return copy.document
+            document = played.document
+        return document
 
     def _call(
         self, words: Sequence[str], terminal: _StepTerminal, cib: CibStore | None

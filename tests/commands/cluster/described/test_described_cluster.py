@@ -135,6 +135,28 @@ def test_what_is_to_be_deleted_has_stopped_before(settles: bool) -> None:
     )
 
 
+@pytest.mark.parametrize(
+    ("line", "text"),
+    [
+        ("resource craete A Dummy", "Did you mean 'resource create'?"),
+        ("resource create", "Usage: "),
+        ("resource create A ocf:pacemaker:Dummy --wait", "--wait"),
+        ("resource create A ocf:pacemaker:Dummy --help", "cannot be played on a copy"),
+    ],
+)
+def test_wrong_line_is_named_with_its_error_and_nothing_is_applied(line: str, text: str) -> None:
+    pcs = described(f"pcs node attribute worker1 rack=1\npcs {line}\n")
+    status, _, said = pcs("cluster apply shop.pcs")
+    assert (status, pcs.cib.pushes) == (1, 0)
+    assert text in said.partition(f"in the configuration file: {line}\n")[2]
+
+
+def test_script_that_was_written_for_a_cib_file_is_applied() -> None:
+    pcs = described("pcs -f work.xml resource create A ocf:pacemaker:Dummy\n")
+    pcs.ok("cluster apply shop.pcs")
+    assert 'id="A"' in pcs.text
+
+
 def test_force_is_passed_on_to_the_commands_that_need_it() -> None:
     pcs = described("pcs resource create IP ocf:heartbeat:IPaddr2 ip=10.0.0.9 bogus=1\n")
     status, _, said = pcs("cluster apply shop.pcs")

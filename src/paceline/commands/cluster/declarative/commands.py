@@ -8,7 +8,6 @@ gives the one that is wanted; what the files do not speak of stays as it is.
 import copy
 import shlex
 from collections.abc import Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from typing import NamedTuple
@@ -35,11 +34,9 @@ from paceline.cib.tree import (
 )
 from paceline.cib.validate import new_errors
 from paceline.commands.cluster.declarative.xml_parts import TOOL, put_part, section_of
-from paceline.commands.dispatch.rehearsal_ports import on_copy
-from paceline.commands.dispatch.run import Places, Session, run_words
 from paceline.commands.dispatch.working_copy import Attempt, WorkingCopy
-from paceline.commands.request.contract import Ports, UsageError
-from paceline.commands.request.steps import CibInMemory
+from paceline.commands.request.contract import Ports
+from paceline.ports.waits import Waits
 
 GROUPS: dict[str, tuple[str, ...]] = {
     "property": ("crm_config",),
@@ -81,24 +78,6 @@ class Forcing:
         return words[0] != TOOL and (self.is_for_all or is_known)
 
 
-@dataclass(slots=True)
-class KeptTerminal:
-    """Keeps what a played command says."""
-
-    text: str = ""
-
-    def out(self, text: str) -> None:
-        """Pass over what it shows: nobody asked for it."""
-
-    def err(self, text: str) -> None:
-        """Keep what it has to say."""
-        self.text += text
-
-    def ask(self, prompt: str, *, is_secret: bool) -> str:
-        """Raise UsageError: nobody is there to answer."""
-        raise UsageError("a command in a configuration file cannot ask for input")
-
-
 def plain_words(words: Sequence[str]) -> list[str]:
     """Return the words that are no options."""
     return [word for word in words if not word.startswith("-")]
@@ -122,7 +101,7 @@ def sections_of(commands: Sequence[Sequence[str]]) -> tuple[str, ...]:
 def play(
     commands: Sequence[Sequence[str]],
     current: Element,
-    session: Session,
+    waits: Waits,
     ports: Ports,
     forcing: Forcing,
 ) -> tuple[Element, list[str]]:
@@ -132,7 +111,7 @@ def play(
     records = live_record_names(current)
     for section in sections:
         _empty(base, section, records)
-    wanted, problems = run_on(base, commands, session, ports, forcing)
+    wanted, problems = run_on(base, commands, waits, ports, forcing)
     _keep_what_is_by_hand(current, wanted, sections)
     _keep_equal(current, wanted, sections)
     _keep_order(current, wanted)
@@ -142,7 +121,7 @@ def play(
 def run_on(
     base: Element,
     commands: Sequence[Sequence[str]],
-    session: Session,
+    waits: Waits,
     ports: Ports,
     forcing: Forcing | None = None,
 ) -> tuple[Element, list[str]]:
@@ -151,8 +130,8 @@ def run_on(
     problems: list[str] = []
     for number, words in enumerate(commands, start=1):
         may_force = forcing is not None and bool(words) and forcing.covers(words)
-        attempt = partial(_attempt, words, session, ports, may_force=may_force)
-        with session.waits.saying(
+        attempt = partial(_attempt, words, ports, may_force=may_force)
+        with waits.saying(
             f"Checking command {number} of {len(commands)} on a copy of the configuration."
         ):
             said = working.play(words, attempt).said
@@ -171,35 +150,29 @@ class _Said(NamedTuple):
 
 
 def _attempt(
-    words: Sequence[str], session: Session, ports: Ports, document: bytes, *, may_force: bool
+    words: Sequence[str], ports: Ports, document: bytes, *, may_force: bool
 ) -> Attempt[_Said]:
-    store, said = CibInMemory(document), _Said()
-    try:
-        _run(store, words, session, ports)
-    except ValueError as problem:
-        said = _Said(problem=str(problem))
-        if may_force:
-            with suppress(ValueError):
-                said = _Said(if_forced=_run(store, ("--force", *words), session, ports))
-    return Attempt(document=store.document, is_ok=said.problem is None, said=said)
-
-
-def _run(store: CibInMemory, words: Sequence[str], session: Session, ports: Ports) -> str:
-    """Run one command and return its warnings. Raises ValueError with its output if it fails."""
     if words and words[0] == TOOL:
-        root = parse_cib(store.document)
+        return _put_xml(words, document)
+    # An export plays commands that its user has no right to type.
+    played = ports.rehearse(words, document, checks_rights=False)
+    if played.is_ok:
+        return Attempt(document=played.document, is_ok=True, said=_Said())
+    if may_force:
+        forced = ports.rehearse(("--force", *words), played.document, checks_rights=False)
+        if forced.is_ok:
+            said = _Said(if_forced=forced.err.strip())
+            return Attempt(document=forced.document, is_ok=True, said=said)
+    return Attempt(document=played.document, is_ok=False, said=_Said(problem=played.err.strip()))
+
+
+def _put_xml(words: Sequence[str], document: bytes) -> Attempt[_Said]:
+    root = parse_cib(document)
+    try:
         put_part(root, words)
-        store.document = serialize(root)
-        return ""
-    terminal = KeptTerminal()
-
-    def make_ports(places: Places) -> Ports:
-        # Not `ports.run_command`: an export plays commands that its user has no right to type.
-        return on_copy(ports, store, places.command)
-
-    if run_words(words, session=session, terminal=terminal, make_ports=make_ports):
-        raise ValueError(terminal.text.strip())
-    return terminal.text.strip()
+    except ValueError as problem:
+        return Attempt(document=document, is_ok=False, said=_Said(problem=str(problem)))
+    return Attempt(document=serialize(root), is_ok=True, said=_Said())
 
 
 def _keep_order(current: Element, wanted: Element) -> None:

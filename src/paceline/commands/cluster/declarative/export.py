@@ -23,12 +23,12 @@ from paceline.commands.cluster.declarative.script import read_commands
 from paceline.commands.cluster.declarative.shapes import Shape, shape_of
 from paceline.commands.cluster.declarative.xml_parts import xml_command
 from paceline.commands.cluster.declarative.yaml_text import write_yaml
-from paceline.commands.dispatch.run import Session
 from paceline.commands.request.contract import Ports
 from paceline.display.configuration import commands as texts
 from paceline.display.configuration.constraint_commands import constraint_commands
 from paceline.display.configuration.resources import command_texts
 from paceline.model.findings import Findings
+from paceline.ports.waits import Waits
 
 ORDER = (
     "crm_config", "rsc_defaults", "op_defaults", "resources", "nodes", "fencing-topology",
@@ -37,10 +37,10 @@ ORDER = (
 """The sections, each after those that its commands need."""
 
 
-def describe(root: Element, session: Session, ports: Ports, *, form: str) -> str:
+def describe(root: Element, waits: Waits, ports: Ports, *, form: str) -> str:
     """Return the description of a configuration: its `form` is cmd, yaml or json."""
     root = _described_part(root)
-    trial = _Trial(root, session, ports, is_yaml=form != "cmd")
+    trial = _Trial(root, waits, ports, is_yaml=form != "cmd")
     text = "".join(f"{command}\n" for command in _all_commands(root, trial))
     if form == "cmd":
         return text
@@ -129,8 +129,8 @@ def _unmonitored(root: Element) -> Iterator[str]:
 class _Trial:
     """Plays the commands of one part beside the little that they need: a large cluster is slow."""
 
-    def __init__(self, root: Element, session: Session, ports: Ports, *, is_yaml: bool) -> None:
-        self._root, self._session, self._ports = root, session, ports
+    def __init__(self, root: Element, waits: Waits, ports: Ports, *, is_yaml: bool) -> None:
+        self._root, self._waits, self._ports = root, waits, ports
         self._is_yaml = is_yaml
         self._outermost = {
             inner.get("id", ""): top
@@ -163,7 +163,7 @@ class _Trial:
         commands = read_commands("\n".join(_commands(wanted, section)))
         if self._is_yaml:
             commands = commands_of_description(describe_commands(commands))
-        made, problems = run_on(self._around(section, inside), commands, self._session, self._ports)
+        made, problems = run_on(self._around(section, inside), commands, self._waits, self._ports)
         return not problems and things_of(made, (section,)) == things_of(wanted, (section,))
 
     def _around(self, section: str, inside: Sequence[Element]) -> Element:
