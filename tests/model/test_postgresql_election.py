@@ -197,6 +197,14 @@ def test_candidate_that_may_have_missed_a_record_is_refused() -> None:
     assert winner(server("a", 1, 40), policy=LIMITED, is_informed=False, guarantee=own) == "a"
 
 
+@pytest.mark.parametrize("mode", [Mode.SYNCHRONOUS, Mode.ADAPTIVE])
+def test_one_of_two_nodes_that_starts_alone_does_not_trust_a_record_that_waits(mode: Mode) -> None:
+    pair = Policy(nodes=("a", "b"), mode=mode)
+    assert winner(server("a", 1, 40), policy=pair) == "a"
+    verdict = elect(ballot(server("a", 1, 40), policy=pair, is_informed=False))
+    assert (verdict.best, verdict.reason) == (None, "b may have gone on while a was down")
+
+
 @pytest.mark.parametrize("mode", Mode)
 def test_all_nodes_must_vote_if_no_election_is_recorded(mode: Mode) -> None:
     assert find_guarantee({}, replace(LIMITED, mode=mode), "", 0).voters_needed == len(NODES)

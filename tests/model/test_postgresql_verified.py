@@ -57,6 +57,16 @@ def test_node_is_verified_while_the_cluster_is_not_settled():
     assert decision.standby_names == EVERYONE
 
 
+@pytest.mark.parametrize("mode", [Mode.ADAPTIVE, Mode.ASYNCHRONOUS])
+def test_commits_wait_until_the_weaker_guarantee_is_recorded_and_durable(mode):
+    lone = {"policy": replace(STRICT, mode=mode), "verified": ABC, "present": ("a",)}
+    first = check(EVERYONE, **lone)
+    assert (first.guarantee.needs_waiting, first.standby_names) == (False, EVERYONE)
+    unsettled = check(EVERYONE, recorded=first.guarantee, is_settled=False, **lone)
+    assert unsettled.standby_names == EVERYONE
+    assert check(EVERYONE, recorded=first.guarantee, **lone).standby_names == ""
+
+
 def test_verified_node_stays_so_while_it_is_behind_or_being_copied():
     reports = (replace(REPORT, node="b", timeline=1, lsn=100), replace(REPORT, node="c"))
     assert check(EVERYONE, verified=ABC, positions=reported_positions(reports)).verified == ABC

@@ -2,12 +2,15 @@
 
 import pytest
 from msgspec.structs import replace
+from replica_bus import Bus
 from replica_ledger import IDS, Ledger, history_row
 from replica_plans import DUMMY, action, fence
+from replica_stories import started
 
 from paceline.model.activation import Activation, ActiveRole
 from paceline.model.service_identity import fingerprint_of
 from paceline.model.status import ClusterStatus
+from paceline.replica.events import Departure
 from paceline.replica.log.apply_activations import find_activation
 from paceline.replica.log.descendants import find_descendant
 from paceline.replica.log.entries import Unedited
@@ -16,6 +19,7 @@ from paceline.replica.log.kept_failures import rows_to_keep
 from paceline.replica.member.needed_votes import find_need_for_vote
 from paceline.replica.member.presumed import with_presumed_rows
 from paceline.replica.member.side_by_side import find_news
+from paceline.replica.requests import ConfirmOff
 
 FAILURE = history_row(
     "monitor", entry_id="A_last_failure_0", interval_ms=9000, call_id=2, rc=1, last_rc_change_ms=5
@@ -102,3 +106,23 @@ def test_leaving_members_stay_until_a_fencing_has_ended():
     assert find_need_for_vote(ledger.log, ("n1", "n2")) == "n3 is being fenced"
     ledger.fenced("n3")
     assert find_need_for_vote(ledger.log, ("n1", "n2")) == ""
+
+
+@pytest.mark.parametrize("has_joined", [False, True], ids=["stays-off", "was-joining"])
+def test_fenced_partner_counts_as_off_after_a_restart_unless_it_was_joining(has_joined):
+    bus = started(Bus("n1", "n2", is_two_node=True), "n1", "n2", fencing=True)
+    bus.crash("n2")
+    bus.settle()
+    bus.ask("n1", ConfirmOff(target="n2", user="root"))
+    bus.settle()
+    if has_joined:  # n2 may establish the view and start resources, and n1 never hears of it.
+        bus.dropped = lambda _sender, receiver: receiver == "n1"
+        bus.start("n2")
+        bus.settle()
+        bus.dropped = lambda _sender, _receiver: False
+    bus.crash("n1", why=Departure.PROCESS_DOWN)
+    bus.regroup()
+    bus.start("n1")
+    bus.settle()
+    partner = next(each for each in bus.replica("n1").status().nodes if each.name == "n2")
+    assert partner.is_expected is has_joined
