@@ -55,6 +55,12 @@ def test_rule_promotes_no_node_that_the_agent_has_not_offered(tmp_path, score):
     assert cluster.shown()["primary"] == "node1"
 
 
+def test_foresee_takes_a_cluster_whose_databases_have_reported(tmp_path):
+    cluster = added(tmp_path, "--mode synchronous")
+    assert "pg can fail over" in cluster.run("paceline service list")
+    assert "node1 crashes" in cluster.run("paceline foresee --only node1 --single --full")
+
+
 def test_failover_is_turned_off_and_on(tmp_path):
     cluster = added(tmp_path)
     cluster.run("paceline service check failover pg off")

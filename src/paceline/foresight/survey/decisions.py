@@ -2,6 +2,8 @@
 
 from collections.abc import Mapping
 
+from msgspec.structs import replace
+
 from paceline.foresight.survey.faults import Fault, Faults
 from paceline.foresight.survey.ring import Side
 from paceline.foresight.survey.steady import Copy, Steady
@@ -21,9 +23,13 @@ class Decisions:
 
     def plan_for(self, snapshot: Snapshot) -> Plan:
         """Return the plan. Many faults look the same to those who are left: a crash, a cut."""
-        plan = self._plans.get(snapshot.status)
+        # No plan depends on these, and the reports of databases cannot be hashed.
+        key = replace(
+            snapshot.status, checks=(), readiness=(), decisions=(), databases=(), reports=()
+        )
+        plan = self._plans.get(key)
         if plan is None:
-            plan = self._plans[snapshot.status] = schedule(snapshot)
+            plan = self._plans[key] = schedule(snapshot)
         return plan
 
     def restarts(self, faults: Faults, side: Side) -> list[Plan]:
