@@ -6,6 +6,7 @@ from msgspec.structs import replace
 from tests.commands.command_line import AgentsInMemory, CibInMemory, CommandLine
 from tests.commands.nodes_in_memory import PASSWORD, MemoryNetwork, ask, ports_of
 
+from paceline.commands.cluster.services import stop
 from paceline.commands.cluster.setup import set_up
 from paceline.commands.doctor.doctor import examine_nodes
 from paceline.commands.host import auth_hosts
@@ -162,7 +163,7 @@ def test_doctor_names_the_node_that_lacks_corosync_conf_and_where_to_get_it() ->
     assert "-> On worker2, run:  pcs cluster sync" in outcome.text
 
 
-def test_doctor_blames_the_same_one_of_two_nodes_as_the_problems_and_advises_once() -> None:
+def test_doctor_blames_the_same_one_of_two_nodes_as_the_problems() -> None:
     network = _running()
     network.nodes["worker1"].files[FileName.COROSYNC_AUTHKEY] = b"another"
     reports = tuple(
@@ -175,7 +176,17 @@ def test_doctor_blames_the_same_one_of_two_nodes_as_the_problems_and_advises_onc
     ports = dataclasses.replace(ports_of(network, "worker1"), cib=cib, agents=AgentsInMemory())
     text = examine_nodes(ask("doctor").request, ports).text
     assert text.count("the Corosync key on worker1 differs from that on worker2") == 2
-    assert text.count("pcs cluster authkey corosync") == 1
+    # The failed check has its own advice, because an acknowledged problem is listed without any.
+    assert text.count("pcs cluster authkey corosync") == 2
+
+
+def test_doctor_does_not_advise_to_spread_the_file_of_a_node_that_was_stopped() -> None:
+    network = _running()
+    asked = ask("cluster stop", "worker1", force="")
+    stop(asked.request, ports_of(network, "worker1"))
+    network.nodes["worker2"].files[FileName.COROSYNC_CONF] += b"# changed meanwhile\n"
+    text = examine_nodes(ask("doctor").request, ports_of(network, "worker1")).text
+    assert "corosync.conf on worker1 differs from that on worker2" in text
 
 
 def test_doctor_names_settings_for_pacemaker_that_have_no_effect() -> None:

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from ipaddress import ip_interface
 from pathlib import PurePath
+from sys import maxsize
 
 from paceline.commands.peers.checks import (
     COROSYNC_MIN,
@@ -282,13 +283,11 @@ def _check_boot(
     disabled = [each.service.value for each in states if each.enabled not in _AT_BOOT]
     if (problem := boot_problem(name, disabled)) is None:
         return []
-    state = State.NOTE if problem.id in found.problem_ids else State.WARNING
     detail = f"{problem.title}; {_service_words(states)}"
-    return [Check(what=what, state=state, detail=detail, fix=_fix_unless_listed(problem, found))]
-
-
-def _fix_unless_listed(problem: Problem, found: Examined) -> tuple[str, ...]:
-    return () if problem.id in found.problem_ids else tuple(map(remedy_text, problem.remedies))
+    if problem.id in found.problem_ids:
+        return [Check(what=what, state=State.NOTE, detail=detail)]
+    fix = tuple(map(remedy_text, problem.remedies))
+    return [Check(what=what, state=State.WARNING, detail=detail, fix=fix)]
 
 
 def _check_settings(name: str, facts: NodeFacts) -> Iterator[Check]:
@@ -329,13 +328,15 @@ def _check_membership(name: str, facts: NodeFacts, found: Examined) -> Iterator[
                 what="remote key" if file == REMOTE_KEY else "cluster",
                 state=State.BROKEN,
                 detail=f"{problem.title}: {problem.cause}",
-                fix=_fix_unless_listed(problem, found),
+                fix=tuple(map(remedy_text, problem.remedies)),
             )
 
 
 def _file_problems(file: str, found: Examined) -> list[Problem]:
     """Compare the files as they are now, also on stopped nodes. One that all lack is not needed."""
-    since_ms = {name: each.since_ms for name, each in reported_copies(file, found.reports).items()}
+    # A stopped node may have missed a change, so it loses a tie: its copy counts as the newest.
+    since_ms = {n: maxsize for n, x in found.facts.items() if not x.is_active(Service.COROSYNC)}
+    since_ms |= {name: x.since_ms for name, x in reported_copies(file, found.reports).items()}
     copies = {
         name: SharedFile(name=file, digest=digest, since_ms=since_ms.get(name, 0))
         for name, facts in found.facts.items()
