@@ -51,7 +51,9 @@ FILE_ENDINGS = (".pcs", ".sh", *YAML_ENDINGS)
 FORMATS = ("cmd", "json", "yaml")
 NOTHING = "The cluster already matches the files; nothing to do."
 REMOVES = "Applying this stops and deletes the following, because the files leave them out:"
-OTHERS_WORDS = ("cluster", "host", "quorum", "config", "status")
+OTHERS_WORDS = (
+    "cluster", "host", "quorum", "config", "status", "help", "--help", "-h", "--version",
+)  # fmt: skip
 """First words of commands that describe no configuration: they are told of, and passed over."""
 
 
@@ -74,7 +76,7 @@ def _read(request: Request, ports: Ports) -> list[list[str]]:
             message = f"Unable to parse '{path}': {problem}"
             raise refusal("file-broken", message) from problem
         for words in found:
-            plain = plain_words(words)
+            plain = plain_words(words) or words
             if plain[:1] and plain[0] in OTHERS_WORDS:
                 request.findings.warn(
                     "passed-over",

@@ -346,7 +346,9 @@ class _Rehearser:
             )
             outcome = _handle(command, request, ports)
             told.progress(outcome.text)
-            has_failed = bool(outcome.status) and command.right is not Right.READ
+            # `config batch --show` wants the output of a query, whatever its answer is.
+            is_shown = copy.is_live and command.right is Right.READ
+            has_failed = bool(outcome.status) and not is_shown
         except InvalidRequestError as error:
             for report in error.reports:
                 findings.keep(report)

@@ -151,6 +151,22 @@ def test_wrong_line_is_named_with_its_error_and_nothing_is_applied(line: str, te
     assert text in said.partition(f"in the configuration file: {line}\n")[2]
 
 
+@pytest.mark.parametrize("line", ["--version", "--version --full", "-h", "help resource"])
+def test_line_that_only_shows_the_version_or_the_help_is_passed_over(line: str) -> None:
+    pcs = described(f"pcs {line}\npcs resource create A ocf:pacemaker:Dummy\n")
+    status, _, said = pcs("cluster apply shop.pcs")
+    assert (status, 'id="A"' in pcs.text) == (0, True)
+    assert "is not allowed in a configuration file" in said
+
+
+def test_check_that_fails_only_by_its_exit_status_keeps_the_file_from_being_applied() -> None:
+    lines = ("property set stonith-enabled=false --force", "resource create A ocf:pacemaker:Dummy")
+    pcs = described("".join(f"pcs {each}\n" for each in (*lines, "foresee --single")))
+    status, _, said = pcs("cluster apply shop.pcs")
+    assert (status, pcs.cib.pushes) == (1, 0)
+    assert "in the configuration file: foresee --single" in said
+
+
 def test_script_that_was_written_for_a_cib_file_is_applied() -> None:
     pcs = described("pcs -f work.xml resource create A ocf:pacemaker:Dummy\n")
     pcs.ok("cluster apply shop.pcs")
