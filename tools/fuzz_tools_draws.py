@@ -234,6 +234,7 @@ _WORDS: Mapping[str, tuple[str, ...]] = {
     "ticket-attribute": ("granted", "standby", "owner", "color"),
     "shadow": ("trial", "trial", "other"),
     "validate-with": ("pacemaker-3.5", "pacemaker-3.9"),
+    "empty": ("pacemaker-3.5", "pacemaker-3.9"),
     "include": (*_SECTIONS, "summary"),
     "exclude": (*_SECTIONS, "summary", "all"),
     "quorum": ("1",),

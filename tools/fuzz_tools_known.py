@@ -46,6 +46,15 @@ NEWER = (
         cib="//ticket_state[@id=$id]",
     ),
     Known(
+        "`fencing-enabled` and `fencing-timeout-ms`",
+        r"^crm_mon output \S+/cluster_options@fencing-(enabled|timeout-ms) extra",
+    ),
+    Known(
+        "without a command, it runs `--query`",
+        r"^cibadmin status of \S*: 64, ours (0|105)",
+        options=r"^(?!.*\b(query|create|modify|replace|delete|bump|erase|upgrade|empty|md5-sum)\b)",
+    ),
+    Known(
         "`<resource-settings>`",
         r"^crm_resource output pacemaker-result/resource-settings extra",
         options=r"^set-parameter=",

@@ -6,14 +6,16 @@ from lxml import etree
 
 from paceline.cib.tree import Element
 
-API_VERSION = "2.38"
-"""The version of the XML API: that of Pacemaker 2.1.11."""
+API_VERSION = "2.42"
+"""The version of the XML API: that of Pacemaker 3.0.3."""
 RESOURCE_TAGS = ("resource", "group", "clone", "bundle")
 ADDED_IN = (
     (27, ("last_update",), "origin"),
     (26, ("stack",), "pacemakerd-state"),
     (28, RESOURCE_TAGS, "maintenance"),
     (29, RESOURCE_TAGS, "description"),
+    (42, ("cluster_options",), "fencing-enabled"),
+    (42, ("cluster_options",), "fencing-timeout-ms"),
 )
 """Attributes of the status that older schemas reject, by the minor version that added them."""
 TICKET_ATTRIBUTES_ADDED_IN = 35
@@ -29,6 +31,11 @@ def for_older_api(root: Element, minor: int) -> None:
     for ticket in root.iter("ticket") if minor < TICKET_ATTRIBUTES_ADDED_IN else ():
         for key in set(ticket.attrib).difference(OLD_TICKET_ATTRIBUTES):
             del ticket.attrib[key]
+
+
+def set_document(element: Element, document: str) -> None:
+    """Make a document the element's text: as CDATA, unless it contains the end mark of CDATA."""
+    element.text = document if "]]>" in document else etree.CDATA(document)
 
 
 def list_element(name: str, items: Iterable[str], *, item: str = "") -> Element:

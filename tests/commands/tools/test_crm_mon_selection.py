@@ -140,6 +140,16 @@ def test_xml_has_maintenance_and_ticket_attributes() -> None:
     assert ids(root, "tickets/ticket", "owner") == ["7"]
 
 
+@pytest.mark.parametrize(("api", "is_shown"), [("", True), ("2.42", True), ("2.41", False)])
+def test_fencing_options_have_their_new_names_too_unless_the_api_is_older(
+    api: str, is_shown: bool
+) -> None:
+    [options] = status(environment={"PACELINE_XML_API": api}).iter("cluster_options")
+    for name in ("enabled", "timeout-ms"):
+        old = options.attrib[f"stonith-{name}"]
+        assert options.get(f"fencing-{name}") == (old if is_shown else None)
+
+
 def test_descriptions_are_shown_on_request() -> None:
     assert ids(status(), ".//*[@description]") == []
     assert ids(status("--show-description"), ".//*[@description='the web server']") == ["web"]

@@ -27,6 +27,7 @@ from paceline.commands.tools.exit_statuses import (
 )
 from paceline.commands.tools.nvpairs import set_attributes
 from paceline.commands.tools.options import (
+    AS_XML,
     NO_EFFECT,
     Given,
     HelpAsked,
@@ -41,7 +42,7 @@ from paceline.model.values.numbers import clamped_int
 CIBADMIN = Usage(
     "query and edit the CIB (the cluster's configuration and status) as XML",
     forms=(
-        "-Q [-o SECTION | -A XPATH] [-n | -e]",
+        "[-Q] [-o SECTION | -A XPATH] [-n | -e]",
         "-C | -M [-c] | -R  [-o SECTION | -A XPATH]  (-X XML | -x FILE | -p)",
         "-D | -d -f  (-A XPATH | -X XML | -x FILE | -p)",
         "-P (-X PATCH | -x FILE | -p)",
@@ -50,7 +51,7 @@ CIBADMIN = Usage(
     ),
     options={
         "Commands": (
-            Option("query", "Q", "", "print the CIB, or a part of it"),
+            Option("query", "Q", "", "print the CIB, or a part of it; this is the default command"),
             Option("create", "C", "", "add an element; its id must be new"),
             Option("modify", "M", "",
                    "merge attributes and children into an element; for an attribute NAME, the "
@@ -85,6 +86,7 @@ CIBADMIN = Usage(
                    "with --modify or --replace: create the element if it does not exist"),
             Option("force", "f", "", "confirm a dangerous command"),
         ),
+        "Output": (AS_XML,),
         "Access control": (
             Option("user", "U", "USER", "act with this user's permissions, as CIB_user does"),
             Option("show-access", "S", "[FORM]", "with --query and --user: mark what the user may "
@@ -134,9 +136,28 @@ def cibadmin(words: Sequence[str], ports: ToolPorts) -> Said:
         raise ToolError(f"unexpected argument '{given.words[0]}' (see --help)", EXIT_USAGE)
     if _user(given) not in ("", ports.user):
         raise InPlaceError("another user")
+    command = _command(given)
+    if given.get("output-as") == "xml":
+        from paceline.commands.tools.cibadmin_xml import run_as_xml  # rarely needed
+
+        return run_as_xml(lambda: _run(command, given, ports), command, given, words)
+    return _run(command, given, ports)
+
+
+def _command(given: Given) -> str:
+    """Return the command, by default a query. Raises ToolError if the options do not fit it."""
     command = given.last_of(*COMMANDS)
-    if given.has("show-access") and command != "query":
+    # Someone who gives XML wants a change, and must not take a query's success for it.
+    if not command and given.last_of("xml-text", "xml-file", "xml-pipe"):
+        raise ToolError(
+            "specify a command for this XML, such as -C, -M, -R or -D (see --help)", EXIT_USAGE
+        )
+    if given.has("show-access") and command not in ("", "query"):
         raise ToolError("--show-access can only be used with --query", EXIT_USAGE)
+    return command or "query"
+
+
+def _run(command: str, given: Given, ports: ToolPorts) -> Said:
     match command:
         case "empty":
             return Said(xml_text(empty_cib(given.get("empty"))))
@@ -171,11 +192,9 @@ def cibadmin(words: Sequence[str], ports: ToolPorts) -> Said:
             from paceline.commands.tools.cibadmin_patch import put_patch
 
             return put_patch(_needed_input(given, ports), ports)
-        case "create" | "modify" | "replace":
-            return _put(command, given, ports)
         case "delete" | "delete-all":
             return _delete(given, ports, is_every=command == "delete-all")
-    raise ToolError("specify a command, such as -Q, -C, -M, -R or -D (see --help)", EXIT_USAGE)
+    return _put(command, given, ports)
 
 
 def user_of(words: Sequence[str]) -> str:

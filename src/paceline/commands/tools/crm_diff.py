@@ -7,8 +7,9 @@ from paceline.cib.tree import Element
 from paceline.commands.tools.contract import Said, ToolPorts
 from paceline.commands.tools.documents import parse_xml, xml_text
 from paceline.commands.tools.exit_statuses import EXIT_USAGE
-from paceline.commands.tools.options import Given, Option, ToolError, Usage
+from paceline.commands.tools.options import AS_XML, Given, Option, ToolError, Usage
 from paceline.commands.tools.options import parse_options as parse
+from paceline.commands.tools.output import document_tag, reply
 
 CRM_DIFF = Usage(
     "compare two CIBs and print a patch, or apply a patch",
@@ -28,6 +29,7 @@ CRM_DIFF = Usage(
                 "omit the version numbers, so that the patch applies to other versions too",
             ),
             Option("cib", "c", "", "add a digest of the result"),
+            AS_XML,
         ),
     },
     examples=(
@@ -52,7 +54,8 @@ def crm_diff(words: Sequence[str], ports: ToolPorts) -> Said:
             apply_patch(old, patch)
         except PatchError as problem:
             raise ToolError(f"Could not apply patch: {problem}") from problem
-        return Said(xml_text(old))
+        text = xml_text(old)
+        return reply("crm_diff", given, words, Said(text), document_tag("updated", text))
     new = _document("new", given, ports)
     patch_made = make_patch(old, new, has_versions=not given.has("no-version"))
     if patch_made is None:
@@ -61,7 +64,8 @@ def crm_diff(words: Sequence[str], ports: ToolPorts) -> Said:
         from paceline.cib.diff.digests import configuration_digest
 
         patch_made.set("digest", configuration_digest(new, is_versioned=True))
-    return Said(xml_text(patch_made), status=EXIT_DIFFERENT)
+    said = Said(xml_text(patch_made), status=EXIT_DIFFERENT)
+    return reply("crm_diff", given, words, said, document_tag("patchset", said.out))
 
 
 def _document(name: str, given: Given, ports: ToolPorts) -> Element:

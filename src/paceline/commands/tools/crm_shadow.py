@@ -116,10 +116,11 @@ def crm_shadow(words: Sequence[str], ports: ToolPorts) -> Said:
     from lxml import etree
 
     from paceline.commands.tools.answers import Answer, request_text, result_xml
+    from paceline.display.xml_answers import set_document
 
     elements = [etree.Element(shown.tag, dict(shown.attributes))] if shown.tag else []
     if shown.child:
-        etree.SubElement(elements[0], shown.child).text = etree.CDATA(f"{shown.text}\n")
+        set_document(etree.SubElement(elements[0], shown.child), f"{shown.text}\n")
     elif shown.tag == "instruction":
         elements[0].text = shown.text
     answer = Answer(elements=tuple(elements), status=shown.status)

@@ -26,6 +26,13 @@ class Tag(NamedTuple):
     attributes: Mapping[str, str] = {}
     text: str | None = None
     children: tuple["Tag", ...] = ()
+    is_document: bool = False
+    """`text` is an XML document of its own."""
+
+
+def document_tag(name: str, document: str) -> Tag:
+    """Return an element whose text is an XML document."""
+    return Tag(name, text=f"{document}\n", is_document=True)
 
 
 def reply(name: str, given: Given, words: Sequence[str], said: Said, *tags: Tag) -> Said:
@@ -78,10 +85,14 @@ def _as_xml(said: Said, name: str, words: Sequence[str], tags: Sequence[Tag] = (
 def _element(tag: Tag) -> "Element":
     from lxml import etree
 
+    from paceline.display.xml_answers import set_document
     from paceline.model.text.plain_text import as_plain_text
 
     element = etree.Element(tag.name, {k: as_plain_text(v) for k, v in tag.attributes.items()})
-    element.text = tag.text
+    if tag.is_document:
+        set_document(element, tag.text or "")
+    else:
+        element.text = tag.text
     element.extend(_element(each) for each in tag.children)
     return element
 

@@ -186,6 +186,8 @@ def _summary(root: Element, view: StatusView) -> None:
         stop__all__resources=_flag(options.stop_all),
         stonith__timeout__ms=str(options.fencing_timeout_ms),
         priority__fencing__delay__ms=str(options.fencing_delay_ms),
+        fencing__enabled=_flag(view.is_fencing_enabled),
+        fencing__timeout__ms=str(options.fencing_timeout_ms),
     )  # fmt: skip
 
 

@@ -22,7 +22,7 @@ from paceline.commands.tools.exit_statuses import (
 )
 from paceline.commands.tools.options import Given, duration_ms
 from paceline.display.status.view import StatusView, primitives, view_of
-from paceline.display.xml_answers import element_of, list_element
+from paceline.display.xml_answers import element_of, list_element, set_document
 from paceline.model.agents.exit_status import rc_text
 from paceline.model.identifiers import base_name
 from paceline.model.snapshot import Snapshot
@@ -112,7 +112,7 @@ def metadata_answer(standard: str, metadata: bytes) -> Answer:
     if standard == "stonith":
         text = _as_device(metadata) or text
     whole = element_of("metadata")
-    whole.text = etree.CDATA(text)
+    set_document(whole, text)
     return Answer(text.rstrip("\n"), (whole,))
 
 

@@ -16,7 +16,7 @@ from paceline.display.status.entries import Layout, primitive_text, single_entri
 from paceline.display.status.text import Shown, lines_of, status_text
 from paceline.display.status.view import StatusView, primitives, view_of
 from paceline.display.status.xml import add_resource
-from paceline.display.xml_answers import element_of, list_element
+from paceline.display.xml_answers import element_of, list_element, set_document
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
@@ -240,7 +240,7 @@ def query_xml(given: Given, ports: ToolPorts) -> Answer:
         remove(member)
     for empty in (each for each in whole.findall(".//group") if not len(each)):
         remove(empty)
-    etree.SubElement(whole, "xml").text = etree.CDATA(f"{text}\n")
+    set_document(etree.SubElement(whole, "xml"), f"{text}\n")
     return Answer("\n".join([*_state_lines(state, view), "Resource XML:", text]), (whole,))
 
 
