@@ -6,6 +6,7 @@ import pytest
 
 from paceline.adapters.adoption.machine import LocalManagers, ring_of
 from paceline.adapters.adoption.pacemaker import steps_of_graph
+from paceline.cib.tree import parse_cib
 from paceline.model.errors import InvalidRequestError
 from paceline.ports.managers import Side
 
@@ -42,6 +43,31 @@ def test_corosync_says_who_runs_which_manager() -> None:
 def test_a_graph_gives_operations_and_fencings() -> None:
     found = [(step.resource, step.task, step.node) for step in sorted(steps_of_graph(GRAPH))]
     assert found == [("", "fence", "c"), ("R", "monitor", "b"), ("R", "probe", "a")]
+
+
+@pytest.mark.parametrize(
+    ("named", "rules", "given"), [("4.0", 1, "4.0"), ("4.0", 2, "3.10"), ("3.9", 2, "3.9")]
+)
+def test_pacemaker_3_gets_an_older_schema_only_for_syntax_that_its_newest_refuses(
+    named: str, rules: int, given: str
+) -> None:
+    scheduled = []
+
+    def crm_simulate(words: tuple[str, ...]) -> tuple[int, str]:
+        cib = Path(words[words.index("--xml-file") + 1]).read_text()
+        if "pacemaker-4.0" in cib and cib.count("<rule") > 1:
+            return 78, "too many rules"
+        if "--save-graph" in words:
+            Path(words[words.index("--save-graph") + 1]).write_bytes(GRAPH)
+            scheduled.append(parse_cib(cib.encode()).get("validate-with"))
+        return 0, ""
+
+    constraints = f"<constraints><rsc_location>{'<rule/>' * rules}</rsc_location></constraints>"
+    cib = (
+        f'<cib validate-with="pacemaker-{named}"><configuration>{constraints}</configuration></cib>'
+    )
+    LocalManagers({}, crm_simulate).get(Side.PACEMAKER).decide(cib.encode())
+    assert scheduled == [f"pacemaker-{given}"]
 
 
 def test_our_alias_is_not_taken_for_pacemaker() -> None:

@@ -17,6 +17,7 @@ from paceline.adapters.host.installation import (
 from paceline.adapters.storage.durable_files import replace_file
 from paceline.cib.diff.write_status import status_element
 from paceline.cib.parse.document import read_configuration
+from paceline.cib.schemas import version_of
 from paceline.cib.tree import Element, get_configuration, parse_cib, serialize
 from paceline.cib.xml_text import EMPTY_CIB, parse_text
 from paceline.model.errors import UnreachableError, refusal
@@ -26,6 +27,9 @@ from paceline.ports.managers import Step, step_of
 
 DIFFERENT = 1
 """The exit status of crm_diff where it prints a patch."""
+INVALID = 78
+"""The exit status of crm_simulate for a CIB that does not conform to its schema."""
+LAST_SCHEMA_WITH_OLD_SYNTAX = "pacemaker-3.10"
 
 
 class Pacemaker(ManagerUnits):
@@ -39,7 +43,7 @@ class Pacemaker(ManagerUnits):
     def prepare(self, cib: bytes, node_id: int, *, is_first: bool) -> None:
         """Give the tools back, and write its cib.xml; the one that was there is kept beside it."""
         self._installation.return_tools()
-        root = _for_any_release(cib)
+        root = self._for_this_release(cib)
         root[:] = [get_configuration(root), etree.Element("status")]
         for name in ("dc-uuid", "have-quorum"):
             root.attrib.pop(name, "")
@@ -86,13 +90,33 @@ class Pacemaker(ManagerUnits):
         """Ask crm_simulate. Raises InvalidRequestError where it does not take the CIB."""
         with tempfile.TemporaryDirectory(prefix="paceline-adopt-") as folder:
             given, graph = Path(folder, "cib.xml"), Path(folder, "graph.xml")
-            given.write_bytes(serialize(_for_any_release(cib)))
+            given.write_bytes(serialize(self._for_this_release(cib)))
             words = ("--quiet", "--run", "--xml-file", str(given), "--save-graph", str(graph))
             events = ("--node-fail", lost) if lost else ()
             status, said = self._run((_tool("crm_simulate"), *words, *events))
             if status != 0:
                 raise refusal("not-taken", " ".join(said.split()) or f"exit status {status}")
             return steps_of_graph(graph.read_bytes())
+
+    def _for_this_release(self, cib: bytes) -> Element:
+        """Return the CIB with a root element that the installed Pacemaker accepts.
+
+        Pacemaker refuses a feature set that is newer than its own. Its schemas 4.x refuse old
+        syntax that Paceline accepts, such as several rules in one constraint. If the CIB names
+        the schema before those, Pacemaker converts that syntax itself.
+        """
+        root = parse_cib(cib)
+        root.attrib.pop("crm_feature_set", "")
+        if version_of(root) >= (4,) and not self._conforms(root):
+            root.set("validate-with", LAST_SCHEMA_WITH_OLD_SYNTAX)
+        return root
+
+    def _conforms(self, root: Element) -> bool:
+        with tempfile.TemporaryDirectory(prefix="paceline-adopt-") as folder:
+            given = Path(folder, "cib.xml")
+            given.write_bytes(serialize(root))
+            status, _ = self._run((_tool("crm_simulate"), "--quiet", "--xml-file", str(given)))
+        return status != INVALID
 
     def _ask(self, tool: str, *words: str) -> str:
         return output_of(self._run, _tool(tool), *words)
@@ -117,10 +141,3 @@ def steps_of_graph(graph: bytes) -> frozenset[Step]:
 def _tool(name: str) -> str:
     aside = Path("/", BUILT_IN_FOLDER, f"{name}{DIVERTED_SUFFIX}")
     return str(aside if aside.exists() else aside.with_name(name))
-
-
-def _for_any_release(cib: bytes) -> Element:
-    """Return the CIB without its feature set: Pacemaker refuses one that is newer than its own."""
-    root = parse_cib(cib)
-    root.attrib.pop("crm_feature_set", "")
-    return root
