@@ -40,6 +40,7 @@ NEWER = (
         "the attributes `maintenance` and `description`",
         _STATUS + r".*/(resource|group|clone|bundle)@(maintenance|description) extra",
     ),
+    Known("`removed`, beside", _STATUS + r".*/(resource|resource_history)@removed extra"),
     Known(
         "all attributes of a ticket",
         r"^crm_mon output \S+/ticket@(?!status |standby |last-granted )\S+ extra",

@@ -14,6 +14,7 @@ ADDED_IN = (
     (26, ("stack",), "pacemakerd-state"),
     (28, RESOURCE_TAGS, "maintenance"),
     (29, RESOURCE_TAGS, "description"),
+    (41, ("resource", "resource_history"), "removed"),
     (42, ("cluster_options",), "fencing-enabled"),
     (42, ("cluster_options",), "fencing-timeout-ms"),
 )

@@ -150,6 +150,13 @@ def test_fencing_options_have_their_new_names_too_unless_the_api_is_older(
         assert options.get(f"fencing-{name}") == (old if is_shown else None)
 
 
+@pytest.mark.parametrize(("tag", "old"), [("resource", "orphaned"), ("resource_history", "orphan")])
+def test_orphans_are_also_called_removed_unless_the_api_is_older(tag: str, old: str) -> None:
+    root = status()
+    assert ids(root, f".//{tag}", "removed") == ids(root, f".//{tag}", old) != []
+    assert ids(status(environment={"PACELINE_XML_API": "2.40"}), f".//{tag}[@removed]") == []
+
+
 def test_descriptions_are_shown_on_request() -> None:
     assert ids(status(), ".//*[@description]") == []
     assert ids(status("--show-description"), ".//*[@description='the web server']") == ["web"]

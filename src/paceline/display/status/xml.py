@@ -280,6 +280,7 @@ def _primitive(parent: Element, resource: ResourceState, view: StatusView) -> No
         element.set("target_role", resource.target_role)
     rest = {
         "active": _flag(is_active(resource)), "orphaned": _flag(resource.is_removed),
+        "removed": _flag(resource.is_removed),
         "blocked": _flag(resource.is_blocked), "maintenance": _flag(resource.is_in_maintenance),
         "managed": _flag(resource.is_managed), "failed": _flag(resource.is_failed),
         "failure_ignored": _flag(resource.is_failure_ignored),
@@ -337,7 +338,7 @@ def add_fail_counts(root: Element, view: StatusView) -> None:
 
 def _resource_history(parent: Element, history: ResourceHistory) -> None:
     line = _add(
-        parent, "resource_history", id=history.resource, orphan="false",
+        parent, "resource_history", id=history.resource, orphan="false", removed="false",
         migration__threshold=str(history.threshold),
     )  # fmt: skip
     count = history.count
