@@ -18,10 +18,12 @@ INSTALL = f"{Path(sys.executable).parent}/paceline install"
 
 
 @contextmanager
-def two_nodes(folders: pytest.TempPathFactory) -> Iterator[tuple[SystemdNode, SystemdNode]]:
+def two_nodes(
+    folders: pytest.TempPathFactory, *, root: Path | None = None
+) -> Iterator[tuple[SystemdNode, SystemdNode]]:
     with (
-        CheckedSystemdNode(folders.mktemp("worker1"), "worker1") as one,
-        CheckedSystemdNode(folders.mktemp("worker2"), "worker2") as two,
+        CheckedSystemdNode(folders.mktemp("worker1"), "worker1", root=root) as one,
+        CheckedSystemdNode(folders.mktemp("worker2"), "worker2", root=root) as two,
     ):
         one.connect(two)
         yield one, two
