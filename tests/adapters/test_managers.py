@@ -80,6 +80,22 @@ def test_our_alias_is_not_taken_for_pacemaker() -> None:
     managers.get(Side.PACEMAKER).stop()
 
 
+@pytest.mark.parametrize("hangs", [False, True])
+def test_pcsd_is_killed_only_if_it_hangs_while_it_stops(hangs: bool) -> None:
+    killed = []
+
+    def run(words: tuple[str, ...]) -> tuple[int, str]:
+        if "kill" in words:
+            killed.append(words[-1])
+        if "stop" in words and "pcsd.service" in words and hangs and not killed:
+            assert words[0] == "timeout", "this would wait until systemd gives up"
+            return 124, ""
+        return 0, f"Id={words[-1]}\nLoadState=loaded\nActiveState=active\n"
+
+    LocalManagers({}, run).get(Side.PACEMAKER).stop()
+    assert killed == (["pcsd.service"] if hangs else [])
+
+
 def test_only_one_changes_a_node_at_a_time(tmp_path: Path) -> None:
     managers = LocalManagers({"PACELINE_RUNTIME_DIR": str(tmp_path)})
     managers.lock()

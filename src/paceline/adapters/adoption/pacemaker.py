@@ -30,6 +30,13 @@ DIFFERENT = 1
 INVALID = 78
 """The exit status of crm_simulate for a CIB that does not conform to its schema."""
 LAST_SCHEMA_WITH_OLD_SYNTAX = "pacemaker-3.10"
+PCSD_STOP_S = 10
+"""pcsd normally ends within a second. That of pcs 0.12 can hang until systemd kills it, after 90 s.
+
+All that time the cluster would be on hold.
+"""
+TIMED_OUT = 124
+"""The exit status of timeout(1)."""
 
 
 class Pacemaker(ManagerUnits):
@@ -39,6 +46,17 @@ class Pacemaker(ManagerUnits):
         """Nothing is asked yet."""
         super().__init__(run, daemon="pacemaker.service", node_service="pcsd.service")
         self._installation = installation
+
+    def stop(self) -> None:
+        """Disable and stop both units; kill a pcsd that does not end by itself."""
+        unit = self._node_service
+        if self._show(unit):
+            status, _ = self._run(("timeout", str(PCSD_STOP_S), "systemctl", "stop", unit))
+            if status == TIMED_OUT:
+                # These fail if pcsd has just ended. The stop below reports any real problem.
+                for words in (("kill", "--signal=KILL"), ("stop",), ("reset-failed",)):
+                    self._run(("systemctl", *words, unit))
+        super().stop()
 
     def prepare(self, cib: bytes, node_id: int, *, is_first: bool) -> None:
         """Give the tools back, and write its cib.xml; the one that was there is kept beside it."""
