@@ -21,6 +21,8 @@ _DEATH = re.compile(
 _LOSS = re.compile(r"node-changed: node (\S+): \w+ -> lost")
 _TRACEBACK = re.compile(r"Traceback \(most recent call last\):(?:\n(?:.*\]: )? .*)*\n?(.*)")
 """Its last line is the first without an indent, also behind the prefix of the journal."""
+_OF_PCSD = re.compile(r"^\S+ \S+ pcsd\[\d+\]: .*\n", re.MULTILINE)
+"""A journal line of the original pcsd. That of pcs 0.12 logs tracebacks whenever it stops."""
 LINE_CHARACTERS_MAX = 200
 
 
@@ -41,6 +43,6 @@ def find_incidents(node: str, name: str, log: str) -> Iterator[Incident]:
     for lost in _LOSS.findall(log):
         text = f"the membership changed: {node} lost {lost}"
         yield Incident(kind=NODE_LOSS, nodes=(node, lost), text=text)
-    for error in _TRACEBACK.findall(log):
+    for error in _TRACEBACK.findall(_OF_PCSD.sub("", log)):
         text = f"{node} logged a traceback in {name}: {error[-LINE_CHARACTERS_MAX:]}"
         yield Incident(kind=TRACEBACK, nodes=(node,), text=text)

@@ -100,3 +100,5 @@ def test_no_request_fails_and_no_process_restarts(tmp_path_factory: pytest.TempP
         assert run(one, PROCESSES) == before
         run(one, "pcs node standby worker1")
         wait_for(two, FETCH, "worker2")
+        wait_for(two, "crm_resource --resource jobs --locate", "running on: worker2")
+        run(two, f"{SETTLE} && systemctl is-active jobs")
