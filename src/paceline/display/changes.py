@@ -2,9 +2,11 @@
 
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from paceline.display.dates import length_text
 from paceline.display.history import first_few, time_text
-from paceline.model.config_change import ChangedThing, ChangedValue, ConfigChange
+from paceline.model.config_change import ChangedThing, ChangedValue, ConfigChange, Intent
 from paceline.model.health.problem import Remedy
 from paceline.model.secrecy.secret_names import MASK
 from paceline.model.text.plain_text import one_line
@@ -16,6 +18,39 @@ def author_text(change: ConfigChange) -> str:
     """Return who made a change: `root (pcs on node1)`."""
     way = " on ".join(filter(None, (change.client, change.node)))
     return one_line((change.user or "an unknown user") + f" ({way})" * bool(way))
+
+
+def intents_of(change: ConfigChange) -> list[Intent]:
+    """Return what the user did to services."""
+    return [*dict.fromkeys(each for thing in change.things for each in thing.intents)]
+
+
+def unexplained(change: ConfigChange) -> ConfigChange:
+    """Return the part of a change that its intents do not explain."""
+    things = (
+        replace(thing, values=tuple(each for each in thing.values if not each.is_explained))
+        for thing in change.things
+    )
+    return replace(change, things=tuple(each for each in things if each.values or not each.intents))
+
+
+def intent_lines(change: ConfigChange) -> list[str]:
+    """Return a line for each intent, and for each change that they do not explain."""
+    return [*(one_line(x.done) for x in intents_of(change)), *change_lines(unexplained(change))]
+
+
+def intent_summary(change: ConfigChange) -> str:
+    """Return the first few intents and other changes in one line."""
+    others = map(_thing_text, unexplained(change).things)
+    return first_few([*(one_line(each.done) for each in intents_of(change)), *others], "; ")
+
+
+def preview_lines(change: ConfigChange) -> list[str]:
+    """Return what a command would do to services. The web UI looks for the first words."""
+    lines = [one_line(f"This would {each.planned}.") for each in intents_of(change)]
+    if others := [f"  {each}" for each in change_lines(unexplained(change))]:
+        lines += (f"This would {'also ' * bool(lines)}change:", *others)
+    return lines
 
 
 def change_lines(change: ConfigChange) -> Iterator[str]:

@@ -20,6 +20,8 @@ from paceline.model.history import (
 from paceline.model.text.plain_text import one_line
 from paceline.model.values.json import JsonRecord
 
+CHANGED = "changed the configuration"
+"""Ends the text of a `configured` event, after the user."""
 NAMED_MAX = 3
 """Causes, changes, deeds and resources that one line names; the others are counted."""
 ROWS_MAX = 40
@@ -50,7 +52,7 @@ def event_line(event: HistoryEvent) -> str:
     """Return an event with its number, time, episode and cause."""
     of = ": ".join(filter(None, (f"incident {event.episode}" * bool(event.episode), event.cause)))
     head = f"{event.number}  {time_text(event.time_ms, has_ms=True)}  {event.kind}"
-    return one_line(f"{head}: {_with_changes(event.text, event.changes)}{f'  [{of}]' * bool(of)}")
+    return one_line(f"{head}: {_with_changes(event.text, [event])}{f'  [{of}]' * bool(of)}")
 
 
 def episode_line(episode: Episode) -> str:
@@ -61,11 +63,11 @@ def episode_line(episode: Episode) -> str:
 
 def episode_words(episode: Episode) -> tuple[str, str]:
     """Return the two halves of that line: the causes, and what came of them."""
-    changes: dict[str, list[str]] = {}
+    alike: dict[str, list[HistoryEvent]] = {}
     for cause in episode.causes:
         if cause.kind != "attribute" or episode.kind == "attribute":
-            changes.setdefault(cause.text, []).extend(cause.changes)
-    causes = first_few([_with_changes(*each) for each in changes.items()], "; ")
+            alike.setdefault(cause.text, []).append(cause)
+    causes = first_few([_with_changes(*each) for each in alike.items()], "; ")
     results = [
         first_few(episode.deeds, "; "),
         *_outage_words(episode),
@@ -75,8 +77,19 @@ def episode_words(episode: Episode) -> tuple[str, str]:
     return one_line(causes), one_line("; ".join(filter(None, results)))
 
 
-def _with_changes(text: str, changes: Sequence[str]) -> str:
-    return f"{text}: {first_few([*map(_as_asked, changes)], ', ')}" if changes else text
+def _with_changes(text: str, events: Sequence[HistoryEvent]) -> str:
+    """Return what the user did in these events, and then the changes that this does not explain."""
+    intents = first_few([*dict.fromkeys(x for each in events for x in each.intents)], ", ")
+    others = first_few([x for each in events for x in other_changes(each)], ", ")
+    if not intents:
+        return f"{text}: {others}" if others else text
+    done = text.removesuffix(CHANGED) + intents if text.endswith(CHANGED) else f"{text}: {intents}"
+    return f"{done}; also: {others}" if others else done
+
+
+def other_changes(event: HistoryEvent) -> list[str]:
+    """Return the changes of an event that none of its intents explains."""
+    return [*map(_as_asked, event.other_changes if event.intents else event.changes)]
 
 
 def _as_asked(change: str) -> str:

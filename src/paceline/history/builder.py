@@ -11,7 +11,6 @@ from typing import assert_never
 
 from msgspec.structs import replace
 
-from paceline.cib.diff.compare import Facts, Thing, differences, things_of
 from paceline.cib.tree import parse_cib
 from paceline.display.checks import check_text
 from paceline.display.dates import length_text
@@ -26,6 +25,8 @@ from paceline.history.client_outages import (
     Ended,
 )
 from paceline.history.episode import CANCELLED, DONE_WORDS, OpenEpisode, count_actions
+from paceline.history.intents.comparison import Configured, configured_in
+from paceline.history.intents.finder import find_intents
 from paceline.history.pages import Memory, Pages
 from paceline.history.picture import Change, Picture, Tables
 from paceline.history.secrets import KeptConfiguration
@@ -66,7 +67,7 @@ class HistoryBuilder:
         self._services = Services(self._picture)
         self._now_ms = 0
         self._configuration = (0, KeptConfiguration(time_ms=0, document=b""))
-        self._things: dict[Thing, Facts] | None = None
+        self._configured: Configured | None = None
         self._view = ""
         self._agreed: ClusterStatus | None = None
         """The last status of an established view: between views nothing is told."""
@@ -233,17 +234,16 @@ class HistoryBuilder:
                 self._gone_ms.pop(event.node, None)
 
     def _tell_change(self, configuration: bytes, *, is_taken_over: bool) -> None:
-        before, self._things = self._things, things_of(parse_cib(configuration))
+        before, self._configured = self._configured, configured_in(parse_cib(configuration))
         if before is None:
             return
-        found = differences(before, self._things)
-        for each in found:
-            if each.mark == "+":
-                self._services.forget(each.thing.name)
-        texts = [causes.change_text(each, before, self._things) for each in found]
+        found = find_intents(before, self._configured)
+        for thing in found.changed:
+            if thing not in before.things:
+                self._services.forget(thing.name)
         origin = self._picture.outline.status.last_change
         self._tell_cause(
-            causes.change_event(origin, texts, self._now_ms, is_taken_over=is_taken_over)
+            causes.change_event(origin, found, self._now_ms, is_taken_over=is_taken_over)
         )
 
     def _tell_cause(self, event: HistoryEvent) -> OpenEpisode:

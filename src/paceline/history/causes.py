@@ -2,10 +2,11 @@
 
 from collections.abc import Iterator, Sequence
 
-from paceline.cib.diff.compare import Difference, Facts, Thing
+from paceline.cib.diff.compare import Difference, Facts, Thing, differences
 from paceline.cib.features.fence_tests import NOT_OVER, PROBLEM_ATTRIBUTE
 from paceline.display.dates import length_text
-from paceline.display.history import first_few
+from paceline.display.history import CHANGED, first_few
+from paceline.history.intents.comparison import Comparison
 from paceline.model.agents.exit_status import rc_text
 from paceline.model.agents.symptoms import find_symptoms
 from paceline.model.history import HistoryEvent
@@ -146,7 +147,7 @@ def cleanup_event(entry: HistoryCleared, time_ms: int) -> HistoryEvent:
 
 
 def change_event(
-    origin: ChangeOrigin, changes: Sequence[str], time_ms: int, *, is_taken_over: bool
+    origin: ChangeOrigin, found: Comparison, time_ms: int, *, is_taken_over: bool
 ) -> HistoryEvent:
     """Return the event of another configuration; one that `is_taken_over` may be many changes."""
     who = (
@@ -157,11 +158,17 @@ def change_event(
         kind="configured",
         text=f"the configuration was synchronized from the other nodes, last changed by {who}"
         if is_taken_over
-        else f"{who} changed the configuration",
+        else f"{who} {CHANGED}",
         node=origin.node,
         user=origin.user,
-        changes=tuple(changes),
+        changes=_change_texts(found.before.things, found.after.things),
+        intents=tuple(each.done for each in found.intents),
+        other_changes=_change_texts(*found.unexplained()) if found.intents else (),
     )
+
+
+def _change_texts(before: dict[Thing, Facts], after: dict[Thing, Facts]) -> tuple[str, ...]:
+    return tuple(change_text(each, before, after) for each in differences(before, after))
 
 
 def change_text(found: Difference, before: dict[Thing, Facts], after: dict[Thing, Facts]) -> str:

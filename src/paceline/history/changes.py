@@ -12,6 +12,8 @@ from paceline.cib.access.stashed_parameters import stashed_parameters
 from paceline.cib.diff.compare import Facts, Thing, things_of
 from paceline.cib.edit.live_records import live_record_names
 from paceline.cib.tree import Element, parse_cib
+from paceline.history.intents.comparison import configured_in
+from paceline.history.intents.finder import find_intents
 from paceline.history.undo import undo_command
 from paceline.model.config_change import ChangedThing, ChangedValue, ConfigChange
 from paceline.model.configuration import Configuration, find_effective_primitive, find_with_parents
@@ -59,29 +61,31 @@ def change_between(
 ) -> ConfigChange:
     """Return who changed what. `stashed` are the parameters that `cibsecret` keeps today."""
     old, new = before.things, after.things
-    changed = [each for each in sorted({*old, *new}) if old.get(each) != new.get(each)]
+    compared = find_intents(configured_in(before.root, old), configured_in(after.root, new))
     things: list[ChangedThing] = []
-    if changed:
+    if compared.changed:
         secrets = find_secrets(after.root, more=secrets_of_document(before.root))
         stashed = {*stashed, *stashed_parameters(after.root)}
         shown_old, shown_new = (_masked_things(each, secrets) for each in (before, after))
         records = live_record_names(before.root, after.root)
-        for thing in changed:
+        for thing, paths in compared.changed.items():
             was, now = old.get(thing), new.get(thing)
             values = tuple(
                 ChangedValue(
                     path=secrets.mask_value("", path),
                     before=_shown(path, was, shown_old.get(thing), (thing.name, path) in stashed),
                     after=_shown(path, now, shown_new.get(thing), (thing.name, path) in stashed),
+                    is_explained=(thing, path) in compared.explained,
                 )
-                for path in sorted({*(was or ()), *(now or ())})
-                if (was or {}).get(path) != (now or {}).get(path)
+                for path in paths
             )
             word = "added" if was is None else "removed" if now is None else "changed"
             word = word if thing.name else "changed"
             found = ChangedThing(change=word, kind=thing.kind, name=thing.name, values=values)
             settings = replace(found, values=tuple(x for x in values if x.path not in records))
-            things.append(replace(found, undo=undo_command(settings, was or {}, now or {})))
+            undo = undo_command(settings, was or {}, now or {})
+            intents = secrets.mask_record(compared.intents_of(thing))
+            things.append(replace(found, undo=undo, intents=intents))
     return ConfigChange(
         time_ms=after.time_ms,
         user=after.root.get("update-user", ""),

@@ -3,12 +3,26 @@
 from msgspec import Struct
 
 
+class Intent(Struct, frozen=True, kw_only=True):
+    """What the user did, for the history and for a preview.
+
+    `done` is such as "added the address 10.0.0.9 to web", and `planned` "add the address ...".
+    """
+
+    done: str
+    planned: str
+
+
 class ChangedValue(Struct, frozen=True, kw_only=True):
-    """One setting, such as `configfile`, `meta target-role` or `op start 0s`; None is "not set"."""
+    """One setting, such as `configfile`, `meta target-role` or `op start 0s`; None is "not set".
+
+    `is_explained`: it only follows from the `intents` of its thing.
+    """
 
     path: str
     before: str | None
     after: str | None
+    is_explained: bool = False
 
 
 class ChangedThing(Struct, frozen=True, kw_only=True):
@@ -22,6 +36,7 @@ class ChangedThing(Struct, frozen=True, kw_only=True):
     name: str
     values: tuple[ChangedValue, ...] = ()
     undo: str = ""
+    intents: tuple[Intent, ...] = ()
 
 
 class ConfigChange(Struct, frozen=True, kw_only=True):

@@ -33,7 +33,9 @@ class HistoryEvent(Struct, frozen=True, kw_only=True):
     """One thing that happened. `docs/guide/history.md` lists the kinds.
 
     `cause` is empty where it came from outside, `episode` 0 where it belongs to none. `changes`
-    names what was changed in the configuration, never with the value of a parameter.
+    names what was changed in the configuration, never with the value of a parameter. `intents`
+    say what the user did to services, and `other_changes` are the changes that they do not explain.
+    Without intents, both are empty.
     """
 
     number: int = 0
@@ -46,6 +48,8 @@ class HistoryEvent(Struct, frozen=True, kw_only=True):
     resource: str = ""
     user: str = ""
     changes: tuple[str, ...] = ()
+    intents: tuple[str, ...] = ()
+    other_changes: tuple[str, ...] = ()
 
 
 class Step(Struct, frozen=True, kw_only=True):

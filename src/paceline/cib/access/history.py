@@ -78,7 +78,9 @@ class Hidden:
                 episode=event.episode,
             )
         cause = "" if self.is_in(event.cause) else event.cause
-        return replace(event, cause=cause, changes=() if self.has_changes else event.changes)
+        if self.has_changes:
+            event = replace(event, changes=(), intents=(), other_changes=())
+        return replace(event, cause=cause)
 
     def episode(self, episode: Episode) -> Episode:
         """Return an episode as it is shown. Hidden steps stay, as others refer to them."""

@@ -29,7 +29,7 @@ from paceline.commands.request.edit import edit_cib, keep_records, read_cib
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.recent_past import kept_versions
 from paceline.commands.request.waiting import check_wait, wait_if_asked
-from paceline.display.changes import author_text, change_details, change_summary
+from paceline.display.changes import author_text, change_details, intent_summary
 from paceline.history.changes import ParsedVersion, change_between, changes_of
 from paceline.model.config_change import ConfigChange
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
@@ -71,7 +71,7 @@ def listing(request: Request, ports: Ports) -> Outcome:
 
 
 def _change_text(change: ConfigChange) -> str:
-    return f"a change by {author_text(change)}: {change_summary(change)}"
+    return f"a change by {author_text(change)}: {intent_summary(change)}"
 
 
 def _newest_versions(ports: Ports) -> list[tuple[int, bytes]]:

@@ -17,7 +17,7 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.history import Source, get_episode, read_time_ms
 from paceline.commands.request.incidents import all_episodes, whole_episode
 from paceline.commands.request.output_format import JSON, as_json, wants_json
-from paceline.display.changes import author_text, change_lines
+from paceline.display.changes import author_text, change_lines, intent_lines, intents_of
 from paceline.display.dates import length_text
 from paceline.display.history import episode_line, time_line, time_text
 from paceline.display.reasons.explanation import node_text, short_reason
@@ -90,10 +90,14 @@ def show_episode(request: Request, ports: Ports) -> Outcome:
     lines = [f"Incident {name} began at {time_text(episode.began_ms, has_ms=True)}."]
     lines += time_line(episode, is_full=request.has("full"))
     for change in changes:
-        lines += _section(request, f"Changed by {author_text(change)}:", [*change_lines(change)])
+        lines += _section(request, f"Changed by {author_text(change)}:", intent_lines(change))
+        if intents_of(change) and request.has("full"):
+            lines += _section(request, "All settings of that change:", [*change_lines(change)])
     told = [cause for cause in episode.causes if cause.changes][len(changes) :]
-    if untold := [change for cause in told for change in cause.changes]:
+    if untold := [x for cause in told for x in (*cause.intents, *cause.changes)]:
         lines += _section(request, "Changed:", untold)
+    if any(map(intents_of, changes)) and not request.has("full"):
+        lines += [f"All changed settings:  {request.program} history show {name} --full"]
     if reasons:
         lines += _section(request, "Why:", reasons)
         lines += [f"All reasons:  {request.program} why RESOURCE [NODE] --at {name}"]
@@ -184,7 +188,7 @@ COMMANDS = (
         options=("full", JSON),
         help="Show the timeline of an incident: each step, its time, what it waited for, and why.",
         details="--full also shows the probes, notifications and decisions that nothing waited "
-        "for.",
+        "for, and each setting that the change of a service consists of.",
     ),
     Command(
         words="history times",

@@ -29,6 +29,7 @@ from paceline.commands.service.parts import render
 from paceline.commands.service.plugins import Kinds
 from paceline.commands.service.preflight import check_nodes
 from paceline.commands.service.preparing import disable_units, prepare_nodes
+from paceline.commands.service.preview import describe_result
 from paceline.commands.service.recipe import Job, Plan, Recipe, addresses_in
 from paceline.commands.service.settings import (
     bans,
@@ -155,7 +156,8 @@ def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
         *failover(job, plan),
         record(recipe, job, plan, planned_check(plan)),
     )
-    plan.check_result(job.steps.check_configure(commands))
+    result = job.steps.check_configure(commands)
+    plan.check_result(result)
     found = agree_on_units(job, dict.fromkeys(job.nodes, (*plan.units, *plan.timers)))
     offer_ports(job, plan)
     # What can fail comes first: until its units are stopped, the old service is still up.
@@ -166,6 +168,8 @@ def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
     if plan.prepare is not None:  # From here on, the units may not find their data again.
         plan.prepare()
         job.steps.configure(commands)
+    if job.steps.is_dry_run:
+        job.request.progress("\n".join(describe_result(job, result)))
     return found
 
 

@@ -48,6 +48,7 @@ from paceline.commands.service.parts import Words
 from paceline.commands.service.plugins import Kinds
 from paceline.commands.service.preflight import check_nodes, check_unused_ports
 from paceline.commands.service.preparing import prepare_nodes
+from paceline.commands.service.preview import describe_result
 from paceline.commands.service.recipe import (
     ADDRESS,
     MORE_ADDRESSES,
@@ -104,14 +105,16 @@ def update(request: Request, ports: Ports) -> Outcome:
         *(failover(job, plan) if not had or (plan.check and not old.check) else ()),
         record(recipe, job, plan, _change_checks(job, plan, old, before, recorded)),
     )
-    plan.check_result(job.steps.check_configure(commands))
+    result = job.steps.check_configure(commands)
+    plan.check_result(result)
     timers = tuple(each for each in plan.timers if each not in old.timers)
     found = agree_on_units(
         job, {node: (*plan.units, *plan.timers) if node in added else timers for node in job.nodes}
     )
     _apply(job, plan, commands, found, offers_ports=is_port_new or bool(added))
     if job.steps.is_dry_run:
-        return Outcome(text="\n".join((*job.steps.forecast(), DRY_RUN_NOTICE)))
+        lines = (*describe_result(job, result), *job.steps.forecast(), DRY_RUN_NOTICE)
+        return Outcome(text="\n".join(lines))
     return Outcome(text="\n".join(filter(None, _finish(job, plan, is_port_new=is_port_new))))
 
 

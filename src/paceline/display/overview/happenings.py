@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from paceline.display.history import (
     episode_words,
     is_bookkeeping,
+    other_changes,
     outage_text,
     step_text,
     telling_steps,
@@ -25,6 +26,7 @@ from paceline.display.overview.situation import Situation
 from paceline.display.reasons.explanation import short_reason, why_text
 from paceline.model.history import FAULT_KINDS, Episode, HistoryEvent, Step
 from paceline.model.identifiers import base_name
+from paceline.model.text.plain_text import one_line
 
 HAPPENINGS_MAX = 10
 DECISIONS_MAX = 3
@@ -73,6 +75,18 @@ def main_decisions(episode: Episode) -> list[Step]:
     return [each for each in decisions if each in chosen]
 
 
+def _change_sections(episode: Episode) -> tuple[Section, ...]:
+    """Return all changes of an episode in which a service was changed: its title has only a few."""
+    if not any(each.intents for each in episode.causes):
+        return ()
+    told = [line for each in episode.causes for line in (*each.intents, *other_changes(each))]
+    settings = [line for each in episode.causes for line in each.changes]
+    return (
+        Section(title="Changes", lines=tuple(map(one_line, told)) if len(told) > 1 else ()),
+        Section(title="Changed settings", lines=tuple(map(one_line, settings)), is_folded=True),
+    )
+
+
 def episode_detail(
     name: str, episode: Episode, decided_on: Sequence[Situation], now_ms: int
 ) -> Detail:
@@ -104,6 +118,7 @@ def episode_detail(
         state=told.outcome or "no action was needed",
         level=told.level,
         sections=filled(
+            *_change_sections(episode),
             Section(title="Timeline", form=Form.SCALE, rows=tuple(rows)),
             Section(title="Reasons at the time", lines=why),
         ),

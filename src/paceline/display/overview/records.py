@@ -182,12 +182,13 @@ class Form(StrEnum):
 
 
 class Section(Struct, frozen=True, kw_only=True):
-    """A part of a closer look."""
+    """A part of a closer look. The web UI shows one that `is_folded` only on request."""
 
     title: str
     form: Form = Form.PROSE
     lines: tuple[str, ...] = ()
     rows: tuple[Row, ...] = ()
+    is_folded: bool = False
 
 
 class Detail(Struct, frozen=True, kw_only=True):

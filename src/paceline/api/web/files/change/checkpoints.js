@@ -6,7 +6,7 @@ import { mayChange, oneAtATime, read } from "../core/node.js";
 import { command, failure, fold, heading, loading } from "../core/parts.js";
 import { linkTo, setQuery } from "../core/router.js";
 import { clock } from "../core/time.js";
-import { authorOf, differences, nameOf } from "./difference.js";
+import { authorOf, differences, explained, nameOf } from "./difference.js";
 import { runNow } from "./run.js";
 
 /** @import { ConfigChange } from "./records.js" */
@@ -38,8 +38,10 @@ function openList(place, signal) {
 
 /** @param {ConfigChange} change */
 function summary({ things }) {
-  const named = things.slice(0, NAMED_MAX).map((each) => `${each.change} ${nameOf(each)}`);
-  const more = things.length - named.length;
+  const { intents, others } = explained(things, "done");
+  const all = [...intents, ...others.map((each) => `${each.change} ${nameOf(each)}`)];
+  const named = all.slice(0, NAMED_MAX);
+  const more = all.length - named.length;
   return `${named.join(", ")}${more ? `, and ${more} more` : ""}`;
 }
 
@@ -68,7 +70,7 @@ function list({ checkpoints, live }, renew) {
           `change-${epoch}`,
           [make("strong", authorOf(change)), ` ${summary(change)}`],
           () => [
-            differences(change.things),
+            differences(change.things, `${epoch}`),
             mayChange() &&
               epoch !== null &&
               make(

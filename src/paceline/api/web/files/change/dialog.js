@@ -4,7 +4,13 @@ import { byId, loadStyle, make, show } from "../core/dom.js";
 import { onOverview } from "../core/live.js";
 import { ask, askPatiently, oneAtATime, pause } from "../core/node.js";
 import { command, fold, prose, sign } from "../core/parts.js";
-import { conflictNotice, preview, reportNotices, withOutageFirst } from "./difference.js";
+import {
+  conflictNotice,
+  preview,
+  reportNotices,
+  takeParagraphs,
+  withOutageFirst,
+} from "./difference.js";
 import { refreshPending } from "./pending.js";
 
 /** @import { Child } from "../core/dom.js" */
@@ -55,9 +61,18 @@ function tell(level, heading, shown = null, draw = () => null) {
 /** @param {string[]} lines Output in which each step of the command begins with `+`. */
 function withStepsFolded(lines) {
   const steps = lines.filter((line) => line.startsWith("+ "));
-  const rest = withOutageFirst(lines.filter((line) => !line.startsWith("+ ")));
-  if (steps.length < STEPS_FOLDED_MIN) return prose([...rest, ...steps]);
-  return [prose(rest), fold("steps", "steps", `${steps.length} steps`, () => prose(steps))];
+  const [intents, others] = takeParagraphs(
+    lines.filter((line) => !line.startsWith("+ ")),
+    "This would ", // See display/changes.py.
+  );
+  const rest = withOutageFirst(others);
+  const isFolded = steps.length >= (intents.length > 0 ? 1 : STEPS_FOLDED_MIN);
+  const count = `${steps.length} ${steps.length === 1 ? "step" : "steps"}`;
+  return [
+    intents.length > 0 && make("div.intents", prose(intents)),
+    prose(isFolded ? rest : [...rest, ...steps]),
+    isFolded && fold("steps", "steps", count, () => prose(steps)),
+  ];
 }
 
 /** @param {Told<Result | null> | null} told null if the command has no preview. */

@@ -17,15 +17,27 @@ export const nameOf = (thing) => `${thing.kind} ${thing.name}`.trim();
 export const authorOf = (change) => change.user || "An unknown user";
 
 /**
+ * Return the lines that begin with these words, with the indented ones below them; and the rest.
+ * @param {string[]} lines
+ * @param {string} beginning
+ */
+export function takeParagraphs(lines, beginning) {
+  /** @type {[string[], string[]]} */
+  const [taken, rest] = [[], []];
+  let isTaken = false;
+  for (const line of lines) {
+    if (!line.startsWith(" ")) isTaken = line.startsWith(beginning);
+    (isTaken ? taken : rest).push(line);
+  }
+  return [taken, rest];
+}
+
+/**
  * Return a forecast with its expected outage at the top, where a small dialog shows it.
  * @param {string[]} lines See foresight/outage.py.
  */
 export function withOutageFirst(lines) {
-  const from = lines.findIndex((line) => line.startsWith("Expected outage"));
-  if (from < 0) return lines;
-  let to = from + 1;
-  while (lines[to]?.startsWith(" ")) to += 1;
-  return [...lines.slice(from, to), ...lines.slice(0, from), ...lines.slice(to)];
+  return takeParagraphs(lines, "Expected outage").flat();
 }
 
 /**
@@ -61,9 +73,40 @@ function valueList(thing) {
   return fold("settings", `${thing.change} ${nameOf(thing)}`, `${count} settings`, draw);
 }
 
-/** @param {ChangedThing[]} things */
-export function differences(things) {
+/**
+ * Return what the user did to services, and the changes that this does not explain.
+ * @param {ChangedThing[]} things
+ * @param {"done" | "planned"} tense
+ */
+export function explained(things, tense) {
+  const intents = new Set(things.flatMap((each) => each.intents.map((intent) => intent[tense])));
+  const others = things
+    .map((each) => ({ ...each, values: each.values.filter((value) => !value.is_explained) }))
+    .filter((each) => each.values.length > 0 || each.intents.length === 0);
+  return { intents: [...intents], others };
+}
+
+/**
+ * Draw what the user did, and the other changes. The settings that it explains are folded.
+ * @param {ChangedThing[]} things
+ * @param {string} key Unique within the view.
+ * @param {"done" | "planned"} tense
+ * @returns {Child}
+ */
+export function differences(things, key = "", tense = "done") {
   if (things.length === 0) return make("p.card.empty", "No differences.");
+  const { intents, others } = explained(things, tense);
+  if (intents.length === 0) return settingList(things);
+  const sentences = intents.map((each) => make("p", `${each[0].toUpperCase()}${each.slice(1)}.`));
+  return [
+    make("div.card.padded.intents", sentences),
+    others.length > 0 && settingList(others),
+    fold("all-settings", `all-settings ${key}`, "All changed settings", () => settingList(things)),
+  ];
+}
+
+/** @param {ChangedThing[]} things */
+function settingList(things) {
   const row = (/** @type {ChangedThing} */ thing) =>
     make(
       "li",
@@ -121,7 +164,7 @@ export function conflictNotice({ change, message }, choices) {
           moment(change.time_ms),
           ":",
         ),
-        differences(change.things),
+        settingList(change.things),
       ]
     : make("p", message);
   return make("div.notice.warning.conflict", sign("warning"), make("div", text, choices));
@@ -144,6 +187,6 @@ export function preview(result, level) {
       ),
     ],
     make(level, "Differences"),
-    differences(result.differences),
+    differences(result.differences, "preview", "planned"),
   ];
 }

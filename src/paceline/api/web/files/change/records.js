@@ -1,8 +1,9 @@
 // The records of `config batch` (commands/config/proposal.py) and of the requests in api/web/changing.py.
 
 /** @typedef {{severity: string, code: string, message: string, advice: string, facts: [string, string][], is_forceable: boolean}} Report */
-/** @typedef {{path: string, before: string | null, after: string | null}} ChangedValue */
-/** @typedef {{change: "added" | "removed" | "changed", kind: string, name: string, values: ChangedValue[]}} ChangedThing */
+/** @typedef {{path: string, before: string | null, after: string | null, is_explained: boolean}} ChangedValue */
+/** @typedef {{done: string, planned: string}} Intent */
+/** @typedef {{change: "added" | "removed" | "changed", kind: string, name: string, values: ChangedValue[], intents: Intent[]}} ChangedThing */
 /** @typedef {{time_ms: number, user: string, client: string, node: string, things: ChangedThing[]}} ConfigChange */
 /** @typedef {{message: string, change: ConfigChange | null, command: number | null}} Conflict */
 

@@ -84,7 +84,7 @@
  * @property {string} incident
  */
 
-/** @typedef {{title: string, form: "prose" | "listing" | "rows" | "scale", lines: string[], rows: Row[]}} Section */
+/** @typedef {{title: string, form: "prose" | "listing" | "rows" | "scale", lines: string[], rows: Row[], is_folded: boolean}} Section */
 /** @typedef {{title: string, state: string, level: Level, sections: Section[], offers: Offer[], incident: string}} Detail */
 /** @typedef {{address: string, port: number, overview: Overview}} Neighbour */
 

@@ -31,9 +31,12 @@ export function onDetail(subject, listener, signal) {
 
 /** @param {Section[]} sections */
 export function drawSections(sections) {
-  return sections.map((each) =>
-    make("section", make("h2", each.title), make("div.card.padded", shortened(each))),
-  );
+  return sections.map((each) => {
+    const card = () => make("div.card.padded", shortened(each));
+    return each.is_folded
+      ? fold("section", `section ${each.title}`, each.title, card)
+      : make("section", make("h2", each.title), card());
+  });
 }
 
 /**
