@@ -5,6 +5,7 @@ There is no I/O here; `adapters.history` runs it in a worker process and stores 
 
     picture     the current state and each change of it, so that any moment can be rebuilt
     causes      what happened from outside between two moments
+    intents     what the user did to a service, from two versions of the configuration
     services    which services are up where, and since when one is down
     takeovers   when a successor took a stateless address
     client_outages   downtime as the end-to-end checks saw it
