@@ -4,6 +4,7 @@
 # only says what is missing, `--tests` also installs what `./dev test` needs, `--large` more programs for tests,
 # `--machines` what nodes with kernels of their own and their tests need, `--more-machines` their long tests,
 # `--extra` the tests that only `./dev test --everything` runs.
+# `--demo` installs the BMCs of `./dev demo`.
 # `--pacemaker` and `--alternatives` install what the benchmarks compare Paceline with.
 # Several of these may be given, and are installed together.
 set -eu
@@ -72,6 +73,13 @@ missing_web_tools() {
 missing_compiler() {
     have cc || say gcc gcc "it compiles the launcher in the packages"
     [ -e /usr/include/stdio.h ] || say libc6-dev glibc-devel "the launcher's headers"
+}
+
+# What `./dev demo` needs for the README's commands (`--demo`).
+missing_demo() {
+    have ipmi_sim || have dnf || say openipmi - "the BMCs of the demo's nodes"
+    have ipmitool || say ipmitool ipmitool "the fence agent calls it"
+    have fence_ipmilan || say fence-agents-ipmilan fence-agents-ipmilan "the fence agent for them"
 }
 
 # What `./dev test` needs (`--tests`).
@@ -224,6 +232,11 @@ install_with_apt() {
         # shellcheck disable=SC2046
         set -- $(say "$@" | sed 's/\bresource-agents\b/resource-agents-base resource-agents-extra/')
     fi
+    # Only newer releases have a package for each fence agent.
+    case " $* " in *" fence-agents-ipmilan "*)
+        # shellcheck disable=SC2046
+        is_known fence-agents-ipmilan || set -- $(say "$@" | sed 's/\bfence-agents-ipmilan\b/fence-agents/') ;;
+    esac
     case " $* " in *" pacemaker-remote "*)
         unpack_remoted || { apt-get update -q && unpack_remoted; }
         # shellcheck disable=SC2046
@@ -354,7 +367,7 @@ case ${1:-} in
     --install-with-apt) shift; install_with_apt "$@" ;;
     *) while :; do
            case ${1:-} in
-               --tests | --browser | --web-tools | --large | --machines | --more-machines | --extra | --pacemaker | --alternatives | --compiler)
+               --demo | --tests | --browser | --web-tools | --large | --machines | --more-machines | --extra | --pacemaker | --alternatives | --compiler)
                    lists="$lists missing_$(say "${1#--}" | tr - _)"; shift ;;
                *) break ;;
            esac

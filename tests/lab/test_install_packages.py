@@ -45,3 +45,22 @@ def test_guard_stands_while_packages_are_installed_and_the_former_one_comes_back
         capture_output=True, text=True, timeout=60, check=True,
     )  # fmt: skip
     assert done.stdout.splitlines() == told, done.stderr
+
+
+@pytest.mark.parametrize(
+    ("known", "installed"), [("*", "fence-agents-ipmilan"), ("openipmi", "fence-agents")]
+)
+def test_release_without_a_package_for_each_fence_agent_gets_the_whole(
+    tmp_path: Path, known: str, installed: str
+) -> None:
+    need_lab()
+    programs = {"apt-get": 'echo "$*"', "apt-cache": f"case $2 in {known}) ;; *) exit 100 ;; esac"}
+    for name, text in programs.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
+        (tmp_path / name).chmod(0o755)
+    story = STORY.replace("nginx", "openipmi fence-agents-ipmilan")
+    done = subprocess.run(
+        ["unshare", "--map-root-user", "--mount", "sh", "-c", story, "sh", tmp_path, SCRIPT],
+        capture_output=True, text=True, timeout=60, check=True,
+    )  # fmt: skip
+    assert done.stdout.splitlines()[0].endswith(f" openipmi {installed}"), done.stderr
