@@ -36,6 +36,8 @@ def test_readme_part_leaves_a_cluster_that_survives_the_next_crash(capfd) -> Non
         assert status == 0, told.out[-6000:] + told.err
         assert re.search(r"pulled plug on worker\d and its BMC.* [1-9]?\d\.\d\d s", told.out)
         lab = Lab(name)
+        overview = "sleep 1; paceline overview"
+        wait_until(lambda: "No problems" in lab.nodes[0].shell(overview).out, "a healthy cluster")
 
         def page() -> str:
             return lab.client.shell(f"curl -s -m 2 http://{VIRTUAL_ADDRESS}/").out

@@ -260,7 +260,7 @@ class Update:
             return []
         causes = []
         if old.hostname != new.hostname:
-            is_own = new.hostname in (each.lower() for each in self._new.addresses.values())
+            is_own = new.hostname in {each.lower() for each in self._new.addresses.values()}
             causes.append(self._of_options.get("address", []) if is_own else [])
         if is_port_new:
             is_own = str(new.port) == self._answers("port")[1]

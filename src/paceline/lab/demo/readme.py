@@ -8,6 +8,7 @@ from paceline.lab.machines import controller
 PROGRAMS = ("ipmi_sim", "ipmitool", "fence_ipmilan")
 """What these chapters need beside the lab's own programs."""
 WAIT_SECONDS = 120
+_PAGE = "/var/www/html/index.html"
 _FETCH = f"curl -s -m 2 http://{VIRTUAL_ADDRESS}/"
 
 
@@ -41,14 +42,20 @@ def play_service(scene: Scene) -> None:
     stage.chapter("The short way: paceline service add")
     stage.say("Each node's web page names the node, so that you can see which one answers.")
     for node in NODES:
-        stage.shell(node, 'echo "served by $HOSTNAME" >/var/www/html/index.html')
+        stage.shell(node, f'echo "served by $HOSTNAME" >{_PAGE}')
     stage.shell(
         ACTIVE,
         f"paceline service add web --address {VIRTUAL_ADDRESS}/24 --stateless",
         expect=("Service 'web' is running",),
         means="Apache runs on both nodes, and one of them has the virtual IP.",
     )
-    stage.say("The lab has no gateway, which is the reason for the warning.")
+    stage.say(
+        """
+        The warning is there because the lab has no gateway. Paceline also warns if the site's
+        files differ between the nodes. Two of them name their node on purpose, so we exclude them.
+        """
+    )
+    stage.shell(ACTIVE, f"paceline service files exclude web /etc/httpd/conf/httpd.conf {_PAGE}")
     _wait_for_successor(scene, ACTIVE)
     stage.shell(ACTIVE, "paceline service list", expect=(r"^web\s+web\s+running",))
 
