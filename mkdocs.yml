@@ -14,6 +14,8 @@ theme:
   font: false  # The site loads nothing from other hosts.
   features: [navigation.tabs, navigation.sections, search.highlight, content.code.copy]
 
+extra_css: [site.css]
+
 plugins:
   - search:
       # Split at punctuation too, or "(STONITH)" would not match "STONITH".
@@ -58,14 +60,24 @@ nav:
   - Home: index.md
   - Guide:
       - Getting started:
+          - guide/first-cluster.md
+          - guide/first-failover.md
+          - guide/first-changes.md
           - guide/concepts.md
+      - Running services:
+          - guide/services.md
+          - guide/site-files.md
+          - guide/postgresql.md
+          - guide/wordpress.md
+          - guide/own-service-kinds.md
+      - Coming from other tools:
           - guide/tutorial.md
+          - guide/migration-from-pacemaker.md
+          - guide/coming-from-keepalived.md
+      - Setting up a cluster:
           - guide/install.md
           - guide/init.md
-          - guide/migration-from-pacemaker.md
-      - Fencing and quorum:
           - guide/fencing.md
-          - guide/fencing-details.md
           - guide/two-nodes-and-quorum.md
       - Operation:
           - guide/everyday-commands.md
@@ -87,12 +99,7 @@ nav:
           - guide/graph.md
           - guide/web-certificate.md
       - Larger setups:
-          - guide/services.md
-          - guide/site-files.md
-          - guide/wordpress.md
-          - guide/own-service-kinds.md
           - guide/shared-storage.md
-          - guide/postgresql.md
           - guide/multi-site.md
           - guide/bundles.md
           - guide/remote-nodes.md
@@ -102,27 +109,42 @@ nav:
           - guide/lab.md
           - guide/exercises.md
   - Reference:
-      - reference/commands.md
-      - reference/command-behaviour.md
-      - reference/service-files.md
-      - reference/options.md
-      - reference/settings.md
-      - reference/files.md
-      - reference/problems.md
-      - reference/log-codes.md
-      - reference/formats.md
-      - reference/platforms.md
-      - reference/limits.md
-      - reference/differences-from-pcs.md
-      - reference/security.md
-      - reference/failures.md
-      - reference/agents.md
-      - reference/api-service.md
-      - reference/python-api.md
       - reference/glossary.md
-      - reference/benchmarks.md
-      - reference/changelog.md
-      - reference/security-policy.md
+      - Commands:
+          - reference/commands.md
+          - reference/command-behaviour.md
+          - reference/differences-from-pcs.md
+          - reference/foresee.md
+      - Services:
+          - reference/services.md
+          - reference/service-files.md
+          - reference/postgresql.md
+      - Configuration:
+          - reference/options.md
+          - reference/settings.md
+          - reference/files.md
+          - reference/formats.md
+      - Behaviour:
+          - reference/failures.md
+          - guide/fencing-details.md
+          - reference/timers.md
+          - reference/remote-nodes.md
+          - reference/agents.md
+          - reference/security.md
+      - Monitoring:
+          - reference/problems.md
+          - reference/log-codes.md
+          - reference/monitoring.md
+      - Interfaces:
+          - reference/api-service.md
+          - reference/python-api.md
+          - reference/recipes.md
+      - Support:
+          - reference/platforms.md
+          - reference/limits.md
+          - reference/benchmarks.md
+          - reference/changelog.md
+          - reference/security-policy.md
   - Internals:
       - internals/architecture.md
       - internals/design.md

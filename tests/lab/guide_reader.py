@@ -12,6 +12,7 @@ from tests.harness.waiting import WAIT_SECONDS_MAX
 
 from paceline.lab.cluster import PASSWORD
 from paceline.lab.lab import Lab
+from paceline.lab.machines import controller
 
 COPY = "/root/copy-of-cib.xml"
 TRACE = "set -eo pipefail; trap 'echo \"failed: $BASH_COMMAND\" >&2' ERR\n"
@@ -23,8 +24,12 @@ answer() {{
     "host auth") command "$@" -u hacluster -p {PASSWORD} ;;
     "cluster node") if [ "$4" = replace ]; then echo {PASSWORD} >/root/password
       command "$@" --password-file /root/password; else command "$@"; fi ;;
-    "stonith confirm" | "stonith test" | "quorum unblock" | "cluster destroy" | "release "*)
-        command "$@" --yes ;;
+    "init "*) echo {PASSWORD} >/root/password; echo {controller.PASSWORD} >/root/bmc
+        command "$@" --password-file /root/password --fencing ipmi --test-fencing \\
+            --fence-address worker1=172.16.1.131,worker2=172.16.1.132 \\
+            --fence-user {controller.USER} --fence-password-file /root/bmc ;;
+    "stonith confirm" | "stonith test" | "quorum unblock" | "cluster destroy" | "release "* | \\
+    "service sync") command "$@" --yes ;;
     "doctor "*)
         while [[ $(corosync-cfgtool -s 2>&1 || true) == *disconnected* ]]; do sleep 0.5; done
         command "$@" ;;
@@ -71,6 +76,7 @@ class Reader:
                     f"{output}\n{status(self._lab) if self._lab else ''}"
                 )
                 printed += output
+                print(output)  # pytest shows it if the test fails later, or with -s.
         return printed
 
     def _run(self, place: str, script: str) -> tuple[int, str]:

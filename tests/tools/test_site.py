@@ -28,7 +28,9 @@ FIRST_RESULTS = {
     "VMware": "guide/fencing",
     "SELinux": "reference/platforms",
     "maintenance": "guide/patching",
-    "virtual IP": "guide/tutorial",
+    "virtual IP": "guide/first-cluster",
+    "keepalived": "guide/coming-from-keepalived",
+    "PostgreSQL": "guide/postgresql",
 }
 
 

@@ -2,7 +2,8 @@
 
 `service add` asks for the options, lets the recipe inspect the nodes and return a `Plan`, checks
 the plan's ports, address and units on every node, and only then changes anything.
-docs/guide/own-service-kinds.md shows how to write one, and names the fields that are public.
+docs/guide/own-service-kinds.md shows how to write one; docs/reference/recipes.md has its public
+fields.
 """
 
 from collections.abc import Callable, Mapping, Sequence
