@@ -1,4 +1,4 @@
-"""Generate the README's table of downtimes from bench/results."""
+"""Generate the README's table of downtimes from bench/results. Each row can be read alone."""
 
 import re
 import statistics
@@ -10,30 +10,7 @@ from origin import RESULTS, Origin
 from results import SIDES, Measured
 from scenarios import Row
 
-HEAD = "| compared with | event | settings | Paceline | the other |\n|---|---|---|---|---|\n"
-SERVICE_ROWS = (
-    # Paceline's contender in web_service.py, the figure, the event, the settings.
-    ("stateless", "move", "planned move", "**the commands above**, virtual machines"),
-    ("stateless", "hang_second", "the second node hangs", ""),
-    ("stateless", "hang_first", "the first node hangs", ""),
-    ("stateless", "plug", "a node and its BMC lose power", ""),
-    ("virtual", "hang_second", "the second node hangs", "`--warm` in place of `--stateless`"),
-    ("virtual", "hang_first", "the first node hangs (fence delay)", ""),
-)  # fmt: skip
-PACEMAKER_ROWS = (
-    # The scenario, its figure, the event, the settings.
-    ("crash-fenced-tuned", "worker2", "the active node hangs and is fenced", ""),
-    ("crash-fenced", "worker2", "", "each side's defaults for bare metal"),
-    ("crash", "coordinator", "power cut, no fencing", ""),
-    ("stop", "outage", "the active node is stopped cleanly", ""),
-)
-OTHER_ROWS = (
-    # The product, the suffix of both contenders, the figure, the event, the settings.
-    ("keepalived", "-tuned", "power_cut", "power cut, virtual IP only", "tightest"),
-    ("Patroni", "", "power_cut", "power cut of the PostgreSQL primary", "defaults"),
-    ("Patroni", "-synchronous", "power_cut", "", "tightest, synchronous replication"),
-    ("Patroni", "-synchronous", "switchover", "switchover", "tightest, synchronous replication"),
-)
+HEAD = "| what fails | Paceline | compared with | measured on |\n|---|---|---|---|\n"
 
 
 class NotMeasuredError(Exception):
@@ -43,38 +20,66 @@ class NotMeasuredError(Exception):
 def with_table(readme: str) -> str:
     """Return the README with its table up to date. Raises NotMeasuredError."""
     try:
-        rows = [_service_row(*row) for row in SERVICE_ROWS]
-        rows += [_pacemaker_row(*row) for row in PACEMAKER_ROWS]
-        rows += [_other_row(*row) for row in OTHER_ROWS]
+        rows = _rows()
     except (FileNotFoundError, KeyError) as error:
         raise NotMeasuredError(f"the README's table needs a missing result: {error}") from error
-    lines = []
-    for number, (product, *cells) in enumerate(rows):
-        is_repeated = number > 0 and product == rows[number - 1][0]
-        lines.append(f"| {' | '.join(['' if is_repeated else product, *cells])} |\n")
     before, rest = readme.split(HEAD)
-    return before + HEAD + "".join(lines).replace("  ", " ") + re.sub(r"\A(\|.*\n)*", "", rest)
+    return before + HEAD + "".join(rows) + re.sub(r"\A(\|.*\n)*", "", rest)
 
 
-def _service_row(contender: str, figure: str, event: str, settings: str) -> list[str]:
-    found = msgspec.json.decode((RESULTS / "web_service.json").read_bytes(), type=dict[str, Series])
-    medians = [_median(found[side].rows, figure, side) for side in (contender, "keepalived")]
-    return [_with_version("keepalived", found["keepalived"]), event, settings, *medians]
+def _rows() -> list[str]:
+    web, address, database = map(_series, ("web_service", "keepalived", "patroni"))
+    fenced = msgspec.json.decode((RESULTS / "crash-fenced-tuned.json").read_bytes(), type=Measured)
+    ours, pacemaker = (_median(fenced.rows[side], "worker2") for side in SIDES)
+    return [
+        _row(
+            "A web server's node and its BMC lose power",
+            f"{_median(web['stateless'].rows, 'plug')} with the three commands above",
+            f"{_peer('keepalived', web['keepalived'], 'plug')} with its defaults",
+            web["stateless"],
+        ),
+        _row(
+            "A web server's node hangs, and must be fenced first",
+            f"{_median(web['virtual'].rows, 'hang_first')} with `--warm` in place of"
+            " `--stateless`, on the node that takes longer to fence",
+            f"{_peer('keepalived', web['keepalived'], 'hang_first')} with its defaults,"
+            " and no fencing",
+            web["virtual"],
+        ),
+        _row(
+            "The node with a virtual IP loses power",
+            f"{_median(address['paceline-tuned'].rows, 'power_cut')} with fencing,"
+            " after `paceline tune`",
+            f"{_peer('keepalived', address['keepalived-tuned'], 'power_cut')} with its fastest"
+            " settings",
+            address["paceline-tuned"],
+        ),
+        _row(
+            "A node with Apache hangs, and is fenced",
+            f"{ours} after `paceline tune`",
+            f"{pacemaker} for {_with_version('Pacemaker', fenced)} with the same timers",
+            fenced,
+        ),
+        _row(
+            "A PostgreSQL primary loses power",
+            f"{_median(database['paceline'].rows, 'power_cut')} with its defaults",
+            f"{_peer('Patroni', database['patroni'], 'power_cut')} with its defaults,"
+            " and no fencing",
+            database["paceline"],
+        ),
+    ]
 
 
-def _pacemaker_row(scenario: str, figure: str, event: str, settings: str) -> list[str]:
-    one = msgspec.json.decode((RESULTS / f"{scenario}.json").read_bytes(), type=Measured)
-    medians = [_median(one.rows[side], figure, f"{side} in {scenario}") for side in SIDES]
-    settings = settings or f"the same timers, {one.timers['pacemaker']} ms"
-    return [_with_version("Pacemaker", one), event, settings, *medians]
+def _series(name: str) -> dict[str, Series]:
+    return msgspec.json.decode((RESULTS / f"{name}.json").read_bytes(), type=dict[str, Series])
 
 
-def _other_row(product: str, suffix: str, figure: str, event: str, settings: str) -> list[str]:
-    name = product.lower()
-    found = msgspec.json.decode((RESULTS / f"{name}.json").read_bytes(), type=dict[str, Series])
-    sides = (f"paceline{suffix}", f"{name}{suffix}")
-    medians = [_median(found[side].rows, figure, f"{side} in {name}") for side in sides]
-    return [_with_version(product, found[sides[1]]), event, settings, *medians]
+def _row(event: str, ours: str, theirs: str, origin: Origin) -> str:
+    return f"| {event} | {ours} | {theirs} | Paceline {origin.code.partition('+')[0]} |\n"
+
+
+def _peer(product: str, series: Series, figure: str) -> str:
+    return f"{_median(series.rows, figure)} for {_with_version(product, series)}"
 
 
 def _with_version(product: str, origin: Origin) -> str:
@@ -82,9 +87,9 @@ def _with_version(product: str, origin: Origin) -> str:
     return f"{product} {versions[product.lower()]}"
 
 
-def _median(rows: Sequence[Row], figure: str, what: str) -> str:
+def _median(rows: Sequence[Row], figure: str) -> str:
     values = [row[figure] for row in rows if figure in row]
     if not values:
-        raise KeyError(what)
+        raise KeyError(figure)
     median = statistics.median(values)
-    return f"{median:.1f}" if median >= 0.1 else f"{median:.2f}"
+    return f"**{median:.{1 if median >= 0.1 else 2}f} s**"

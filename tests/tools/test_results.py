@@ -119,7 +119,7 @@ def test_part_that_fails_keeps_its_old_results(tmp_path: Path) -> None:
         ("rm crash* stop* move* kill.json coldstart.json", "the section of 'failover' is empty"),
         ("rm ring.json", "the section of 'ring' is empty"),
         ("rm patroni.json", "the README's table needs a missing result"),
-        ("sed -i 's/\"outage\": /&1/' stop.json", "README.md: its table does not match"),
+        ("sed -i 's/\"plug\": /&1/' web_service.json", "README.md: its table does not match"),
     ],
 )
 def test_lint_names_missing_and_stale_figures(tmp_path, monkeypatch, spoil, problem) -> None:
