@@ -6,12 +6,13 @@ Scripts read the path of the first from standard output, so the second is named 
 Everything is in /opt/paceline: a virtual environment for the system's Python, and the locked
 libraries (`package_lock.py`) for each Python that the supported systems have. Compiled modules say
 in their names which Python they are for, so all lie side by side. One commit gives one package,
-byte for byte: every time in it is the commit's. The launchers (`package_launcher.py`) also depend
-on the C compiler.
+byte for byte: every time in it is the commit's. The bytes also depend on the maintainer
+(`package_changelog.py`), the C compiler (`package_launcher.py`) and strip (`package_libraries.py`).
 """
 
 import argparse
 import gzip
+import hashlib
 import os
 import shutil
 import subprocess
@@ -26,8 +27,10 @@ from pathlib import Path
 # The version is that of this checkout, whichever one the Python environment has installed.
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "src"))
 
+from package_changelog import Maintainer, deb_changelog, read_maintainer, rpm_changelog
 from package_documents import OWN_COPYRIGHT, copyright_text, write_manual
-from package_launcher import LauncherError, add_launchers
+from package_launcher import GLIBC_MINOR_MAX, LauncherError, add_launchers
+from package_libraries import LibraryError, bundled_text, strip_objects
 from package_lock import FIRST_UNSUPPORTED_PYTHON, PYTHONS, LockError, fetch_wheels
 from package_scripts import LAB_FOLDERS, deb_scripts, lab_deb_scripts, rpm_scripts
 
@@ -41,6 +44,13 @@ MAN = PREFIX / "share/man/man8"
 DOCS = Path("usr/share/doc")
 RPM_LICENSES = Path("usr/share/licenses")
 MAIN, LAB = "paceline", "paceline-lab"
+BUNDLED = DOCS / MAIN / "bundled-libraries.txt"
+SYSTEM_LIBRARIES = {
+    f"libc6 (>= 2.{GLIBC_MINOR_MAX})": f"libc.so.6(GLIBC_2.{GLIBC_MINOR_MAX})(64bit)",
+    "libgcc-s1": "libgcc_s.so.1()(64bit)",
+    "libstdc++6": "libstdc++.so.6()(64bit)",
+}
+"""What the launchers and the compiled libraries are linked with, as dpkg and as rpm name it."""
 DEPENDS = (
     f"python3 (>= {PYTHONS[0]})",
     "corosync (>= 3.1)",
@@ -50,6 +60,7 @@ DEPENDS = (
     "kmod",
     "procps",
     "psmisc",
+    *SYSTEM_LIBRARIES,
 )
 FENCE_AGENTS = ("ipmilan", "redfish", "vmware-rest", "virsh", "pve")
 """Those of `paceline init`. On Debian 13, `fence-agents` brings 2.5 GB of the clouds' libraries."""
@@ -77,7 +88,6 @@ CONTROL = """\
 Package: {name}
 Version: {version}
 Architecture: {architecture}
-Maintainer: The Paceline developers <paceline@localhost>
 Section: admin
 Priority: optional
 Installed-Size: {size_kib}
@@ -89,6 +99,7 @@ Version: {version}
 Release: 1
 Summary: {summary}
 License: {license}
+Packager: {maintainer}
 # RHEL's own Python is older; it has newer ones beside it.
 Requires: ((python3 >= {oldest} with python3 < {too_new}) or {pythons})
 Requires: corosync >= 3.1
@@ -97,6 +108,7 @@ Requires: iproute
 Requires: kmod
 Requires: procps-ng
 Requires: psmisc
+Requires: {system_libraries}
 Requires(post): shadow-utils
 Recommends: fence-agents-all
 # Not pacemaker-cli, which also has the agents ocf:pacemaker:*.
@@ -129,7 +141,8 @@ cp -a %{{_topdir}}/../paceline/. %{{_topdir}}/../paceline-lab/. %{{buildroot}}/
 %files lab
 {lab_folders}
 %license /{licenses}/paceline-lab
-{scripts}"""
+{scripts}%changelog
+{changelog}"""
 PROGRAM = """\
 #!/{prefix}/bin/python -I
 import sys
@@ -167,9 +180,14 @@ def _digits(time_s: int) -> str:
 
 def main(words: list[str]) -> int:
     """Make the packages and say where they are."""
-    parser = argparse.ArgumentParser(prog="./dev package", description="Make the packages.")
+    parser = argparse.ArgumentParser(
+        prog="./dev package",
+        description="Make the packages.",
+        epilog="Set DEBFULLNAME and DEBEMAIL to name yourself as their maintainer.",
+    )
     parser.add_argument("kind", nargs="?", choices=tuple(MAKERS), default="deb")
     parser.add_argument("--output", type=Path, default=CHECKOUT / "dist", metavar="FOLDER")
+    parser.add_argument("--quiet", action="store_true", help="do not print the packages' paths")
     given = parser.parse_args(words)
     builder, make, advice = MAKERS[given.kind]
     if shutil.which(builder) is None:
@@ -182,23 +200,42 @@ def main(words: list[str]) -> int:
         reason = "there are uncommitted changes" if commit else "git does not tell the commit"
         print(f"Warning: {reason}, so the version is {build.version}", file=sys.stderr)
     try:
+        maintainer = read_maintainer(os.environ)
         wheels = fetch_wheels()
-    except LockError as error:
+    except (ValueError, LockError) as error:
         print(f"Error: {error}", file=sys.stderr)
         return 1
+    if not maintainer.address:
+        print("Note: set DEBEMAIL to give the packages a maintainer's address.", file=sys.stderr)
     given.output.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="paceline-package-") as folder:
         root, lab_root = Path(folder, MAIN), Path(folder, LAB)
         lay_out(root, project, wheels, commit)
         try:
-            add_launchers(root / PREFIX, "/" / PREFIX)
-        except LauncherError as error:
-            print(f"Warning: the package's tools will start more slowly: {error}", file=sys.stderr)
+            finish_compiled_files(root)
+        except LibraryError as error:
+            print(f"Error: {error}", file=sys.stderr)
+            return 1
         move_lab(root, lab_root)
-        package, lab_package = make(root, lab_root, given.output.resolve(), project, build)
-    print(package)
-    print(f"Optional, for the lab and the simulator: {lab_package}", file=sys.stderr)
+        output = given.output.resolve()
+        package, lab_package = make(root, lab_root, output, project, build, maintainer)
+    if not given.quiet:
+        print(package)
+        print(f"Optional, for the lab and the simulator: {lab_package}", file=sys.stderr)
     return 0
+
+
+def finish_compiled_files(root: Path) -> None:
+    """Add the launchers, then strip the libraries and list them. Raises LibraryError."""
+    try:
+        add_launchers(root / PREFIX, "/" / PREFIX)
+    except LauncherError as error:
+        print(f"Warning: the package's tools will start more slowly: {error}", file=sys.stderr)
+    if shutil.which("strip"):
+        strip_objects(root / LIBRARIES)
+    else:
+        print("Warning: the package will be larger: strip (binutils) is missing", file=sys.stderr)
+    (root / BUNDLED).write_text(bundled_text(root / LIBRARIES), encoding="utf-8")
 
 
 def lay_out(root: Path, project: dict, wheels: list[Path], commit: Commit | None) -> None:
@@ -232,7 +269,6 @@ def lay_out(root: Path, project: dict, wheels: list[Path], commit: Commit | None
     for page in sorted((CHECKOUT / "docs/man").glob("*.8")):
         write_compressed(root / MAN / f"{page.name}.gz", page.read_bytes())
     write_manual(CHECKOUT, root / DOCS / MAIN)
-    write_compressed(root / DOCS / MAIN / "changelog.gz", (CHECKOUT / "CHANGELOG.md").read_bytes())
 
 
 def move_lab(root: Path, lab_root: Path) -> None:
@@ -277,11 +313,15 @@ def write_compressed(path: Path, content: bytes) -> None:
 
 
 def make_debs(
-    root: Path, lab_root: Path, output: Path, project: dict, build: Build
+    root: Path, lab_root: Path, output: Path, project: dict, build: Build, maintainer: Maintainer
 ) -> tuple[Path, Path]:
     """Let dpkg-deb make both files; return where they are."""
     write_copyrights(root, lab_root, DOCS, project)
+    changelog = deb_changelog(build.version, maintainer, time_s=build.time_s)
+    for each in (root, lab_root):
+        write_compressed(each / DOCS / each.name / "changelog.gz", changelog.encode())
     fields = {
+        "Maintainer": str(maintainer),
         "Depends": ", ".join((*DEPENDS, f"python3 (<< {FIRST_UNSUPPORTED_PYTHON})")),
         "Recommends": ", ".join(RECOMMENDS),
         "Suggests": LAB,
@@ -291,6 +331,7 @@ def make_debs(
     # Older releases have these files in the main package.
     older = f"{MAIN} (<< {build.version})"
     lab_fields = {
+        "Maintainer": str(maintainer),
         "Depends": f"{MAIN} (= {build.version})",
         "Recommends": ", ".join(LAB_NEEDS),
         "Breaks": older,
@@ -314,9 +355,12 @@ def _make_deb(
     scripts: dict[str, str],
 ) -> Path:
     """Make the package that has the name of the folder `root`."""
-    size = sum(path.lstat().st_size for path in root.rglob("*") if path.is_file())
+    files = sorted(path for path in root.rglob("*") if path.is_file())
+    size = sum(path.lstat().st_size for path in files)
     folder = root / "DEBIAN"
     folder.mkdir()
+    sums = (f"{_md5(path)}  {path.relative_to(root)}\n" for path in files)
+    (folder / "md5sums").write_text("".join(sums))
     (folder / "control").write_text(
         CONTROL.format(
             name=root.name,
@@ -336,8 +380,12 @@ def _make_deb(
     return package
 
 
+def _md5(path: Path) -> str:
+    return hashlib.md5(path.read_bytes(), usedforsecurity=False).hexdigest()
+
+
 def make_rpms(
-    root: Path, lab_root: Path, output: Path, project: dict, build: Build
+    root: Path, lab_root: Path, output: Path, project: dict, build: Build, maintainer: Maintainer
 ) -> tuple[Path, Path]:
     """Let rpmbuild make both files; return where they are.
 
@@ -354,6 +402,9 @@ def make_rpms(
             prefix=PREFIX, docs=DOCS, licenses=RPM_LICENSES, pacemaker=PACEMAKER_RELEASE,
             lab_summary=LAB_SUMMARY, lab_description="\n".join(LAB_DESCRIPTION),
             lab_folders="\n".join(LAB_FOLDERS), scripts=rpm_scripts(),
+            maintainer=str(maintainer).replace("%", "%%"),
+            system_libraries=", ".join(SYSTEM_LIBRARIES.values()),
+            changelog=rpm_changelog(f"{build.version}-1", maintainer, time_s=build.time_s),
             lab_excluded="\n".join(f"%exclude {folder}" for folder in LAB_FOLDERS),
         )
     )  # fmt: skip
@@ -374,7 +425,7 @@ MAKERS = {
 
 def output_of(*words: str, time_s: int = 0) -> str:
     """Return what a program prints; `time_s` is the time that it is to write into files."""
-    environment = {**os.environ, "LC_ALL": "C", "SOURCE_DATE_EPOCH": str(time_s)}
+    environment = {**os.environ, "LC_ALL": "C", "TZ": "UTC", "SOURCE_DATE_EPOCH": str(time_s)}
     done = subprocess.run(words, check=True, capture_output=True, text=True, env=environment)
     return done.stdout.strip()
 

@@ -3,8 +3,10 @@
 import posixpath
 import re
 from collections.abc import Iterator
-from importlib.metadata import Distribution, distributions
+from importlib.metadata import Distribution
 from pathlib import Path
+
+from package_libraries import find_bundled
 
 BESIDE_THE_MANUAL = (
     "README.md", "CHANGELOG.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "LICENSE",
@@ -26,8 +28,9 @@ The text of the licence is at https://www.apache.org/licenses/LICENSE-2.0 and, o
 Ubuntu, in /usr/share/common-licenses/Apache-2.0.
 """
 _BUNDLED = """
-The package includes the following Python libraries, unchanged, in /opt/paceline/libraries.
-Each has its own copyright holders and licence. Their licence files follow this list.
+The package includes the following Python libraries in /opt/paceline/libraries. They are unchanged,
+except that debugging symbols may have been removed. Each has its own copyright holders and licence.
+Their licence files follow this list.
 
 """
 
@@ -61,8 +64,7 @@ def copyright_text(own_licence: str, libraries: Path) -> str:
 
     Raises LookupError for a library without one: it could not be redistributed.
     """
-    found = sorted(distributions(path=[str(libraries)]), key=lambda each: each.name.lower())
-    bundled = [each for each in found if each.name != "paceline"]
+    bundled = find_bundled(libraries)
     summary = (f"  {each.name} {each.version}: {_licence_name(each)}\n" for each in bundled)
     texts = (text for each in bundled for text in _licence_texts(each))
     return "".join((OWN_COPYRIGHT.format(license=own_licence), _BUNDLED, *summary, *texts))

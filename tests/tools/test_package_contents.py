@@ -9,8 +9,12 @@ import tomllib
 from pathlib import Path
 
 import pytest
+from cryptography.hazmat.backends.openssl import backend
+from lxml import etree
 from make_package import CHECKOUT, DOCS, LIBRARIES, lay_out, move_lab
+from package_changelog import read_maintainer
 from package_documents import copyright_text, write_manual
+from package_libraries import bundled_text, strip_objects
 from package_lock import installed_versions
 
 from paceline.cli.main import ENTRY_POINTS
@@ -87,3 +91,49 @@ def test_library_without_a_licence_file_stops_the_build(tmp_path: Path) -> None:
     (tmp_path / "sample-1.dist-info/METADATA").write_text("Name: sample\nVersion: 1\n")
     with pytest.raises(LookupError, match="sample has no licence file"):
         copyright_text("Apache-2.0", tmp_path)
+
+
+def test_list_of_libraries_has_the_versions_that_they_report(tmp_path: Path) -> None:
+    versions, site = installed_versions(), Path(sysconfig.get_path("purelib"))
+    for path in site.iterdir():
+        if path.name.split("-")[0].lower().replace("_", "-") in {*versions, "yaml"}:
+            (tmp_path / path.name).symlink_to(path)
+    blocks = re.findall(r"(?m)^(\S+) (\d\S*)\n((?:    .*\n)*)", bundled_text(tmp_path))
+    assert {name.lower().replace("_", "-"): version for name, version, _ in blocks} == versions
+    parts = {name: text for name, _, text in blocks}
+    assert f" openssl {backend.openssl_version_text().split()[1]}\n" in parts["cryptography"]
+    assert f" libxml2 {'.'.join(map(str, etree.LIBXML_VERSION))}\n" in parts["lxml"]
+    header = (site / "lxml/includes/libexslt/exsltconfig.h").read_text()
+    assert " libexslt {}\n".format(*re.findall(r'DOTTED_VERSION "(.*)"', header)) in parts["lxml"]
+
+
+def test_strip_leaves_alone_what_auditwheel_has_patched(tmp_path: Path) -> None:
+    options = {"plain.so": [], "patched.so": ["-Wl,-rpath,$ORIGIN/a.libs"], "a.libs/libz.so": []}
+    (tmp_path / "a.libs").mkdir()
+    for name, extra in options.items():
+        words = ["cc", "-g", "-shared", *extra, "-o", tmp_path / name, "-x", "c", "-"]
+        subprocess.run(words, input=b"int answer(void) { return 42; }", check=True)
+    strip_objects(tmp_path)
+    stripped = [name for name in options if b".symtab" not in (tmp_path / name).read_bytes()]
+    assert stripped == ["plain.so"]
+
+
+@pytest.mark.parametrize(
+    ("environment", "expected"),
+    [
+        ({"EMAIL": "private@example.org"}, "The Paceline developers"),
+        ({"DEBEMAIL": "a@example.org", "DEBFULLNAME": "Zoë Ng"}, "Zoë Ng <a@example.org>"),
+        ({"DEBEMAIL": "Ann Lee <a@example.org>"}, "Ann Lee <a@example.org>"),
+    ],
+)
+def test_maintainer_is_whoever_builds(environment: dict[str, str], expected: str) -> None:
+    assert str(read_maintainer(environment)) == expected
+
+
+@pytest.mark.parametrize(
+    ("variable", "value"),
+    [("DEBEMAIL", "nobody"), ("DEBEMAIL", "a@b\nDepends: c"), ("DEBFULLNAME", "A\nDepends: c")],
+)
+def test_maintainer_that_would_break_the_package_is_refused(variable: str, value: str) -> None:
+    with pytest.raises(ValueError, match=variable):
+        read_maintainer({variable: value})
