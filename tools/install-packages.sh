@@ -18,6 +18,8 @@ alternatives=/usr/local/lib/paceline-alternatives
 wordpress=/usr/local/lib/paceline-wordpress
 
 have() { command -v "$1" >/dev/null 2>&1; }
+# Debian has dnf too, once the tests of the repository have installed it.
+is_dnf_system() { have dnf && ! have apt-get; }
 say() { printf '%s\n' "$*"; }
 fail() { printf 'Error: %s\n' "$1" >&2; shift; for line in "$@"; do printf '%s\n' "$line" >&2; done; exit 1; }
 
@@ -49,7 +51,7 @@ missing() {
 }
 
 missing_remoted() {
-    [ -x $unpacked/usr/sbin/pacemaker-remoted ] || have dnf ||
+    [ -x $unpacked/usr/sbin/pacemaker-remoted ] || is_dnf_system ||
         say pacemaker-remote - "Pacemaker's service for remote nodes, unpacked in $unpacked"
 }
 
@@ -88,20 +90,20 @@ missing_tests() {
     missing_programs
     [ -x /lib/systemd/systemd ] || say systemd systemd "the services of some lab nodes"
     have dbus-daemon || say dbus dbus-daemon "the daemon talks to systemd through it"
-    have drbdadm || have dnf || say drbd-utils - "service add reads the metadata of its agent"
+    have drbdadm || is_dnf_system || say drbd-utils - "service add reads the metadata of its agent"
 }
 
 # The servers and fence agents that its tests on real nodes use.
 missing_programs() {
     missing_compiler
     have nginx || say nginx-light nginx "a web server as a resource"
-    have ipmi_sim || have dnf || say openipmi - "the BMCs of the guide's cluster"
+    have ipmi_sim || is_dnf_system || say openipmi - "the BMCs of the guide's cluster"
     have ipmitool || say ipmitool ipmitool "its fence agent calls it"
     have fence_ipmilan || say fence-agents fence-agents-all "the fence agents that the guide names"
     have sshd || say openssh-server openssh-server "paceline init and fence_virsh log in with ssh"
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || have initdb ||
         say postgresql postgresql-server "a replicated database as a resource"
-    [ -x $agents/pgsqlms ] || have dnf || say resource-agents-paf - "the PAF agent for it (it needs pacemaker)"
+    [ -x $agents/pgsqlms ] || is_dnf_system || say resource-agents-paf - "the PAF agent for it (it needs pacemaker)"
 }
 
 # What `./dev test --all` tries Paceline with, in the same form.
@@ -109,12 +111,12 @@ missing_large() {
     missing_programs
     missing_remoted
     have crm || say crmsh crmsh "its command line, over our tools"
-    [ -d /usr/lib/python3/dist-packages/pcs ] || have dnf || say pcs pcs "its command line, over our tools"
-    [ -d /usr/lib/python3/dist-packages/ansible_collections ] || have dnf ||
+    [ -d /usr/lib/python3/dist-packages/pcs ] || is_dnf_system || say pcs pcs "its command line, over our tools"
+    [ -d /usr/lib/python3/dist-packages/ansible_collections ] || is_dnf_system ||
         say ansible ansible "playbooks that make a cluster"
-    have ha_cluster_exporter || have dnf ||
+    have ha_cluster_exporter || is_dnf_system ||
         say prometheus-hacluster-exporter - "metrics of a cluster, over our tools"
-    have stonith || have dnf || say cluster-glue - "Linux-HA's fence plug-ins"
+    have stonith || is_dnf_system || say cluster-glue - "Linux-HA's fence plug-ins"
     have corosync-qnetd || say corosync-qnetd corosync-qnetd "an arbiter for two nodes"
     have corosync-qdevice || say corosync-qdevice corosync-qdevice "the nodes' end of it"
     have redis-server || say redis-server redis "a replicated store as a resource"
@@ -173,6 +175,10 @@ missing_more_machines() {
 # What only `./dev test --everything` needs. None of these has a service.
 missing_extra() {
     have mmdebstrap || say mmdebstrap - "the root file systems of Debian 13"
+    have gpg || say gnupg - "it signs the package repository"
+    have apt-ftparchive || say apt-utils - "the repository's index for apt"
+    have createrepo_c || say createrepo-c - "its index for dnf"
+    have dnf || say dnf - "it installs from that repository"
     have libvirtd || say libvirt-daemon - "a hypervisor that fences its guests"
     have virsh || say libvirt-clients - "fence_virsh calls it"
     have qemu-system-x86_64 || say qemu-system-x86 - "its guests"
