@@ -141,6 +141,8 @@ nav:
           - reference/recipes.md
       - Support:
           - reference/platforms.md
+          - reference/packages.md
+          - reference/upgrades.md
           - reference/limits.md
           - reference/benchmarks.md
           - reference/changelog.md
