@@ -239,8 +239,9 @@ def staging_in(folder: Path) -> Iterator[Path]:
     """Lock the repository, and yield an empty staging folder in it. A new, empty one is removed."""
     with ExitStack() as stack:
         is_new = not folder.exists()
-        if is_new:
-            folder.mkdir()
+        if not (parent := folder.parent if is_new else folder).is_dir():
+            raise RepositoryError(f"{parent} is not a folder. Create it, or choose another place.")
+        folder.mkdir(exist_ok=True)
         lock = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
         stack.callback(os.close, lock)
         try:

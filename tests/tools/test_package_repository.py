@@ -217,6 +217,7 @@ def test_failure_leaves_no_new_folder_and_a_foreign_one_is_refused(
     folder: Path, releases: Releases
 ) -> None:
     assert "other contents" in run(folder, *releases["first"], *releases["changed"]).stderr
+    assert f"{folder} is not a folder" in run(folder / "below", *releases["first"]).stderr
     assert not folder.exists()
     (folder / "apt").mkdir(parents=True)
     assert "Choose another folder" in run(folder, *releases["first"]).stderr
