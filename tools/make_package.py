@@ -74,14 +74,16 @@ PROVIDES = ("pacemaker", "pacemaker-cli-utils")
 LAB_NEEDS = ("bubblewrap", "uidmap", "nftables", "apache2-bin")
 """Only recommended: the simulator runs without them."""
 DESCRIPTION = (
-    "Paceline keeps services running on a group of machines. It starts and monitors them,",
-    "restarts them, fails them over when a machine dies, and fences failed nodes so that a",
-    "service never runs twice. It accepts the commands of pcs and Pacemaker's cib.xml.",
+    "Paceline keeps services running on a group of machines. It starts and monitors",
+    "them, restarts them, fails them over when a machine dies, and fences failed",
+    "nodes so that a service never runs twice. It accepts the commands of pcs and",
+    "Pacemaker's cib.xml.",
 )
 LAB_SUMMARY = "Test clusters and a simulator for Paceline"
 LAB_DESCRIPTION = (
-    "The commands paceline lab, demo, learn and sim: test clusters on one machine, a guided",
-    "demonstration, exercises and the simulator. A production node does not need them.",
+    "The commands paceline lab, demo, learn and sim: test clusters on one machine,",
+    "a guided demonstration, exercises and the simulator. A production node does",
+    "not need them.",
 )
 
 CONTROL = """\
