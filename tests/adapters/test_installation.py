@@ -138,9 +138,26 @@ def test_tools_are_found_by_the_path_that_agents_have_built_in(tmp_path: Path) -
     add_tool(tmp_path)
     installation.install()
     assert (root / "usr/sbin/crm_mon").readlink() == tmp_path / "venv/crm_mon"
-    assert not (root / "usr/sbin/pcs").exists()
     installation.uninstall()
     assert not (root / "usr/sbin/crm_mon").is_symlink()
+
+
+def test_all_that_users_type_is_in_the_path_of_rhels_sudo(tmp_path: Path) -> None:
+    root, installation = make_installation(tmp_path, Tools())
+    add_tool(tmp_path)
+    installation.install()
+    assert in_sbin(root) == dict.fromkeys(("paceline", "pcs", "crm_mon"), PROGRAM)
+    installation.uninstall()
+    assert in_sbin(root) == {}
+
+
+def test_pcs_that_is_installed_later_keeps_its_place(tmp_path: Path) -> None:
+    root, installation = make_installation(tmp_path, Tools())
+    installation.install()
+    put(root, "usr/sbin/pcs", "theirs")
+    assert installation.install() == ("Everything is already installed.",)
+    installation.uninstall()
+    assert in_sbin(root) == {"pcs": "theirs"}
 
 
 def test_pacemakers_own_tool_is_put_aside_where_dpkg_can_and_comes_back(tmp_path: Path) -> None:
@@ -164,8 +181,8 @@ def put(root: Path, name: str, text: str = "") -> None:
     (root / name).write_text(text)
 
 
-def in_sbin(root: Path) -> dict[str, str]:
-    return {path.name: path.read_text() for path in (root / "usr/sbin").iterdir()}
+def in_sbin(root: Path, pattern: str = "*") -> dict[str, str]:
+    return {path.name: path.read_text() for path in (root / "usr/sbin").glob(pattern)}
 
 
 @pytest.mark.parametrize("undo", [Installation.uninstall, Installation.return_tools])
@@ -177,10 +194,10 @@ def test_pacemakers_own_tool_is_renamed_without_dpkg_and_its_newest_version_come
     for version in ("2.1.7", "2.1.9"):
         put(root, "usr/sbin/crm_mon", version)
         installation.install()
-        assert in_sbin(root) == {"crm_mon": PROGRAM, "crm_mon.pacemaker": version}
+        assert in_sbin(root, "crm*") == {"crm_mon": PROGRAM, "crm_mon.pacemaker": version}
         assert (root / "usr/local/sbin/crm_mon").read_text() == PROGRAM
     undo(installation)
-    assert in_sbin(root) == {"crm_mon": "2.1.9"}
+    assert in_sbin(root, "crm*") == {"crm_mon": "2.1.9"}
 
 
 @pytest.mark.parametrize("had_older", [False, True])
@@ -285,7 +302,7 @@ def test_a_running_pacemaker_keeps_its_tools(tmp_path: Path) -> None:
     (root / "usr/bin").mkdir(parents=True)
     (root / "usr/bin/dpkg-divert").touch()
     assert "paceline adopt" in installation.install()[-1]
-    assert programs_in(root) == ["paceline", "paceline-api", "paceline-daemon"]
+    assert programs_in(root) == ["paceline", "paceline", "paceline-api", "paceline-daemon"]
 
 
 def test_tools_are_given_back_when_who_took_them_was_killed(tmp_path: Path) -> None:
@@ -298,7 +315,7 @@ def test_tools_are_given_back_when_who_took_them_was_killed(tmp_path: Path) -> N
     assert programs_in(root).count("crm_mon") == 2
     manifest.write_text(before)
     installation.return_tools()
-    assert programs_in(root) == ["paceline", "paceline-api", "paceline-daemon"]
+    assert programs_in(root) == ["paceline", "paceline", "paceline-api", "paceline-daemon"]
 
 
 def test_uninstall_removes_what_several_installs_made(tmp_path: Path) -> None:

@@ -23,7 +23,7 @@ UNIT_FOLDER = "usr/local/lib/systemd/system"
 UNIT_SEARCH = ("etc/systemd/system", UNIT_FOLDER, "usr/lib/systemd/system", "lib/systemd/system")
 PROGRAM_FOLDER = "usr/local/sbin"
 BUILT_IN_FOLDER = "usr/sbin"
-"""Where agents, exporters and others look for Pacemaker's tools, whatever PATH says."""
+"""Where agents and exporters look for Pacemaker's tools. RHEL's sudo does not search /usr/local."""
 DIVERT = "usr/bin/dpkg-divert"
 DIVERTED_SUFFIX = ".pacemaker"
 PACEMAKERS_CIB = "var/lib/pacemaker/cib/cib.xml"
@@ -32,6 +32,8 @@ COMPLETION_FOLDER = "usr/local/share/bash-completion/completions"
 PROGRAMS_ALWAYS = ("paceline", "paceline-daemon", "paceline-api")
 PROGRAMS_OF_PCS = ("pcs", "pcsd")
 """Where the package pcs is installed, it keeps these names."""
+PROGRAMS_OF_UNITS = ("paceline-daemon", "paceline-api", "pcsd")
+"""Only systemd runs these, so sudo need not find them."""
 COMPLETION = 'eval "$(paceline completion bash)"\n'
 """Bash reads it when somebody first presses the tabulator after one of our commands."""
 BESIDE = (
@@ -482,7 +484,7 @@ class Installation:
         return lines
 
     def _links(self, *, is_beside: bool) -> list[str]:
-        """Link our programs, Pacemaker's tools also where others have their path built in.
+        """Link our programs, and those that users and agents call also in /usr/sbin.
 
         Another package's `pcs` keeps its name; its tools are put aside.
         """
@@ -494,16 +496,13 @@ class Installation:
             is_tool = program not in (*PROGRAMS_ALWAYS, *PROGRAMS_OF_PCS)
             if is_tool:
                 lines += self._put_aside(built_in) if self._has_dpkg() else self._rename(built_in)
-            if (
-                program not in PROGRAMS_ALWAYS
-                and built_in not in self._made
-                and (self._root / built_in).exists()
-                and not is_our_program(self._root / built_in)
-            ):
+            path = self._root / built_in
+            is_taken = path.exists() and not is_our_program(path)
+            if is_taken and program not in PROGRAMS_ALWAYS and built_in not in self._made:
                 lines.append(f"skipped {program}: /{built_in} belongs to another package")
                 continue
             lines += self._link(f"{PROGRAM_FOLDER}/{program}", target)
-            if is_tool:
+            if is_tool or not (is_taken or program in PROGRAMS_OF_UNITS):
                 lines += self._link(built_in, target)
         return lines
 
