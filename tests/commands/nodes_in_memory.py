@@ -226,6 +226,7 @@ class MemoryNode:
             time_ms=self.clock_ms,
             version="1",
             corosync_version="3.1.7",
+            family=self.system.family,
             interfaces=(
                 Interface(
                     name="ens33", mtu=1500, is_up=True, addresses=(f"{self.addresses[0]}/24",)

@@ -135,6 +135,8 @@ class HostInspected(Struct, frozen=True, kw_only=True):
     """
 
     family: str = ""
+    distribution: str = ""
+    """Such as `ubuntu 24.04`; 0.4.0 does not say."""
     programs: dict[str, str] = {}
     units: dict[str, UnitState] = {}
     paths: dict[str, PathState] = {}

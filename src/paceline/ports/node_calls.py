@@ -235,6 +235,9 @@ class NodeFacts(Struct, frozen=True, kw_only=True):
     version: str
     corosync_version: str = ""
     system: str = ""
+    family: str = ""
+    distribution: str = ""
+    """Both as in `model.host.packages.System`; 0.4.0 says neither."""
     missing: tuple[str, ...] = ()
     interfaces: tuple[Interface, ...] = ()
     services: tuple[ServiceState, ...] = ()

@@ -115,14 +115,14 @@ def test_doctor_names_what_is_missing_and_too_old() -> None:
         def facts(self, names: tuple[str, ...]) -> NodeFacts:
             found = super().facts(names)
             fields = {name: getattr(found, name) for name in found.__struct_fields__}
-            changed = {"missing": ("resource-agents",), "corosync_version": "2.4.5"}
+            changed = {"missing": ("iproute2",), "family": "redhat", "corosync_version": "2.4.5"}
             return NodeFacts(**{**fields, **changed})
 
     network.nodes["worker2"] = Bad(
         name=bad.name, addresses=bad.addresses, network=network, issued=bad.issued, hosts=bad.hosts
     )
     outcome = examine_nodes(ask("doctor", *NODES).request, ports_of(network, "worker1"))
-    assert "on worker2: apt-get install resource-agents" in outcome.text
+    assert "on worker2: dnf install iproute\n" in outcome.text
     assert "Corosync 2.4.5 is too old: 3.1 or later is required" in outcome.text
     assert outcome.status == 1
 

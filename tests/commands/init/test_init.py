@@ -195,9 +195,13 @@ def test_only_root_may_run_it(bare):
     assert "only root" in bare(IPMI, 1, user="alice")
 
 
-def test_missing_agent_names_the_node_and_the_package(bare):
+@pytest.mark.parametrize(("family", "installer"), [("debian", "apt"), ("redhat", "dnf")])
+def test_missing_program_names_the_node_and_its_package(bare, family, installer):
     bare.give("node2", programs=())
-    assert "on node2:  apt install fence-agents-ipmilan ipmitool" in bare(IPMI, 1)
+    bare.hosts["node2"].system.family = family
+    assert f"on node2:  {installer} install fence-agents-ipmilan ipmitool\n" in bare(IPMI, 1)
+    said = bare(f"{INIT} --fencing none --qdevice arbiter", 1)
+    assert f"on node2:  {installer} install corosync-qdevice\n" in said
 
 
 def test_device_avoids_a_node_that_cannot_reach_its_own_bmc(bare):

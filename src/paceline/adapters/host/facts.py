@@ -16,6 +16,7 @@ from paceline import __version__
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.host.disks import short_disks
+from paceline.adapters.host.os_release import read_os_release
 from paceline.adapters.host.pacemaker_environment import (
     ignored_drop_ins,
     ignored_variables,
@@ -58,7 +59,7 @@ DATAGRAM_SIZES_MAX = 4
 SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/sbin:/usr/local/bin"
 AGENTS = Path("/usr/lib/ocf/resource.d")
 
-# What has to be installed: a program or file that shows it, and the package's usual name.
+# What has to be installed: a program or file that shows it, and its package on Debian.
 _NEEDED_PROGRAMS = (("corosync", "corosync"), ("ip", "iproute2"), ("modprobe", "kmod"))
 _NEEDED_AGENT = (AGENTS / "heartbeat" / "IPaddr2", "resource-agents")
 # Linux's number (<linux/in.h>); the socket module has it from Python 3.12 on only in part.
@@ -107,12 +108,15 @@ class LocalHostLook:
         with ThreadPoolExecutor(max_workers=PROBES_AT_ONCE_MAX) as pool:
             resolved = tuple(zip(names, pool.map(resolve_all, names), strict=True))
             services = self._services.states(CLUSTER_SERVICES)
+        system = read_os_release()
         return NodeFacts(
             name=self.name(),
             time_ms=self.time_ms(),
             version=self.version(),
             corosync_version=self._corosync_version(),
-            system=_system_name(),
+            system=system.title,
+            family=system.family,
+            distribution=system.distribution,
             missing=self._missing(),
             interfaces=self._interfaces(),
             services=services,
@@ -369,14 +373,6 @@ def _datagram_socket(*, is_ipv6: bool) -> socket.socket:
     else:
         link.setsockopt(socket.IPPROTO_IP, _IP_MTU_DISCOVER, _IP_PMTUDISC_DO)
     return link
-
-
-def _system_name() -> str:
-    with contextlib.suppress(OSError):
-        for line in Path("/etc/os-release").read_text(encoding="utf-8").splitlines():
-            if line.startswith("PRETTY_NAME="):
-                return line.partition("=")[2].strip('"')
-    return ""
 
 
 def _disk_free(folder: Path) -> int:

@@ -17,6 +17,7 @@ from paceline.adapters.auth.expiry import expiry_ms
 from paceline.adapters.executor.service import UNIT_FOLDERS, has_unit_file, unit_name
 from paceline.adapters.host.handshakes import try_handshakes
 from paceline.adapters.host.neighbors import Neighbors
+from paceline.adapters.host.os_release import read_os_release
 from paceline.adapters.host.systemctl import SEARCH_PATH
 from paceline.adapters.process.run_command import RC_NOT_STARTED, Completed, run_bounded
 from paceline.adapters.storage.durable_files import sync_folder
@@ -42,7 +43,6 @@ from paceline.ports.host_calls import (
 
 ASK_MS_MAX = 20_000
 SITES_MAX, SITE_MS_MAX, SLOW_SITE_MS_MAX = 10, 2_000, 30_000
-_FAMILIES = {"debian": "debian", "rhel": "redhat", "fedora": "redhat", "suse": "suse"}
 _BLKID_NOTHING_FOUND = 2
 _UNIT = re.compile(r"[A-Za-z0-9_][A-Za-z0-9:_.@\\-]*")
 
@@ -71,8 +71,10 @@ class LocalSystem:
         interfaces = self.neighbors.addresses() if request.with_network else {}
         site_ms = SLOW_SITE_MS_MAX if request.waits_long else SITE_MS_MAX
         answers = _ask_sites(request.sites, site_ms) if request.sites else ()
+        system = read_os_release()
         return HostInspected(
-            family=_family(),
+            family=system.family,
+            distribution=system.distribution,
             programs={name: found for name in request.programs if (found := self._which(name))},
             units=self._units(request.units),
             paths=_paths(request.paths, with_text=False) | _paths(request.files, with_text=True),
@@ -244,14 +246,6 @@ def _ask_sites(sites: Sequence[tuple[str, str]], timeout_ms: int) -> tuple[Answe
     except ValueError as error:
         raise refusal("bad-request", str(error)) from error
     return tuple(probe(each, timeout_ms) for each in targets)
-
-
-def _family() -> str:
-    with contextlib.suppress(OSError):
-        text = Path("/etc/os-release").read_text(encoding="utf-8")
-        names = " ".join(re.findall(r"^ID(?:_LIKE)?=(.*)", text, re.MULTILINE))
-        return next((family for name, family in _FAMILIES.items() if name in names), "")
-    return ""
 
 
 def _check_path(path: str) -> None:

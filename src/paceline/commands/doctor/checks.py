@@ -30,6 +30,7 @@ from paceline.model.health.node_report import (
     SharedFile,
 )
 from paceline.model.health.problem import Problem, node
+from paceline.model.host.packages import install_advice
 from paceline.model.values.node_name import find_name, is_address
 from paceline.ports.node_calls import (
     DatagramsTried,
@@ -196,12 +197,11 @@ def _within(seen: PeerSeen) -> str:
 
 def _check_programs(name: str, facts: NodeFacts) -> Check:
     if facts.missing:
-        packages = " ".join(facts.missing)
         return Check(
             what="packages",
             state=State.BROKEN,
             detail=f"missing: {', '.join(facts.missing)}",
-            fix=(f"on {name}: apt-get install {packages}   (or: dnf install {packages})",),
+            fix=(f"on {name}: {install_advice(facts, facts.missing)}",),
         )
     return Check(
         what="packages", detail=f"all installed, {facts.agents} OCF agents; {facts.system}"

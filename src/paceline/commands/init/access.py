@@ -19,6 +19,7 @@ from paceline.commands.request.contract import Ports, Request, UsageError
 from paceline.commands.request.questions import ask_secret
 from paceline.commands.request.steps import Steps
 from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.host.packages import OWN_PACKAGE, install_advice, parse_os_release
 from paceline.model.text.plain_text import one_line
 from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import (
@@ -47,7 +48,11 @@ CALL_MS_MAX = 180_000
 _START_API = ("systemctl", "enable", "--now", "paceline-api")
 _CALL_NAMES = {request: name for name, request, _, _ in CALLS}
 LOGINS_MAX = 3
-_NOT_FOUND = 127
+_NOT_INSTALLED = 66
+"""An exit status that neither ssh, sudo nor a shell gives."""
+_FIND_PACELINE = (
+    "sh", "-c", f"command -v paceline || {{ cat /etc/os-release; exit {_NOT_INSTALLED}; }}",
+)  # fmt: skip
 _HOLDER_BYTES = 4
 
 
@@ -172,15 +177,17 @@ class Access:
 
     def _try_ssh(self, place: Place) -> bool:
         host = place.address or place.name
-        done = self._ports.open_ssh().run(self._ssh_user, host, ("sh", "-c", "command -v paceline"))
+        done = self._ports.open_ssh().run(self._ssh_user, host, _FIND_PACELINE)
         if done.status == 0:
             self._by_ssh.add(place.name)
             self._request.progress(f"{place.name}: reached with ssh as {self._ssh_user}")
             return True
-        if done.status in (1, _NOT_FOUND) and not done.err.strip():
-            advice = f"  on {place.name}:  apt install ./paceline_*.deb"
+        if done.status == _NOT_INSTALLED:
+            install = install_advice(parse_os_release(done.out), (OWN_PACKAGE,))
             raise refusal(
-                "not-installed", f"{place.name}: Paceline is not installed", advice=advice
+                "not-installed",
+                f"{place.name}: Paceline is not installed",
+                advice=f"  on {place.name}:  {install}",
             )
         why = f"{place.name}: no ssh access as {self._ssh_user} ({one_line(done.err.strip())})"
         if self._request.has("ssh-user"):

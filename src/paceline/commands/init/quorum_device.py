@@ -9,6 +9,7 @@ from paceline.commands.peers.trouble import firewall_lines
 from paceline.commands.request.contract import Request
 from paceline.commands.request.steps import Steps
 from paceline.model.errors import refusal
+from paceline.model.host.packages import install_advice
 from paceline.model.values.node_name import find_name, is_node_name
 from paceline.ports.node_calls import (
     DeviceKeysHandled,
@@ -20,6 +21,8 @@ from paceline.ports.node_calls import (
 from paceline.ports.peers import PORT, Place, Trouble
 
 QNETD_PORT = 5403
+_DEVICE_PROGRAM = "corosync-qdevice"
+"""Its package has the same name."""
 _PORTS = (f"{PORT}/tcp", f"{QNETD_PORT}/tcp")
 
 
@@ -37,9 +40,15 @@ def check_host(
     names = [node.name for node in nodes]
     if problem := host_problem(host, names):
         raise refusal("invalid-answer", f"--qdevice: {problem}")
-    if missing := [node.name for node in nodes if "corosync-qdevice" not in node.has.programs]:
-        message = f"corosync-qdevice is not installed on {', '.join(missing)}"
-        raise refusal("not-installed", message, advice="  there:  apt install corosync-qdevice")
+    if missing := [node for node in nodes if _DEVICE_PROGRAM not in node.has.programs]:
+        raise refusal(
+            "not-installed",
+            f"{_DEVICE_PROGRAM} is not installed on {', '.join(each.name for each in missing)}",
+            advice="\n".join(
+                f"  on {each.name}:  {install_advice(each.facts, (_DEVICE_PROGRAM,))}"
+                for each in missing
+            ),
+        )
     access.connect([Place(name=host)])
     access.get(host, HandleDeviceKeys(step=DeviceStep.AUTHORITY), DeviceKeysHandled)
     machines = tuple(access.examine((host,), _PORTS).values())

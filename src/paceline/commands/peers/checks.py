@@ -13,6 +13,7 @@ from paceline.commands.peers.trouble import (
 from paceline.commands.request.contract import Request
 from paceline.model.corosync.corosync_conf import ConfNode
 from paceline.model.findings import Findings
+from paceline.model.host.packages import install_advice
 from paceline.model.values.node_name import NAME_WORDS, is_node_name
 from paceline.ports.node_calls import (
     FileName,
@@ -94,11 +95,10 @@ def check_machines(findings: Findings, peers: Peers, names: Sequence[str]) -> No
 def check_fitness(findings: Findings, name: str, facts: NodeFacts) -> None:
     """Report what is missing or too old on one node."""
     if facts.missing:
-        packages = " ".join(facts.missing)
         findings.error(
             "not-installed",
             f"{name}: not installed: {', '.join(facts.missing)}",
-            advice=f"  on {name}:  apt-get install {packages}   (or: dnf install {packages})",
+            advice=f"  on {name}:  {install_advice(facts, facts.missing)}",
         )
     if facts.corosync_version and version(facts.corosync_version) < COROSYNC_MIN:
         findings.error(

@@ -37,8 +37,7 @@ def check_software(job: Job, plan: Plan) -> dict[str, HostInspected]:
     for node, host in hosts.items():
         for path, (agent, package) in agents.items():
             if path not in host.programs:
-                packages = dict.fromkeys(("debian", "redhat", "suse"), package)
-                report_missing(job, node, host, f"the agent {agent}", **packages)
+                report_missing(job, node, host, f"the agent {agent}", package)
     return hosts
 
 

@@ -16,6 +16,7 @@ from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.steps import Steps
 from paceline.commands.service.parts import Operation, Part, Resource, Words, resources_in, top_ids
 from paceline.model.errors import InvalidRequestError
+from paceline.model.host.packages import INSTALLERS, install_advice, package_name
 from paceline.model.service.check_settings import PAGE_MISSING
 from paceline.model.service.readiness import Setup
 from paceline.model.service.services import Service
@@ -335,11 +336,19 @@ def ban_id(resource: str, node: str) -> str:
     return f"location-{resource}-{node}"
 
 
-def report_missing(job: Job, node: str, host: HostInspected, what: str, **packages: str) -> None:
-    """Record that software is missing on a node; `packages` are by family: `debian="apache2"`."""
-    installers = {"debian": "apt install", "redhat": "dnf install", "suse": "zypper install"}
-    if host.family in packages:
-        advice = f"Run on {node}: {installers[host.family]} {packages[host.family]}"
+def report_missing(
+    job: Job, node: str, host: HostInspected, what: str, package: str = "", **packages: str
+) -> None:
+    """Record that software is missing on a node.
+
+    Give `packages` by family (`debian="apache2"`), or one `package` by its name on Debian if
+    `model.host.packages` knows its other names, or it has none.
+    """
+    if package:
+        how = "Run on" if package_name(host, package) else "On"
+        advice = f"{how} {node}: {install_advice(host, (package,))}"
+    elif host.family in packages:
+        advice = f"Run on {node}: {INSTALLERS[host.family]} {packages[host.family]}"
     else:
         advice = f"Install the package on {node}: {' or '.join(dict.fromkeys(packages.values()))}"
     job.error("not-installed", f"{what} is not installed on {node}", advice)

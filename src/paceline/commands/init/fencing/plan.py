@@ -11,6 +11,7 @@ from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.questions import ask_value
 from paceline.commands.request.steps import Steps
 from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.host.packages import install_advice
 from paceline.model.secrecy.secret_names import MASK
 from paceline.ports.node_calls import Done, File, FileName, PutFiles, RemoveFiles, secret_instance
 
@@ -84,13 +85,11 @@ def check_installed(site: Site, packages: Mapping[str, str]) -> None:
     """Raise InvalidRequestError unless all nodes have these programs; the values are packages."""
     for name, machine in site.machines.items():
         if missing := [program for program in packages if program not in machine.has.programs]:
-            install = " ".join(dict.fromkeys(packages[program] for program in missing))
-            if "fence-agents-" in install:
-                install += "\n  On Debian 12 and Ubuntu, the agent's package is fence-agents."
+            install = install_advice(machine.facts, (packages[program] for program in missing))
             site.request.findings.error(
                 "not-installed",
                 f"{name}: not installed: {', '.join(missing)}",
-                advice=f"  on {name}:  apt install {install}",
+                advice=f"  on {name}:  {install}",
             )
     site.request.findings.refuse_if_errors()
 

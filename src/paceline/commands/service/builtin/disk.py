@@ -117,8 +117,7 @@ def check_disk(job: Job, directory: str) -> Disk:
     disk = _check_content(job, disk, states)
     first, host = next(iter(hosts.items()))
     if disk.is_blank and not host.programs:
-        packages = dict.fromkeys(("debian", "redhat", "suse"), _MKFS_PACKAGES[wanted])
-        report_missing(job, first, host, f"mkfs.{wanted}", **packages)
+        report_missing(job, first, host, f"mkfs.{wanted}", _MKFS_PACKAGES[wanted])
     if not options_of(read_cib(job.ports), job.ports.now_ms()).fencing_enabled:
         job.request.findings.warn(
             "fencing-disabled",
@@ -177,7 +176,7 @@ def _check_drbd(job: Job, disk: Disk) -> tuple[Disk, dict[str, DiskState]]:
             return "" if done.status else done.out.strip()
 
         if not host.programs:
-            report_missing(job, node, host, "drbdadm", debian="drbd-utils", suse="drbd-utils")
+            report_missing(job, node, host, "drbdadm", "drbd-utils")
         elif len(devices := drbdadm("sh-dev").split()) != 1:
             job.error(
                 "no-drbd",

@@ -117,12 +117,7 @@ def plan(job: Job) -> Plan:
 
 def _check_node(job: Job, node: str, host: HostInspected) -> None:
     if len(host.programs) < 2:
-        packages = {
-            "debian": "nfs-kernel-server",
-            "redhat": "nfs-utils",
-            "suse": "nfs-kernel-server",
-        }
-        report_missing(job, node, host, "the NFS server", **packages)
+        report_missing(job, node, host, "the NFS server", "nfs-kernel-server")
     is_covered = _PIPEFS in host.paths and host.paths[_PIPEFS].is_mount_point
     if is_covered and host.family == "debian" and not job.is_configured:
         # With Debian's init script the agent mounts over it, and then fails every stop.

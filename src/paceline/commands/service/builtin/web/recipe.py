@@ -68,11 +68,7 @@ NAMES_MAX = 3
 """How many of the sites' names are asked for their certificates."""
 TLS_PORTS_MAX = 2
 """Each costs one handshake for each of those names, at every examination."""
-_PACKAGES = {
-    "apache": {"debian": "apache2", "redhat": "httpd", "suse": "apache2"},
-    "nginx": dict.fromkeys(("debian", "redhat", "suse"), "nginx"),
-    "haproxy": dict.fromkeys(("debian", "redhat", "suse"), "haproxy"),
-}
+_PACKAGES = {"apache": "apache2", "nginx": "nginx", "haproxy": "haproxy"}
 _PROGRAMS = ("apache2ctl", "apache2", "httpd", "nginx", "haproxy")
 _SYSTEMD = "/run/systemd/system"
 _DROP_IN = "/etc/systemd/system/{}.service.d/00-paceline.conf"
@@ -215,7 +211,7 @@ def _choose_layout(job: Job) -> Layout:
             message = f"{node} has no {layout.config}: all nodes need the same paths for {server}"
             job.error("different-paths", message, "Choose nodes of one distribution with --nodes.")
         else:
-            report_missing(job, node, host, server, **_PACKAGES[server])
+            report_missing(job, node, host, server, _PACKAGES[server])
     job.request.findings.stop_if_errors()
     return layout
 
@@ -239,7 +235,7 @@ def _is_run_as_unit(job: Job, layout: Layout, hosts: Mapping[str, HostInspected]
     for node, host in hosts.items():
         if not host.programs.keys() & {"wget", "curl"}:
             what = "curl, which the agent needs to read the status page,"
-            report_missing(job, node, host, what, debian="curl", redhat="curl", suse="curl")
+            report_missing(job, node, host, what, "curl")
     return False
 
 
