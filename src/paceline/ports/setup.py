@@ -48,6 +48,11 @@ class SshResult(NamedTuple):
 class Ssh(Protocol):
     """The user's own ssh client, with their keys and known hosts. It never prompts."""
 
-    def run(self, user: str, host: str, words: Sequence[str], stdin: bytes = b"") -> SshResult:
-        """Run a command as root on a host, through `sudo` for another user."""
+    def run(
+        self, user: str, host: str, words: Sequence[str], stdin: bytes = b"", local_user: str = ""
+    ) -> SshResult:
+        """Run a command as root on a host, through `sudo` for another user.
+
+        With `local_user`, ssh runs as that user of this machine, and so has their keys.
+        """
         ...

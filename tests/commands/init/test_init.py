@@ -43,9 +43,9 @@ class Bare(ExampleCluster):
         self.files.texts |= {"pw": PASSWORD, "bmc": f"{FENCE_PASSWORD}\n", "bad": "wrong"}
         self.hosts = self.network.nodes
 
-    def __call__(self, line, status=0, user="root"):
+    def __call__(self, line, status=0, user="root", **environment):
         terminal = TerminalInMemory()
-        session = Session(program="paceline", user=user, cwd="/", environment={})
+        session = Session(program="paceline", user=user, cwd="/", environment=environment)
         words = shlex.split(line)
         ended = run_words(words, session=session, terminal=terminal, make_ports=self._ports)
         assert ended == status, terminal.screen

@@ -4,7 +4,9 @@ import shlex
 import shutil
 from collections.abc import Mapping, Sequence
 
+from paceline.adapters.process.as_user import words_as_user
 from paceline.adapters.process.run_command import RC_NOT_STARTED, run_bounded
+from paceline.adapters.process.user_ids import ids_of
 from paceline.ports.setup import SshResult
 from paceline.ports.waits import Waits
 
@@ -20,13 +22,22 @@ class SshClient:
         """Keep the user's environment: it names their ssh agent."""
         self._environment, self._waits = environment, waits
 
-    def run(self, user: str, host: str, words: Sequence[str], stdin: bytes = b"") -> SshResult:
-        """Run a command as root on a host, through `sudo` for another user."""
+    def run(
+        self, user: str, host: str, words: Sequence[str], stdin: bytes = b"", local_user: str = ""
+    ) -> SshResult:
+        """Run a command as root on a host, through `sudo` for another user.
+
+        With `local_user`, ssh runs as that user. It finds their home by their id, not by `HOME`.
+        """
         program = shutil.which("ssh", path=self._environment.get("PATH"))
         if program is None:
             return SshResult(RC_NOT_STARTED, err="ssh is not installed")
         remote = shlex.join(words if user == "root" else ("sudo", "-n", *words))
-        argv = (program, *_OPTIONS, "-l", user, "--", host, remote)
+        argv: tuple[str, ...] = (program, *_OPTIONS, "-l", user, "--", host, remote)
+        if local_user:
+            if (ids := ids_of(local_user)) is None:
+                return SshResult(RC_NOT_STARTED, err=f"there is no user {local_user}")
+            argv = words_as_user(argv, ids)
         done = run_bounded(argv, self._environment, COMMAND_MS_MAX, stdin, waits=self._waits)
         out, err = (each.decode(errors="replace") for each in (done.out, done.err))
         return SshResult(done.rc, out, "timed out" if done.has_timed_out else err)

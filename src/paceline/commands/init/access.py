@@ -5,6 +5,7 @@ asked through ssh, or else with a token from a password. That token is only borr
 revoked again, so a dry run or a refused machine leaves nothing behind.
 """
 
+import shlex
 from collections.abc import Sequence
 from functools import partial
 from ipaddress import ip_interface
@@ -48,6 +49,7 @@ CALL_MS_MAX = 180_000
 _START_API = ("systemctl", "enable", "--now", "paceline-api")
 _CALL_NAMES = {request: name for name, request, _, _ in CALLS}
 LOGINS_MAX = 3
+_SSH_FAILED = 255
 _NOT_INSTALLED = 66
 """An exit status that neither ssh, sudo nor a shell gives."""
 _FIND_PACELINE = (
@@ -68,8 +70,11 @@ class Access:
         self._request, self._ports, self._steps = request, ports, steps
         self._peers = ports.open_peers()
         self._ssh_user = request.value("ssh-user") or "root"
+        sudo_user = request.environment.get("SUDO_USER", "")
+        self._sudo_user = "" if sudo_user == "root" else sudo_user
         self._places: dict[str, Place] = {}
-        self._by_ssh: set[str] = set()
+        self._by_ssh: dict[str, str] = {}
+        """For each machine, the local user whose keys open it; "" for root."""
         self._borrowed: dict[str, KnownHost] = {}
         # A holder of its own, so that revoking it can never hit the token of a real node.
         self._holder = f"init-{ports.open_node().random_bytes(_HOLDER_BYTES).hex()}"
@@ -104,6 +109,11 @@ class Access:
         missing = self._without_token([at for at in places if at.name != self.local], reinstalled)
         if self._tries_ssh:
             missing = [place for place in missing if not self._try_ssh(place)]
+            if missing and self._sudo_user:
+                self._request.progress(
+                    "To use your own ssh login and sudo instead of a password, run this command "
+                    f"with --ssh-user {shlex.quote(self._sudo_user)}"
+                )
         if missing:
             self._log_in(missing)
 
@@ -176,10 +186,14 @@ class Access:
         return missing
 
     def _try_ssh(self, place: Place) -> bool:
-        host = place.address or place.name
-        done = self._ports.open_ssh().run(self._ssh_user, host, _FIND_PACELINE)
+        host, ssh, local_user = place.address or place.name, self._ports.open_ssh(), ""
+        done = ssh.run(self._ssh_user, host, _FIND_PACELINE)
+        if done.status == _SSH_FAILED and self._sudo_user and self._request.has("ssh-user"):
+            # Under sudo, ssh has root's keys and known hosts, and not those of who typed this.
+            local_user = self._sudo_user
+            done = ssh.run(self._ssh_user, host, _FIND_PACELINE, b"", local_user)
         if done.status == 0:
-            self._by_ssh.add(place.name)
+            self._by_ssh[place.name] = local_user
             self._request.progress(f"{place.name}: reached with ssh as {self._ssh_user}")
             return True
         if done.status == _NOT_INSTALLED:
@@ -191,10 +205,16 @@ class Access:
             )
         why = f"{place.name}: no ssh access as {self._ssh_user} ({one_line(done.err.strip())})"
         if self._request.has("ssh-user"):
-            advice = f"  this must work without a prompt:  ssh {self._ssh_user}@{host} true"
-            raise refusal("ssh-failed", why, advice=advice)
+            raise refusal("ssh-failed", why, advice=self._ssh_advice(host, local_user))
         self._request.progress(why)
         return False
+
+    def _ssh_advice(self, host: str, local_user: str) -> str:
+        sudo = "" if self._ssh_user == "root" else "sudo -n "
+        advice = f"  this must work without a prompt:  ssh {self._ssh_user}@{host} {sudo}true"
+        if local_user and "SSH_AUTH_SOCK" not in self._request.environment:
+            advice += "\n  if your key is in an ssh agent, use:  sudo --preserve-env=SSH_AUTH_SOCK"
+        return advice
 
     def _ask_by_ssh(
         self, name: str, call: NodeRequest, answer: type[AnswerT]
@@ -212,7 +232,7 @@ class Access:
 
     def _run_by_ssh(self, name: str, words: Sequence[str], stdin: bytes = b"") -> str:
         host = self._places[name].address or name
-        done = self._ports.open_ssh().run(self._ssh_user, host, words, stdin)
+        done = self._ports.open_ssh().run(self._ssh_user, host, words, stdin, self._by_ssh[name])
         if done.status != 0:
             said = done.err.strip().rpartition("\n")[2]
             raise refusal(

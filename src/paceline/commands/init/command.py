@@ -309,10 +309,11 @@ COMMANDS = (
         ),
         help="Create a fenced cluster from machines that have only Paceline, or add a node.",
         details="Run it as root on one of the nodes. It reaches the others with your ssh access, "
-        "or else with the password of hacluster. It checks them, offers to open the firewall, "
-        "finds their means of fencing, checks each login, and then sets the cluster up and enables "
-        "it at boot. It asks for what it cannot find out; without a terminal, each answer is an "
-        "option. The file of --fence-password-file has one line, or one for each device. With "
+        "or else with the password of hacluster. Under sudo, --ssh-user also tries your own keys. "
+        "It checks the machines, offers to open the firewall, finds their means of fencing, checks "
+        "each login, and then sets the cluster up and enables it at boot. It asks for what it "
+        "cannot find out; without a terminal, each answer is an option. "
+        "The file of --fence-password-file has one line, or one for each device. With "
         "three nodes or a quorum device, --watchdog-fallback lets the cluster recover when a node "
         "loses power together with its BMC. It prints each command that it runs, and can be "
         "repeated: it continues where it stopped.",
