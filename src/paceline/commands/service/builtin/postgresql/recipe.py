@@ -14,6 +14,7 @@ from paceline.commands.service.builtin.postgresql.replication import (
     read_replication,
     wait_for_standbys,
 )
+from paceline.commands.service.builtin.postgresql.selinux import check_selinux
 from paceline.commands.service.builtin.postgresql.survey import Survey, survey
 from paceline.commands.service.builtin.postgresql.timeouts import (
     TIMEOUT_OPTIONS,
@@ -75,6 +76,8 @@ def plan(job: Job) -> Plan:
         _check_cluster(job)
         _check_later_options(job)
     found, port = survey(job), job.answers["port"]
+    if not job.is_configured:
+        check_selinux(job, found, job.nodes)
     return Plan(
         parts=_parts(job, found),
         check=Check(endpoint(job, "postgresql", port)),
@@ -89,10 +92,10 @@ def plan(job: Job) -> Plan:
             "synchronous": job.answers["synchronous"] * (_mode(job) is Mode.SYNCHRONOUS),
             "max-lag": _lag_limit(job),
         },
-        adjust=lambda: [*_adjust(job), *_update_promote(job)],
+        adjust=lambda: [*_adjust(job, found), *_update_promote(job)],
         prepare=lambda: _store_password(job),
         finish=lambda: _start_standbys(job),
-        examine=lambda node: _examine(job, node),
+        examine=lambda node: _examine(job, found, node),
         notes=(
             f"Clients connect to {address_of(job)}, port {port}. To create a user for them, run on"
             f" the primary: runuser -u postgres -- createuser -p {port} --pwprompt NAME",
@@ -100,8 +103,10 @@ def plan(job: Job) -> Plan:
     )
 
 
-def _examine(job: Job, node: str) -> None:
+def _examine(job: Job, found: Survey, node: str) -> None:
     database = read_replication(job).database
+    if node != database.primary and not database.is_following(node):
+        check_selinux(job, found, (node,))
     is_standby = database.is_observed and node in database.running and node != database.primary
     if is_standby and not (database.is_following(node) or database.is_connecting(node)):
         job.error(
@@ -151,7 +156,7 @@ def _check_later_options(job: Job) -> None:
     check_agents_know(job, [name for name in names if job.answers[name]])
 
 
-def _adjust(job: Job) -> list[Words]:
+def _adjust(job: Job, found: Survey) -> list[Words]:
     """Check an update against the running database, and return the commands for other nodes."""
     database, given = read_replication(job).database, job.request.has
     policy, nodes = database.policy, job.nodes if given("nodes") else database.policy.nodes
@@ -160,6 +165,7 @@ def _adjust(job: Job) -> list[Words]:
         check_release(job, database)
     if given("nodes") or any(given(each.name) for each in TIMEOUT_OPTIONS):
         _check_later_options(job.on(*nodes))
+    check_selinux(job, found, [node for node in nodes if node not in policy.nodes])
     is_synchronous = _mode(job) is not Mode.ASYNCHRONOUS
     if why := find_conflict(own_settings(database)[0], is_synchronous=is_synchronous):
         job.error("invalid-setting", why, f"Change it with: paceline service set {job.name}")
