@@ -36,6 +36,7 @@ from package_scripts import LAB_FOLDERS, deb_scripts, lab_deb_scripts, rpm_scrip
 
 from paceline import PACEMAKER_RELEASE, __version__
 from paceline.adapters.host.own_build import STAMP, Commit, find_commit
+from paceline.model.host.packages import OsRelease, package_name
 
 CHECKOUT = Path(__file__).resolve().parents[1]
 PREFIX = Path("opt/paceline")
@@ -67,7 +68,10 @@ FENCE_AGENTS = ("ipmilan", "redfish", "vmware-rest", "virsh", "pve")
 RECOMMENDS = (
     "resource-agents | resource-agents-extra",
     "pacemaker-resource-agents",
-    *(f"fence-agents-{name} | fence-agents | fence-agents-base" for name in FENCE_AGENTS),
+    *(
+        f"{package} | fence-agents | {package_name(OsRelease('debian', 'ubuntu'), package)}"
+        for package in (f"fence-agents-{name}" for name in FENCE_AGENTS)
+    ),
 )
 PROVIDES = ("pacemaker", "pacemaker-cli-utils")
 """So that agents' packages do not bring Pacemaker in. No Conflicts: `adopt` needs both."""
@@ -112,8 +116,12 @@ Requires: procps-ng
 Requires: psmisc
 Requires: {system_libraries}
 Requires(post): shadow-utils
-Recommends: fence-agents-all
-# Not pacemaker-cli, which also has the agents ocf:pacemaker:*.
+# RHEL's fence-agents-all lacks the second, and only Fedora has the third.
+Recommends: fence-agents-all, fence-agents-virsh, fence-agents-pve
+# It has the agents ocf:pacemaker:*. It would bring Pacemaker's daemons, as the cluster manager of
+# exactly its own version, unless one is there: a name without a version matches every version.
+Recommends: pacemaker-cli
+Provides: pcmk-cluster-manager
 Provides: pacemaker = {pacemaker}
 AutoReqProv: no
 %define debug_package %{{nil}}
