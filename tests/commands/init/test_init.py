@@ -182,6 +182,7 @@ def test_early_mistake_changes_nothing(bare, line, error):
         (f"{IPMI} --test-fencing=maybe", "'maybe' is neither yes nor no"),
         (INIT, "--fencing ipmi|redfish"),
         (f"{INIT} --fencing watchdog", "there is no watchdog device /dev/watchdog on node1, node2"),
+        (f"{INIT} --fencing watchdog", "systemctl enable --now paceline-watchdog@DRIVER"),
         (f"{IPMI} --qdevice arbiter", "the quorum device is not set up on this host"),
     ],
 )

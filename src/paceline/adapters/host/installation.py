@@ -202,6 +202,25 @@ RuntimeDirectoryPreserve=yes
 WantedBy=multi-user.target
 """
 
+WATCHDOG_DRIVER = f"{UNIT_FOLDER}/paceline-watchdog@.service"
+WATCHDOG_DRIVER_UNIT = """\
+# Ubuntu blacklists the watchdog drivers. /etc/modules-load.d and modprobe@.service obey that.
+[Unit]
+Description=Load the watchdog driver %i for Paceline
+Documentation=man:paceline(8)
+DefaultDependencies=no
+After=systemd-modules-load.service
+Before=sysinit.target
+
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=modprobe %i
+
+[Install]
+WantedBy=sysinit.target
+"""
+
 STAND_IN = "pacemaker.service"
 STAND_IN_DESCRIPTION = "Paceline, under Pacemaker's name"
 STAND_IN_UNIT = f"""\
@@ -438,6 +457,7 @@ class Installation:
             else:
                 lines += self._link(f"{UNIT_FOLDER}/{unit.alias}", unit.name)
             lines += self._write(f"{UNIT_FOLDER}/{unit.name}", text, 0o644)
+        lines += self._write(WATCHDOG_DRIVER, WATCHDOG_DRIVER_UNIT, 0o644)
         lines += self._write(GENERATOR, GENERATOR_SCRIPT, 0o755)
         lines += self._write(NEEDRESTART, NEEDRESTART_TEXT, 0o644)
         return lines + self._write(SBD_DROP_IN, SBD_DROP_IN_TEXT, 0o644)

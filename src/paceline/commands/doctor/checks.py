@@ -133,7 +133,7 @@ def _examine_node(name: str, found: Examined) -> Iterator[Check]:
             what="watchdog",
             state=State.NOTE,
             detail="none; only sbd and watchdog fencing (stonith-watchdog-timeout) need one. "
-            "'modprobe softdog' provides a software watchdog",
+            "'systemctl enable --now paceline-watchdog@softdog' provides a software watchdog",
         )
 
 

@@ -46,8 +46,9 @@ def find_watchdogs(site: Site) -> dict[str, str]:
         raise refusal(
             "watchdog-missing",
             f"there is no watchdog device {path or '/dev/watchdog'} on {', '.join(missing)}",
-            advice="  load its driver, or give the virtual machine one. As a last resort:  "
-            "modprobe softdog; echo softdog >/etc/modules-load.d/watchdog.conf",
+            advice="  give the virtual machine one, or load the driver, now and at every boot:\n"
+            "    systemctl enable --now paceline-watchdog@DRIVER\n"
+            "  As a last resort, use the driver softdog.",
         )
     return found
 
