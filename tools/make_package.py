@@ -75,7 +75,7 @@ RECOMMENDS = (
 )
 PROVIDES = ("pacemaker", "pacemaker-cli-utils")
 """So that agents' packages do not bring Pacemaker in. No Conflicts: `adopt` needs both."""
-LAB_NEEDS = ("bubblewrap", "uidmap", "nftables", "apache2-bin")
+LAB_NEEDS = ("bubblewrap", "uidmap", "nftables", "apache2-bin", "openipmi", "ipmitool")
 """Only recommended: the simulator runs without them."""
 DESCRIPTION = (
     "Paceline keeps services running on a group of machines. It starts and monitors",
