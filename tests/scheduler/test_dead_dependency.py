@@ -2,11 +2,14 @@
 
 import random
 
+import pytest
 from checked import schedule
 from lxml import etree
 from msgspec.structs import replace
 
 from paceline.cib.parse.document import snapshot_of_file
+from paceline.model.activation import Activation
+from paceline.model.plan import Agent
 from paceline.model.snapshot import Snapshot
 from paceline.sim.generators.mixed import NOW_S
 from paceline.sim.generators.scene import ERROR, NOT_RUNNING, Scene
@@ -60,3 +63,31 @@ def test_dependant_stays_stopped_when_a_stopped_unmanaged_dependency_is_marked_a
     scene.absent("db", "n1")
     scene.ran("db", "n1", "asyncmon", rc=ERROR)
     assert changes(as_running_cluster(scene)) == []
+
+
+def app_after_interrupted_db(task: str, *, is_found: bool) -> Snapshot:
+    """An operation of `db` was interrupted, and its node has been in maintenance since."""
+    scene = Scene(random.Random(0), nodes=2)
+    scene.primitive("db")
+    scene.primitive("app")
+    scene.constraint("order", first="db", then="app")
+    scene.absent("app", "n1", "n2")
+    scene.absent("db", "n1")
+    scene.ran("db", "n2", "monitor", rc=0 if is_found else NOT_RUNNING)
+    scene.attribute("n2", "maintenance", "true")
+    snapshot = as_running_cluster(scene)
+    one, two = snapshot.status.nodes
+    row = next(each for each in two.history if each.resource == "db")
+    agent = Agent(agent_class=row.agent_class, provider=row.provider, agent_type=row.agent_type)
+    record = Activation(resource=row.resource, agent=agent, node=two.name, interrupted=task)
+    nodes = (one, replace(two, activations=(record,)))
+    return replace(snapshot, status=replace(snapshot.status, nodes=nodes))
+
+
+@pytest.mark.parametrize("task", ["start", "stop"])
+def test_dependant_stays_stopped_when_an_interrupted_dependency_is_not_found(task: str) -> None:
+    assert changes(app_after_interrupted_db(task, is_found=False)) == []
+
+
+def test_dependant_starts_when_an_interrupted_dependency_runs_in_maintenance() -> None:
+    assert changes(app_after_interrupted_db("start", is_found=True)) == ["start app"]

@@ -105,6 +105,9 @@ def _read_interruption(work: Work, node: Node, record: Activation) -> None:
         role = rsc.role_on.get(node.name, Role.UNPROMOTED if rsc.is_promotable else Role.STARTED)
         rsc.history.setdefault(node.name, [row])
         settle(work, Found(role=role, is_failed=True, on_fail=OnFail.RESTART), rsc, node)
+        if running is None:
+            # It counts as active only so that it is stopped. Nothing may start on top of it.
+            rsc.dead_on.add(node.name)
     elif is_managed and record.interrupted not in MIGRATIONS:
         rsc.start_pending |= record.interrupted == "start" and _may_repeat(work)
         if record.role is ActiveRole.PROMOTED:
