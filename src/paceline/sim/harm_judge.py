@@ -20,7 +20,7 @@ from msgspec.structs import replace
 from paceline.model.identifiers import NodeName, OperationId, base_name
 from paceline.model.operation import OperationResult
 from paceline.model.plan import ActionKind, Plan, PlannedAction
-from paceline.model.status import NodeStatus
+from paceline.model.status import NodeStatus, Reach
 from paceline.replica.effects import Effect, ExecuteFence
 from paceline.replica.events import EngineLost, Event, OperationFinished, Submitted
 from paceline.replica.requests import ClearHistory, FenceNode, SetAttributes
@@ -53,6 +53,7 @@ OF_ONE_NODE = frozenset({
 })  # fmt: skip
 """These are a reason to fence their own node. Any other fault, such as a partition, is for all."""
 
+FAILURE_PREFIXES = ("fail-count-", "last-failure-")
 LOOK_MS = 500
 QUIET_MS = 2_000
 """No rest begins sooner after a reason: a node announces its watchdog a second after it joins."""
@@ -88,6 +89,8 @@ class Rest:
     running: frozenset[tuple[str, NodeName, bool]]
     failures: frozenset[tuple[NodeName, str, str]]
     """The failures on record of the nodes that were up, and their fail counts."""
+    unnoticed: frozenset[NodeName]
+    """The remote nodes that still counted as held, although their connection had broken."""
     compute_plan: Callable[[], Plan]
 
     @cached_property
@@ -107,6 +110,12 @@ class Rest:
         plan = self._plan
         is_done = all(action.kind is ActionKind.PSEUDO for action in plan.actions)
         return is_done and not 0 < plan.recheck_at_ms <= wall_ms + LOOK_MS
+
+    def failures_missing_in(self, later: "Rest") -> list[tuple[NodeName, str, str]]:
+        """Return what is gone or changed. A connection that was broken may have failed again."""
+        due = tuple(f"{prefix}{name}#" for prefix in FAILURE_PREFIXES for name in self.unnoticed)
+        again = {(node, what) for node, what, _ in later.failures if what.startswith(due)}
+        return sorted(each for each in self.failures - later.failures if each[:2] not in again)
 
 
 @dataclass(slots=True)
@@ -385,6 +394,12 @@ class HarmJudge:
                 if not copy.resource.startswith(FENCE_DEVICE)
             ),
             failures=frozenset(x for n in status.nodes if n.name in nodes for x in _failures_of(n)),
+            unnoticed=frozenset(
+                node.name
+                for node in status.nodes
+                if node.reach is Reach.HELD and node.name in self._remotes
+                if not self._remotes[node.name].is_connected
+            ),
             compute_plan=compute_plan,
         )
 
@@ -411,7 +426,7 @@ class HarmJudge:
     def _check_failures(self, rest: Rest) -> None:
         """N3: between two rests with no reason, such as around a daemon's restart."""
         earlier = self._rests_after(self._stop_reason_us)
-        lost = sorted(earlier[-1].failures - rest.failures) if earlier else ()
+        lost = earlier[-1].failures_missing_in(rest) if earlier else ()
         if lost and earlier[-1].is_decided_until(WALL_BASE_MS + self._clock.now_ms):
             node, what, value = lost[0]
             self._accuse("N3", node, f"a failure was forgotten or changed: {what} {value}")
@@ -470,7 +485,7 @@ def _failures_of(node: NodeStatus) -> Iterator[tuple[NodeName, str, str]]:
         if is_service and "_last_failure_" in row.entry_id:
             yield node.name, row.entry_id, f"{row.task}={row.rc} at {row.last_rc_change_ms}"
     for name, value in node.attributes:
-        if name.startswith(("fail-count-", "last-failure-")):
+        if name.startswith(FAILURE_PREFIXES):
             yield node.name, name, value
 
 

@@ -84,6 +84,11 @@ class RemoteMachine:
         """Whether the node's machine is up, and its service runs."""
         return self.in_use._outpost is not None
 
+    @property
+    def is_connected(self) -> bool:
+        """Whether any member has a line to the node's machine that is not known to be broken."""
+        return bool(self.in_use._lines)
+
     def dial(self, address: str) -> "RemoteMachine":
         """Return the machine that has an address of this node."""
         successor = self.successor
