@@ -1,6 +1,6 @@
 """Two versions of the configuration, a service in one of them, and what explains a difference."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import NamedTuple
@@ -103,6 +103,14 @@ def _with_members(version: Configured, tops: Iterable[str]) -> list[str]:
     return found
 
 
+class Constraint(NamedTuple):
+    """A constraint that was added or removed, with the resources that it names."""
+
+    thing: Thing
+    facts: Facts
+    named: set[str]
+
+
 class Comparison:
     """What differs between two versions, and the intents that explain each setting."""
 
@@ -113,10 +121,19 @@ class Comparison:
         self.explained: dict[Setting, list[Intent]] = {}
         self.changed: dict[Thing, list[str]] = {}
         """The paths that differ in each thing."""
+        self._constraints: dict[str, list[Constraint]] = {}
+        """By resource: one change may concern hundreds of services."""
         for thing in sorted({*before.things, *after.things}):
             if before.things.get(thing) != after.things.get(thing):
                 old, new = before.things.get(thing, {}), after.things.get(thing, {})
                 self.changed[thing] = [x for x in sorted(old | new) if old.get(x) != new.get(x)]
+                if thing.kind.endswith(" constraint") and not (old and new):
+                    self._add_constraint(thing, old or new)
+
+    def _add_constraint(self, thing: Thing, facts: Facts) -> None:
+        found = Constraint(thing, facts, {facts[each] for each in _REFERENCES if each in facts})
+        for name in found.named:
+            self._constraints.setdefault(name, []).append(found)
 
     def values(self, thing: Thing, path: str) -> tuple[str, str]:
         """Return a value before and after."""
@@ -135,12 +152,10 @@ class Comparison:
             for path in self.changed[each]
         ]
 
-    def constraints(self) -> Iterator[tuple[Thing, Facts, set[str]]]:
-        """Yield each constraint that was added or removed, with the resources that it names."""
-        for thing in self.changed:
-            if thing.kind.endswith(" constraint") and self.whole([thing]):
-                facts = self.after.things.get(thing) or self.before.things[thing]
-                yield thing, facts, {facts[each] for each in _REFERENCES if each in facts}
+    def constraints(self, resources: Iterable[str]) -> list[Constraint]:
+        """Return the constraints that name one of these resources, and were added or removed."""
+        found = {x.thing: x for name in resources for x in self._constraints.get(name, ())}
+        return [found[each] for each in sorted(found)]
 
     def tell(self, verb: str, what: str, settings: Iterable[Setting] = ()) -> Intent:
         """Note that the user did this, and that it explains these settings."""

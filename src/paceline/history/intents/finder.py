@@ -50,8 +50,8 @@ def _tell_whole(found: Comparison, verb: str, service: ConfiguredService) -> Non
     """A constraint of the user's own is not explained, unless it just goes with the service."""
     record, own = service.record, service.parts.keys()
     things = [*map(resource, own)]
-    for thing, facts, named in found.constraints():
-        is_inner = bool(named) and named <= own
+    for thing, facts, named in found.constraints(own):
+        is_inner = named <= own
         is_limit = is_ban(thing, facts) or bool(only_nodes(facts))
         is_usual = len(named) > 1 or is_limit or is_failover_rule(thing, facts)
         if is_needs_order(thing, facts, own) or (is_inner and (is_usual or verb == "remove")):
@@ -99,7 +99,7 @@ def _tell_temporary_stops(found: Comparison, service: ConfiguredService) -> None
 def _tell_temporary_constraints(
     found: Comparison, service: ConfiguredService, own: Collection[str]
 ) -> None:
-    for thing, facts, _ in found.constraints():
+    for thing, facts, _ in found.constraints(own):
         change, settings = parse_temporary_id(thing.name), found.whole([thing])
         if change is None or (name := facts.get("rsc", "")) not in own:
             continue

@@ -69,6 +69,7 @@ class Update:
         self._found, self._old, self._new = found, old, new
         self._name, self._main = new.record.name, new.main
         self._own = {*old.parts, *new.parts}
+        self._constraints = found.constraints(self._own)
         self._of_options: dict[str, list[Intent]] = {}
         """What explains the change of each recorded option."""
         self._of_members: dict[str, Intent] = {}
@@ -139,7 +140,7 @@ class Update:
             return
         ties = [
             thing
-            for thing, facts, named in self._found.constraints()
+            for thing, facts, named in self._constraints
             if named == {self._main.name, clone} or (clone in named and is_ban(thing, facts))
         ]
         settings = [*self._found.whole([resource(clone), *ties]), (self._main, f"meta {RESOURCES}")]
@@ -157,13 +158,13 @@ class Update:
             self._tell("stateless", "make", f"{self._name} {what}", [setting])
 
     def _nodes(self) -> None:
-        for thing, facts, named in self._found.constraints():
+        for thing, facts, named in self._constraints:
             if not (is_ban(thing, facts) and named == {self._main.name}):
                 continue
             node, is_added = facts["node"], thing in self._found.after.things
             settings = self._found.whole(
                 each
-                for each, its, tied in self._found.constraints()
+                for each, its, tied in self._constraints
                 if is_ban(each, its) and tied <= self._own and its["node"] == node
                 if (each in self._found.after.things) == is_added
             )
@@ -173,9 +174,8 @@ class Update:
                 self._tell("nodes", "let", f"{self._name} run on {node}", settings)
 
     def _needs_orders(self) -> list[Setting]:
-        constraints = self._found.constraints()
         return self._found.whole(
-            x for x, facts, _ in constraints if is_needs_order(x, facts, self._own)
+            x for x, facts, _ in self._constraints if is_needs_order(x, facts, self._own)
         )
 
     def _needs(self) -> None:
@@ -203,11 +203,11 @@ class Update:
         """Yield the changed settings that hold an option, perhaps in another unit or spelling."""
         was, now = self._answers(option)
         parameter = _PARAMETERS.get(option, option.replace("-", "_"))
-        for thing, paths in self._found.changed.items():
-            is_own = thing.kind == "resource" and thing.name in self._own
-            is_limit = thing == Thing("location constraint", f"location-{self._main.name}")
-            nodes = only_nodes(self._found.after.things.get(thing, {})) if is_limit else set()
-            for path in paths:
+        limit = Thing("location constraint", f"location-{self._main.name}")
+        for thing in (*map(resource, self._own), limit):
+            is_own = thing != limit
+            nodes = set() if is_own else only_nodes(self._found.after.things.get(thing, {}))
+            for path in self._found.changed.get(thing, ()):
                 old, new = self._found.values(thing, path)
                 is_same = path == parameter
                 is_at_port = option == "port" and new == old.replace(f":{was}/", f":{now}/")
@@ -268,7 +268,7 @@ class Update:
         return [each for cause in causes for each in cause] if all(causes) else []
 
     def _failover(self) -> None:
-        for thing, facts, named in self._found.constraints():
+        for thing, facts, named in self._constraints:
             if is_failover_rule(thing, facts) and named == {self._main.name}:
                 settings = [*self._found.whole([thing]), (self._main, f"meta {FAILOVER_CHOSEN}")]
                 verb = "enable" if thing in self._found.after.things else "disable"
