@@ -1,5 +1,7 @@
 """Changes that no `service` command makes get no false sentence, and raise nothing."""
 
+import pytest
+
 from paceline.cib.diff.compare import Thing
 from paceline.history.intents import finder, updates
 from paceline.history.intents.comparison import Configured, resource
@@ -38,3 +40,41 @@ def test_each_service_looks_only_at_its_own_constraints(monkeypatch):
 
 def test_constraint_without_attributes_is_no_intent():
     assert told(service(), service() | location("empty", {})) == []
+
+
+@pytest.mark.parametrize(
+    ("name", "facts", "sentences"),
+    [
+        ("location-web-n2", BAN, ["kept web off n2"]),
+        ("location-web-n2", BAN | {"role": "Promoted"}, []),
+        ("location-web-None", {"rsc": "web", "score": "-INFINITY"}, []),
+    ],
+)
+def test_only_a_whole_ban_keeps_a_service_off_a_node(name, facts, sentences):
+    assert told(service(), service() | location(name, facts)) == sentences
+
+
+def test_ban_that_goes_with_its_node_does_not_let_the_service_run_there():
+    node = {Thing("node", "n2"): {}}
+    before = service() | node | location("location-web-n2", BAN)
+    assert told(before, service() | node) == ["let web run on n2"]
+    assert told(before, service()) == []
+
+
+def test_service_whose_resources_stay_was_neither_removed_nor_added():
+    ungrouped = service()
+    group = ungrouped.pop(resource("web"))
+    assert told(service(), ungrouped) == []
+    assert told(service(), ungrouped | {resource("renamed"): group}) == []
+    assert told(service(), {}) == ["removed the service web"]
+
+
+@pytest.mark.parametrize("address", ["", "lrm://"])
+def test_address_that_became_secret_or_is_set_elsewhere_has_not_changed(address):
+    assert told(service(), service(ip=address)) == []
+
+
+def test_new_interface_is_not_hidden_behind_a_new_address():
+    assert told(service(nic="eth0"), service(ip="10.0.1.1", nic="eth1")) == [
+        "changed the address of web from 10.0.0.1 to 10.0.1.1 on eth1"
+    ]

@@ -143,6 +143,10 @@ class Comparison:
         """Say whether a setting differs."""
         return path in self.changed.get(thing, ())
 
+    def is_removed(self, thing: Thing) -> bool:
+        """Say whether a thing exists only before."""
+        return thing in self.before.things and thing not in self.after.things
+
     def whole(self, things: Iterable[Thing]) -> list[Setting]:
         """Return all settings of those of these things that were added or removed."""
         return [

@@ -38,9 +38,9 @@ def find_intents(before: Configured, after: Configured) -> Comparison:
             _tell_start_or_stop(found, old, new)
             _tell_temporary_stops(found, new)
             _tell_temporary_constraints(found, new, {*old.parts, *new.parts})
-        elif new and new.main not in before.things:
+        elif new and not old and new.main not in before.things:
             _tell_whole(found, "add", new)
-        elif old and old.main not in after.things:
+        elif old and not new and all(found.is_removed(resource(each)) for each in old.parts):
             _tell_whole(found, "remove", old)
     _tell_syncs(found)
     return found

@@ -21,6 +21,7 @@ from paceline.cib.options.service_meta import (
 )
 from paceline.history.intents.comparison import Comparison, ConfiguredService, Setting, resource
 from paceline.model.config_change import Intent
+from paceline.model.secrecy.secret_word import SECRET_WORD
 from paceline.model.service.services import NEEDS, WARM
 from paceline.model.stateless import STATELESS
 from paceline.model.values.booleans import is_true
@@ -38,8 +39,10 @@ _CHECK_SETTINGS = CheckMeta("URL", "interval", "timeout", "host name", "strictne
 
 def is_ban(thing: Thing, facts: Facts) -> bool:
     """Say whether this is the constraint that `--nodes` creates for another node."""
-    is_named = thing.name == f"location-{facts.get('rsc')}-{facts.get('node')}"
-    return is_named and facts.get("score") == "-INFINITY"
+    if facts.keys() - {"resource-discovery"} != {"rsc", "node", "score"}:
+        return False
+    is_named = thing.name == f"location-{facts['rsc']}-{facts['node']}"
+    return is_named and facts["score"] == "-INFINITY"
 
 
 def only_nodes(facts: Facts) -> set[str]:
@@ -118,8 +121,12 @@ class Update:
                 was, now = (
                     f"{x}/{n}".rstrip("/") for x, n in zip((was, now), lengths, strict=True)
                 )
-            if was != now:
+            if was != now and {"", SECRET_WORD}.isdisjoint((old[part], new[part])):
                 settings = [(resource(part), each) for each in _ADDRESS_PARAMETERS]
+                if self._found.is_changed(resource(part), "nic"):
+                    now += (
+                        f" on {self._found.after.value(resource(part), 'nic') or 'any interface'}"
+                    )
                 self._tell(
                     option, "change", f"the address of {self._name} from {was} to {now}", settings
                 )
@@ -170,7 +177,7 @@ class Update:
             )
             if is_added:
                 self._tell("nodes", "keep", f"{self._name} off {node}", settings)
-            else:
+            elif not self._found.is_removed(Thing("node", node)):
                 self._tell("nodes", "let", f"{self._name} run on {node}", settings)
 
     def _needs_orders(self) -> list[Setting]:
