@@ -3,8 +3,10 @@
 import pytest
 
 from paceline.cib.diff.compare import Thing
+from paceline.display.history import CHANGED, episode_words
 from paceline.history.intents import finder, updates
 from paceline.history.intents.comparison import Configured, resource
+from paceline.model.history import Episode, HistoryEvent
 
 BAN = {"rsc": "web", "node": "n2", "score": "-INFINITY"}
 
@@ -78,3 +80,12 @@ def test_new_interface_is_not_hidden_behind_a_new_address():
     assert told(service(nic="eth0"), service(ip="10.0.1.1", nic="eth1")) == [
         "changed the address of web from 10.0.0.1 to 10.0.1.1 on eth1"
     ]
+
+
+def test_incident_does_not_end_with_a_start_that_was_taken_back():
+    causes = tuple(
+        HistoryEvent(time_ms=1, kind="configured", text=f"ann {CHANGED}", intents=(each,))
+        for each in ("asked to stop web", "asked to start web", "asked to stop web")
+    )
+    episode = Episode(number=1, kind="configured", began_ms=1, causes=causes)
+    assert episode_words(episode)[0].endswith("asked to start web, asked to stop web")

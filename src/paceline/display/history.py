@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator, Sequence
+from itertools import groupby
 from typing import NamedTuple
 
 from msgspec import to_builtins
@@ -79,7 +80,8 @@ def episode_words(episode: Episode) -> tuple[str, str]:
 
 def _with_changes(text: str, events: Sequence[HistoryEvent]) -> str:
     """Return what the user did in these events, and then the changes that this does not explain."""
-    intents = first_few([*dict.fromkeys(x for each in events for x in each.intents)], ", ")
+    told = groupby(x for each in events for x in each.intents)
+    intents = first_few([intent for intent, _ in told], ", ")
     others = first_few([x for each in events for x in other_changes(each)], ", ")
     if not intents:
         return f"{text}: {others}" if others else text
