@@ -48,7 +48,7 @@ def main(words: Sequence[str]) -> int:
     given = parser.parse_args(words)
     status = 1
     try:
-        _play(given.name, (given.part,) if given.part else (PCS, README))
+        _play(given.name, choose_parts(given.part))
         status = 0
     except StepFailedError as failure:
         print(failure.report, file=sys.stderr)
@@ -65,8 +65,6 @@ def main(words: Sequence[str]) -> int:
 
 def _play(name: str, parts: Sequence[str]) -> None:
     """Raises StepFailedError, LabError."""
-    if README in parts:
-        _check_programs()
     began = time.monotonic()
     stage = Stage(run_in_node=NodeShell(Lab(name)).run)
     for part in parts:
@@ -92,16 +90,21 @@ def _play(name: str, parts: Sequence[str]) -> None:
     stage.say(f"{stage.steps_done} steps passed in {time.monotonic() - began:.0f} s.")
 
 
-def _check_programs() -> None:
-    """Refuse now what would fail only after the first part."""
+def choose_parts(asked: str | None) -> tuple[str, ...]:
+    """Return the part that was asked for, or else all that can be played here. Raises LabError."""
     path = f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin"
-    if missing := [each for each in readme.PROGRAMS if not shutil.which(each, path=path)]:
-        raise LabError(
-            f"missing programs for the nodes' BMCs: {', '.join(missing)}\n"
-            "Install them with: sudo apt-get install --no-install-recommends openipmi ipmitool "
-            "fence-agents-ipmilan\n(on Debian 12 and Ubuntu, the last one is fence-agents)\n"
-            f"To see only the part that needs no BMC, add: --part {PCS}"
-        )
+    missing = [each for each in readme.PROGRAMS if not shutil.which(each, path=path)]
+    if asked == PCS or not missing:
+        return (asked,) if asked else (PCS, README)
+    problem = (
+        f"the README's part needs these programs for the nodes' BMCs: {', '.join(missing)}\n"
+        "On Debian, install them with: sudo apt-get install --no-install-recommends openipmi "
+        "ipmitool fence-agents-ipmilan\n(on Debian 12 and Ubuntu, the last one is fence-agents)"
+    )
+    if asked:
+        raise LabError(problem)
+    print(f"Warning: {problem}\nPlaying only the steps with pcs.", file=sys.stderr, flush=True)
+    return (PCS,)
 
 
 def make_scene(lab: Lab, stage: Stage | None = None) -> Scene:
