@@ -6,6 +6,7 @@ import pytest
 from tests.commands.service.hosts_with_postgresql import run_program
 from tests.commands.service.test_postgresql import ADD, Cluster
 
+from paceline.model.errors import refusal
 from paceline.ports.host_calls import HostChanged, PathKind, PathState, RunProgram
 
 SERVER, HOME = "/usr/lib/postgresql/15/bin/postgres", "/var/lib/postgresql"
@@ -71,17 +72,12 @@ def test_directory_that_was_moved_into_place_needs_only_restorecon(cluster: Clus
     assert commands_in(cluster.refused(ADD)) == [f"restorecon -R {HOME}/15"]
 
 
-def test_port_needs_its_label_and_semanage_its_package(cluster: Cluster) -> None:
+def test_port_needs_its_label(cluster: Cluster) -> None:
     confine(cluster, "node3", {})
     for port, action in ((5433, "-a"), (10005, "-a"), (8080, "-m")):
         command = f"semanage port {action} -t postgresql_port_t -p tcp {port}"
         assert commands_in(cluster.refused(f"{ADD} --port {port}")) == [command]
     assert "SELinux" not in cluster.run(f"{ADD} --port 6001 --dry-run")
-    cluster.systems["node3"].family = "redhat"
-    cluster.systems["node3"].programs.remove("semanage")
-    first = commands_in(cluster.refused(f"{ADD} --port 5433"))[0]
-    assert first == "dnf install policycoreutils-python-utils"
-    assert "SELinux" not in cluster.run(f"{ADD} --dry-run")
 
 
 def test_permissive_mode_warns_and_an_unconfined_server_is_not_checked(cluster: Cluster) -> None:
@@ -98,7 +94,44 @@ def test_node_that_gets_the_database_later_is_checked_too(cluster: Cluster) -> N
     assert "SELinux on node3" in cluster.refused(
         "paceline service update pg --nodes node1,node2,node3"
     )
-    # As after its machine was replaced.
+    update = "paceline service update pg --nodes node1,node2,node3 --dry-run --force"
+    assert "Warning: SELinux on node3" in cluster.run(update)
+
+
+def test_service_can_be_added_where_a_local_policy_allows_other_labels(cluster: Cluster) -> None:
+    confine(cluster, "node2", {})
+    assert "add --own-selinux-policy" in cluster.refused(f"{ADD} --port 5433")
+    assert "Warning: SELinux on node2" in cluster.run(f"{ADD} --port 5433 --own-selinux-policy")
+
+
+def test_port_whose_label_is_unknown_is_not_refused(cluster: Cluster) -> None:
+    confine(cluster, "node3", {})
+    cluster.systems["node3"].family = "redhat"
+    cluster.systems["node3"].programs.remove("semanage")
+    said = cluster.run(f"{ADD} --port 5433 --dry-run")
+    assert "Warning: SELinux on node3 may stop PostgreSQL" in said
+    assert commands_in(said)[0] == "dnf install policycoreutils-python-utils"
+    assert "SELinux" not in cluster.run(f"{ADD} --dry-run")
+
+
+def test_label_of_an_existing_standby_is_only_a_hint(cluster: Cluster) -> None:
+    cluster.run(f"{ADD} --port 5433")
     cluster.run("paceline node standby node2 --wait")
     confine(cluster, "node2", {})
-    assert "semanage port -a" in cluster.run("paceline service verify pg", 1)
+    said = cluster.run("paceline service verify pg")
+    assert "node2: ready\n    hint: SELinux on node2" in said
+    assert "semanage port -a" in said
+
+
+def test_label_that_cannot_be_read_does_not_end_an_examination(cluster: Cluster) -> None:
+    cluster.run(ADD)
+    cluster.run("paceline node standby node2 --wait")
+    confine(cluster, "node2", {})
+
+    def run(program: RunProgram) -> HostChanged:
+        if program.argv[0] == "stat":
+            raise refusal("too-large", "no answer")
+        return run_program(program)
+
+    cluster.systems["node2"].run = run
+    assert "node2: ready" in cluster.run("paceline service verify pg")

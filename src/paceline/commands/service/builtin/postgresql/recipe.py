@@ -2,6 +2,7 @@
 
 import ipaddress
 import secrets
+from contextlib import suppress
 
 from paceline.commands.peers.files import send_files
 from paceline.commands.peers.members import read_cluster_conf
@@ -14,7 +15,11 @@ from paceline.commands.service.builtin.postgresql.replication import (
     read_replication,
     wait_for_standbys,
 )
-from paceline.commands.service.builtin.postgresql.selinux import check_selinux
+from paceline.commands.service.builtin.postgresql.selinux import (
+    OWN_POLICY,
+    WRONG_LABEL,
+    check_selinux,
+)
 from paceline.commands.service.builtin.postgresql.survey import Survey, survey
 from paceline.commands.service.builtin.postgresql.timeouts import (
     TIMEOUT_OPTIONS,
@@ -55,6 +60,7 @@ from paceline.commands.service.recipe import (
 )
 from paceline.display.databases import parse_size, size_text
 from paceline.model.corosync.corosync_conf import read_nodes
+from paceline.model.errors import InvalidRequestError
 from paceline.model.postgresql.attributes import AGENT, FIRST_START, REPLACE_DATA
 from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT, MODE_VALUES, Mode, parse_hosts
 from paceline.model.postgresql.own_settings import find_conflict
@@ -106,7 +112,8 @@ def plan(job: Job) -> Plan:
 def _examine(job: Job, found: Survey, node: str) -> None:
     database = read_replication(job).database
     if node != database.primary and not database.is_following(node):
-        check_selinux(job, found, (node,))
+        with suppress(InvalidRequestError):  # The lack of a hint must not hide the other results.
+            check_selinux(job, found, (node,))
     is_standby = database.is_observed and node in database.running and node != database.primary
     if is_standby and not (database.is_following(node) or database.is_connecting(node)):
         job.error(
@@ -439,6 +446,7 @@ RECIPE = Recipe(
             type=OptionType.FLAG,
             is_saved=False,
         ),
+        OWN_POLICY,
     ),
     plan=plan,
     changeable=(
@@ -451,6 +459,7 @@ RECIPE = Recipe(
     ),
     restart=restart,
     has_fixed_nodes=True,
+    hint_codes=(WRONG_LABEL,),
     details=lambda job, _service: describe(job.name, read_replication(job)),
     after_remove=after_remove,
 )
