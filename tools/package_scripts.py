@@ -20,6 +20,7 @@ from paceline.adapters.host.installation import (
     PROGRAM_FOLDER,
     SELINUX_MODULE,
     UNIT_FOLDER,
+    WATCHDOG_DRIVER,
 )
 from paceline.adapters.node_paths import PAUSE_WAIT_SECONDS_MAX, PAUSED_FILE, RUNTIME_DIR_DEFAULT
 
@@ -182,6 +183,7 @@ BEFORE_REMOVAL = f"""\
 {REMOVE_COMPILED}
 rm -f /opt/paceline/bin/python"""
 
+_DRIVER = Path(WATCHDOG_DRIVER).name
 # It also looks for links and diversions that the manifest does not list: the first release drops
 # them from it.
 UNDO = rf"""units=/{UNIT_FOLDER}
@@ -233,6 +235,11 @@ undo_for_older_release() {{
         set -- "$@" pacemaker.service paceline-remote.service pacemaker_remote.service
     elif [ -L $units/pacemaker.service ]; then
         set -- "$@" pacemaker.service
+    fi
+    # Without its watchdog's driver the node would not rejoin after a boot. The unit needs none of
+    # our programs, and the older release removes it with the rest of the manifest.
+    if ls /etc/systemd/system/*.wants/{_DRIVER.replace("@", "@*")} >/dev/null 2>&1; then
+        set -- "$@" {_DRIVER}
     fi
     undo "$@"
 }}"""
