@@ -42,6 +42,7 @@ def test_keys_that_open_a_machine_are_kept(tmp_path: Path, owner: str, tried: li
     hosts = WithSsh(tmp_path, {owner: SshResult(0)})
     said = hosts(f"{INIT} --ssh-user admin", 1, SUDO_USER="alice")
     assert "node2: reached with ssh as admin" in said
+    assert ("with the keys of alice" in said) == bool(owner)
     assert hosts.logins == [(each, "admin") for each in tried]
 
 

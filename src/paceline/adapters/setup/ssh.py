@@ -1,5 +1,6 @@
 """Run commands on another machine with the user's own ssh client."""
 
+import os
 import shlex
 import shutil
 from collections.abc import Mapping, Sequence
@@ -27,17 +28,21 @@ class SshClient:
     ) -> SshResult:
         """Run a command as root on a host, through `sudo` for another user.
 
-        With `local_user`, ssh runs as that user. It finds their home by their id, not by `HOME`.
+        With `local_user`, ssh runs as that user. It finds their home by their id, but the
+        programs that their configuration names, such as a `ProxyCommand`, go by `HOME`.
         """
         program = shutil.which("ssh", path=self._environment.get("PATH"))
         if program is None:
             return SshResult(RC_NOT_STARTED, err="ssh is not installed")
         remote = shlex.join(words if user == "root" else ("sudo", "-n", *words))
         argv: tuple[str, ...] = (program, *_OPTIONS, "-l", user, "--", host, remote)
+        environment = dict(self._environment)
         if local_user:
             if (ids := ids_of(local_user)) is None:
                 return SshResult(RC_NOT_STARTED, err=f"there is no user {local_user}")
             argv = words_as_user(argv, ids)
-        done = run_bounded(argv, self._environment, COMMAND_MS_MAX, stdin, waits=self._waits)
+            home = os.path.expanduser(f"~{local_user}")
+            environment |= {"HOME": home, "USER": local_user, "LOGNAME": local_user}
+        done = run_bounded(argv, environment, COMMAND_MS_MAX, stdin, waits=self._waits)
         out, err = (each.decode(errors="replace") for each in (done.out, done.err))
         return SshResult(done.rc, out, "timed out" if done.has_timed_out else err)

@@ -194,7 +194,8 @@ class Access:
             done = ssh.run(self._ssh_user, host, _FIND_PACELINE, b"", local_user)
         if done.status == 0:
             self._by_ssh[place.name] = local_user
-            self._request.progress(f"{place.name}: reached with ssh as {self._ssh_user}")
+            keys = f", with the keys of {local_user}" if local_user else ""
+            self._request.progress(f"{place.name}: reached with ssh as {self._ssh_user}{keys}")
             return True
         if done.status == _NOT_INSTALLED:
             install = install_advice(parse_os_release(done.out), (OWN_PACKAGE,))
