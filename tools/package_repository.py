@@ -24,7 +24,10 @@ import tempfile
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
+from itertools import groupby
 from pathlib import Path
+
+from paceline.adapters.storage.durable_files import sync_folder
 
 PUBLIC_KEY, PACKAGES, STAGING = "paceline.asc", "packages", ".paceline-staging"
 SIGNED_INDEXES = ("InRelease", "repomd.xml", "repomd.xml.asc")
@@ -249,6 +252,8 @@ def staging_in(folder: Path) -> Iterator[Path]:
         except BlockingIOError as error:
             raise RepositoryError(f"another command is changing {folder}. Wait for it.") from error
         stack.callback(lambda: is_new and not any(folder.iterdir()) and folder.rmdir())
+        if is_new:
+            sync_folder(folder.parent)
         staging = folder / STAGING
         shutil.rmtree(staging, ignore_errors=True)  # A command that was killed leaves it.
         staging.mkdir(mode=0o700)
@@ -295,29 +300,44 @@ def stage(kind: Kind, packages: Sequence[Path], folder: Path, new: Path, key: st
     return [each.name for each in added]
 
 
+def _turn(name: Path) -> tuple[bool, bool]:
+    """Sort the key first, because it marks the folder as ours, and the signed indexes last."""
+    return name.name != PUBLIC_KEY, name.name in SIGNED_INDEXES
+
+
+def _move(source: Path, target: Path, old: Path, undo: ExitStack) -> None:
+    """Rename a file, and tell `undo` how to go back. `old` is a copy of the target, if any."""
+    for parent in reversed(target.parents):
+        if not parent.exists():
+            parent.mkdir()
+            undo.callback(parent.rmdir)
+    os.replace(source, target)
+    if old.exists():
+        undo.callback(os.replace, old, target)
+    else:
+        undo.callback(target.unlink)
+
+
 def publish(new: Path, folder: Path, replaced: Path) -> None:
     """Move the files below `new` into `folder`. An error undoes that, with copies in `replaced`."""
     names = [path.relative_to(new) for path in new.rglob("*") if path.is_file()]
-    names.sort(key=lambda name: (name.name != PUBLIC_KEY, name.name in SIGNED_INDEXES, name))
+    names.sort(key=lambda name: (_turn(name), name))
+    copies = {name: replaced / str(number) for number, name in enumerate(names)}
     replaced.mkdir()
-    for number, name in enumerate(names):
+    for name in names:
         if (folder / name).exists():
-            shutil.copy2(folder / name, replaced / str(number))
+            shutil.copy2(folder / name, copies[name])
     for path in (*(new / name for name in names), *replaced.iterdir()):
         with path.open("rb") as file:
             os.fsync(file.fileno())
     with ExitStack() as undo:
-        for number, name in enumerate(names):
-            target, old = folder / name, replaced / str(number)
-            for parent in reversed(target.parents):
-                if not parent.exists():
-                    parent.mkdir()
-                    undo.callback(parent.rmdir)
-            os.replace(new / name, target)
-            if old.exists():
-                undo.callback(os.replace, old, target)
-            else:
-                undo.callback(target.unlink)
+        for _, turn in groupby(names, _turn):
+            changed = set()
+            for name in turn:
+                _move(new / name, folder / name, copies[name], undo)
+                changed.update(name.parents)
+            for parent in changed:
+                sync_folder(folder / parent)
         undo.pop_all()
 
 

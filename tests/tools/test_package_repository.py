@@ -19,6 +19,7 @@ from pathlib import Path
 
 import package_repository
 import pytest
+from tests.forgetful_disk import ForgetfulDisk
 from tests.repositories import KEY, OTHER_KEY, keyring, make_rpm, node_lines
 
 CHECKOUT = Path(__file__).resolve().parents[2]
@@ -233,10 +234,8 @@ def test_failure_while_publishing_is_undone(
     failing: str, folder: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     new = ("apt/InRelease", "apt/packages/b.deb", "dnf/packages/a.rpm", "dnf/repodata/repomd.xml")
-    for root, names in ((folder, new[:1]), (tmp_path / "new", new)):
-        for name in names:
-            (root / name).parent.mkdir(parents=True, exist_ok=True)
-            (root / name).write_text(root.name)
+    write_files(folder, new[0])
+    write_files(tmp_path / "new", *new)
     before, replace = contents(folder), os.replace
 
     def replace_or_fail(source: Path, target: Path) -> None:
@@ -250,6 +249,32 @@ def test_failure_while_publishing_is_undone(
     with pytest.raises(OSError, match="No space"):
         package_repository.publish(tmp_path / "new", folder, tmp_path / "replaced")
     assert contents(folder) == before
+
+
+def write_files(root: Path, *names: str) -> None:
+    for name in names:
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text(root.name)
+
+
+def test_release_survives_a_power_loss_and_its_index_reaches_the_disk_last(
+    folder: Path, tmp_path: Path, disk: ForgetfulDisk, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    names = ("paceline.asc", "apt/packages/b.deb", "apt/InRelease")
+    replace = os.replace
+
+    def replace_after_a_power_loss(source: Path, target: Path) -> None:
+        if source.name == "InRelease":
+            disk.lose_power(folder / "apt")
+            assert (folder / "apt/packages/b.deb").exists()
+        replace(source, target)
+
+    monkeypatch.setattr(os, "replace", replace_after_a_power_loss)
+    with package_repository.staging_in(folder) as staging:
+        write_files(staging / "new", *names)
+        package_repository.publish(staging / "new", folder, staging / "replaced")
+    disk.lose_power(tmp_path)
+    assert [(folder / name).read_text() for name in names] == ["new"] * 3
 
 
 @pytest.mark.parametrize(
