@@ -306,16 +306,25 @@ def _turn(name: Path) -> tuple[bool, bool]:
 
 
 def _move(source: Path, target: Path, old: Path, undo: ExitStack) -> None:
-    """Rename a file, and tell `undo` how to go back. `old` is a copy of the target, if any."""
+    """Rename a file. `old` is a copy of the target, if there is one.
+
+    `undo` learns of each step beforehand: Ctrl-C takes effect just after a system call.
+    """
     for parent in reversed(target.parents):
         if not parent.exists():
+            undo.callback(lambda made: made.exists() and made.rmdir(), parent)
             parent.mkdir()
-            undo.callback(parent.rmdir)
+    undo.callback(_move_back, source, target, old)
     os.replace(source, target)
+
+
+def _move_back(source: Path, target: Path, old: Path) -> None:
+    if source.exists():  # It was not moved.
+        return
     if old.exists():
-        undo.callback(os.replace, old, target)
+        os.replace(old, target)
     else:
-        undo.callback(target.unlink)
+        target.unlink()
 
 
 def publish(new: Path, folder: Path, replaced: Path) -> None:

@@ -251,6 +251,26 @@ def test_failure_while_publishing_is_undone(
     assert contents(folder) == before
 
 
+@pytest.mark.parametrize("last", ["packages", "b.deb", "InRelease"])
+def test_ctrl_c_just_after_a_step_is_undone(
+    last: str, folder: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    write_files(folder, "apt/InRelease")
+    write_files(tmp_path / "new", "apt/InRelease", "apt/packages/b.deb")
+    before = contents(folder)
+
+    def interrupt(call: Callable[..., None], path: Path, *more: object) -> None:
+        call(path, *more)
+        if Path(path).name == last:
+            raise KeyboardInterrupt
+
+    for name in ("mkdir", "replace"):
+        monkeypatch.setattr(os, name, partial(interrupt, getattr(os, name)))
+    with pytest.raises(KeyboardInterrupt):
+        package_repository.publish(tmp_path / "new", folder, tmp_path / "replaced")
+    assert contents(folder) == before
+
+
 def write_files(root: Path, *names: str) -> None:
     for name in names:
         (root / name).parent.mkdir(parents=True, exist_ok=True)
