@@ -272,9 +272,23 @@ def build_packages(output: Path) -> list[Path]:
     return sorted(output.iterdir())
 
 
+def check_published(kind: Kind, pool: Path) -> None:
+    """Refuse a damaged package: the indexers would silently leave it out, or sign it as it is."""
+    for package in sorted(pool.glob("*")):
+        if KINDS.get(package.suffix) is kind:
+            try:
+                kind.identify(package)
+            except RepositoryError as error:
+                raise RepositoryError(
+                    f"{package} is damaged. {error}\n"
+                    "Restore it from a backup, or delete it. Then run the command again."
+                ) from error
+
+
 def stage(kind: Kind, packages: Sequence[Path], folder: Path, new: Path, key: str) -> list[str]:
     """Write the new packages of one kind, and indexes of all, below `new`. Return the new names."""
     pool, published = new / kind.folder / PACKAGES, folder / kind.folder / PACKAGES
+    check_published(kind, published)
     pool.mkdir(parents=True)
     links = [pool / each.name for each in published.glob("*")]
     for link in links:

@@ -214,6 +214,20 @@ def test_refused_command_changes_nothing(folder: Path, releases: Releases, tmp_p
 
 
 @with_real_tools
+@pytest.mark.parametrize("kind", ["apt", "dnf"])
+def test_damaged_earlier_release_is_named(kind: str, folder: Path, releases: Releases) -> None:
+    add(folder, releases["first"])
+    [package] = (folder / kind / "packages").iterdir()
+    package.write_bytes(package.read_bytes()[:-30])
+    before = contents(folder)
+    for release in ("first", "second"):
+        assert f"Error: {package} is damaged" in run(folder, *releases[release]).stderr
+    assert contents(folder) == before
+    package.unlink()
+    assert f"Added {package.name}" in add(folder, releases["first"])
+
+
+@with_real_tools
 def test_failure_leaves_no_new_folder_and_a_foreign_one_is_refused(
     folder: Path, releases: Releases
 ) -> None:
