@@ -29,6 +29,7 @@ from pathlib import Path
 
 from paceline.adapters.storage.durable_files import sync_folder
 
+CHECKOUT = Path(__file__).resolve().parents[1]
 PUBLIC_KEY, PACKAGES, STAGING = "paceline.asc", "packages", ".paceline-staging"
 SIGNED_INDEXES = ("InRelease", "repomd.xml", "repomd.xml.asc")
 """Nodes find all other files through these, so they are published last."""
@@ -220,6 +221,19 @@ def check_tools(packages: Sequence[Path]) -> None:
         )
 
 
+def check_outside_source(folder: Path) -> None:
+    """Refuse a folder that git would list as a change: each build would get a new version."""
+    if not ((CHECKOUT / ".git").exists() and shutil.which("git")):
+        return
+    asking = ("git", "-C", CHECKOUT, "check-ignore", "--quiet", folder.resolve() / PUBLIC_KEY)
+    # 0 is for an ignored path, and 128 for one outside the checkout.
+    if subprocess.run(asking, capture_output=True, check=False).returncode == 1:
+        raise RepositoryError(
+            f"{folder} is inside the checkout, so the packages would be marked as built from "
+            f"uncommitted changes. Choose a folder outside it, or in {CHECKOUT / 'dist'}."
+        )
+
+
 def check_folder(folder: Path, key: str) -> None:
     """Refuse a repository with another key, and folders of the same names that are not ours."""
     if (folder / PUBLIC_KEY).exists():
@@ -263,7 +277,7 @@ def staging_in(folder: Path) -> Iterator[Path]:
 
 def build_packages(output: Path) -> list[Path]:
     """Build both kinds of package from this checkout."""
-    maker = Path(__file__).with_name("make_package.py")
+    maker = CHECKOUT / "tools/make_package.py"
     for kind in ("deb", "rpm"):
         print(f"Building the .{kind} packages ...", file=sys.stderr)
         words = (sys.executable, maker, kind, "--quiet", "--output", output)
@@ -431,6 +445,8 @@ def main(words: list[str]) -> int:
     os.umask(0o022)  # The web server is another user.
     try:
         check_packages(packages)
+        if not packages:
+            check_outside_source(folder)
         check_tools(packages)
         key = find_signing_key(given.key)
         added = add_packages(folder, packages, key)

@@ -311,6 +311,20 @@ def test_release_survives_a_power_loss_and_its_index_reaches_the_disk_last(
     assert [(folder / name).read_text() for name in names] == ["new"] * 3
 
 
+def test_folder_that_would_make_the_checkout_dirty_is_refused(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    checkout = tmp_path / "checkout"
+    subprocess.run(["git", "init", "--quiet", checkout], check=True)
+    (checkout / ".gitignore").write_text("dist/\n")
+    monkeypatch.setattr(package_repository, "CHECKOUT", checkout)
+    monkeypatch.setattr(os, "umask", lambda _: 0)
+    assert package_repository.main([f"{checkout}/repo", f"--key={KEY}", f"--url={URL}"]) == 1
+    assert "repo is inside the checkout" in capsys.readouterr().err
+    for allowed in (checkout / "dist/repo", tmp_path / "repo"):
+        package_repository.check_outside_source(allowed)
+
+
 @pytest.mark.parametrize(
     ("package", "url", "reason"),
     [
