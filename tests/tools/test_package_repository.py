@@ -4,6 +4,7 @@ They run in a sandbox with its own /etc, /var and /opt, in which the rest is rea
 `tests/lab/test_repository.py` does the same with the real packages.
 """
 
+import dataclasses
 import fcntl
 import itertools
 import os
@@ -19,6 +20,7 @@ from pathlib import Path
 
 import package_repository
 import pytest
+from package_repository import KINDS, RepositoryError
 from tests.forgetful_disk import ForgetfulDisk
 from tests.repositories import KEY, OTHER_KEY, keyring, make_rpm, node_lines
 
@@ -39,8 +41,7 @@ def keys() -> Iterator[None]:
         yield
 
 
-def make_release(folder: Path, version: str, text: str) -> list[Path]:
-    """Return a .deb and an .rpm, each with this text in /opt/release."""
+def make_deb(folder: Path, version: str, text: str) -> Path:
     for name in ("DEBIAN", "opt"):
         (folder / "tree" / name).mkdir(parents=True)
         (folder / "tree" / name).chmod(0o755)
@@ -50,6 +51,12 @@ def make_release(folder: Path, version: str, text: str) -> list[Path]:
     )
     deb = folder / "-any name.deb"
     subprocess.run(["dpkg-deb", "--root-owner-group", "-b", folder / "tree", deb], check=True)
+    return deb
+
+
+def make_release(folder: Path, version: str, text: str) -> list[Path]:
+    """Return a .deb and an .rpm, each with this text in /opt/release."""
+    deb = make_deb(folder, version, text)
     files = f"%install\necho {text} | install -D /dev/stdin %{{buildroot}}/opt/release\n"
     return [deb, make_rpm(folder, "paceline", version, body=f"{files}%files\n/opt/release")]
 
@@ -298,6 +305,7 @@ def test_release_survives_a_power_loss_and_its_index_reaches_the_disk_last(
     replace = os.replace
 
     def replace_after_a_power_loss(source: Path, target: Path) -> None:
+        assert (folder / names[0]).exists() or source.name == names[0], "the key marks the folder"
         if source.name == "InRelease":
             disk.lose_power(folder / "apt")
             assert (folder / "apt/packages/b.deb").exists()
@@ -309,6 +317,49 @@ def test_release_survives_a_power_loss_and_its_index_reaches_the_disk_last(
         package_repository.publish(staging / "new", folder, staging / "replaced")
     disk.lose_power(tmp_path)
     assert [(folder / name).read_text() for name in names] == ["new"] * 3
+
+
+def test_stage_indexes_old_and_new_packages_and_replaces_none(
+    folder: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """With dpkg-deb alone, which CI has."""
+    indexed: list[str] = []
+    kind = dataclasses.replace(
+        KINDS[".deb"], index=lambda new, *_: indexed.extend(sorted(os.listdir(new / "packages")))
+    )
+    monkeypatch.setitem(KINDS, ".deb", kind)
+    first, changed, second = (
+        make_deb(tmp_path / text, version, text) for text, version in ("a1", "b1", "c2")
+    )
+    (folder / "apt/packages").mkdir(parents=True)
+    published = Path(shutil.copy(first, folder / "apt/packages/paceline_1_all.deb"))
+    added = package_repository.stage(kind, [first, second], folder, tmp_path / "new", "")
+    assert added == os.listdir(tmp_path / "new/apt/packages") == ["paceline_2_all.deb"]
+    assert indexed == [published.name, *added]
+    with pytest.raises(RepositoryError, match="with other contents"):
+        package_repository.stage(kind, [changed], folder, tmp_path / "changed", "")
+    os.truncate(published, published.stat().st_size - 30)
+    with pytest.raises(RepositoryError, match=r"1_all\.deb is damaged"):
+        package_repository.stage(kind, [second], folder, tmp_path / "damaged", "")
+
+
+def test_folder_of_another_command_program_or_key_is_refused(
+    folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with package_repository.staging_in(folder) as staging:
+        with pytest.raises(RepositoryError, match="another command"):
+            package_repository.add_packages(folder, [], "OURS")
+        assert staging.exists()
+    assert not folder.exists()
+    write_files(folder, "dnf/theirs")
+    with pytest.raises(RepositoryError, match="did not make it"):
+        package_repository.check_folder(folder, "OURS")
+    write_files(folder, "paceline.asc")
+    listing = "pub:-:2048:1:A:1:::-:::scSC:\nfpr:::::::::THEIRS:\n"
+    monkeypatch.setattr(package_repository, "run", lambda *_: listing)
+    package_repository.check_folder(folder, "THEIRS")
+    with pytest.raises(RepositoryError, match="would refuse OURS"):
+        package_repository.check_folder(folder, "OURS")
 
 
 def test_folder_that_would_make_the_checkout_dirty_is_refused(
