@@ -85,3 +85,12 @@ def test_remote_node_that_was_disabled_can_be_changed_after_all_members_have_reb
         unplug(cluster, "node1", "node2", "node3")
         plug_in(cluster, "node1", "node2", "node3")
         assert cluster.run(READDRESS).status == 0
+
+
+def test_remote_node_that_was_disabled_in_maintenance_may_still_run_resources():
+    with calm_cluster(nodes=3, is_empty=True, remotes=1) as cluster:
+        cluster.change(*CREATE, "pcs property set maintenance-mode=true")
+        cluster.do("pcs resource disable remote1")
+        unplug(cluster, "node1", "node2", "node3")
+        plug_in(cluster, "node1", "node2", "node3")
+        assert "remote1 has not been reached" in cluster.run(READDRESS).err

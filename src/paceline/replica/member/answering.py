@@ -32,7 +32,7 @@ from paceline.replica.member.pending_requests import (
     wants_durable,
 )
 from paceline.replica.member.remote_addresses import (
-    enabled_addresses,
+    configured_addresses,
     why_address_must_wait,
     why_probe_must_come_first,
 )
@@ -214,7 +214,7 @@ class Answering:
     def view_established(self, happening: ViewEstablished) -> None:
         """Requests can be sent, and what was applied may be safe."""
         if self._inherited is None and happening.view.is_quorate:
-            self._inherited = enabled_addresses(self._log.state)
+            self._inherited = configured_addresses(self._log.state)
         self._answer_all()
         self._outlet.want(Turn.REQUESTS)
 

@@ -66,9 +66,9 @@ def why_address_must_wait(view: View, running: bytes, submitted: bytes) -> str:
     )
 
 
-def enabled_addresses(state: State) -> dict[str, str]:
-    """Return the addresses of the remote nodes whose connections are not disabled."""
-    return _read_addresses(state.configuration.value, with_disabled=False)
+def configured_addresses(state: State) -> dict[str, str]:
+    """Return all remote nodes' addresses. One that was disabled in maintenance has not stopped."""
+    return _read_addresses(state.configuration.value)
 
 
 def why_probe_must_come_first(state: State, inherited: Mapping[str, str], submitted: bytes) -> str:
@@ -95,7 +95,7 @@ def why_probe_must_come_first(state: State, inherited: Mapping[str, str], submit
     )
 
 
-def _read_addresses(document: bytes, *, with_disabled: bool = True) -> dict[str, str]:
+def _read_addresses(document: bytes) -> dict[str, str]:
     if b"remote" not in document:  # Most clusters have none, and need no parsing.
         return {}
     try:
@@ -104,9 +104,6 @@ def _read_addresses(document: bytes, *, with_disabled: bool = True) -> dict[str,
         return {}
     addresses = {}
     for connection in root.iterfind(".//primitive[@provider='pacemaker'][@type='remote']"):
-        roles = connection.iterfind("meta_attributes/nvpair[@name='target-role']")
-        if not with_disabled and any(x.get("value", "").lower() == "stopped" for x in roles):
-            continue
         name = connection.get("id", "")
         pairs = connection.iterfind("instance_attributes/nvpair")
         values = {pair.get("name", ""): pair.get("value", "") for pair in pairs}
