@@ -128,6 +128,7 @@ def test_failure_is_connected_to_the_change_of_its_resource() -> None:
         ((DEFAULTS,), timed_out(1.1)),
         (("resource op defaults update timeout=90s",), timed_out(1.1, "promote")),
         ((DEFAULTS,), failure(1.1, "promote")),
+        (("stonith update power pcmk_delay_base=n1:3s --force",), failure(1.1, resource="power")),
     ],
 )
 def test_unrelated_change_is_not_blamed(lines: tuple[str, ...], failed: FailedOperation) -> None:

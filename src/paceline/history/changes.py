@@ -30,8 +30,8 @@ BEFORE_MONITOR_MS_MAX = 120_000
 """A resource that has run well for longer than this was not broken by the change."""
 _DEFAULT_TIMEOUT = "20s"
 _WRITTEN = "%a %b %d %H:%M:%S %Y"
-_HARMLESS = ("meta ", "utilization ", "description", "members")
-"""Settings that decide where a resource runs, but cannot make its agent fail."""
+_HARMLESS = ("meta ", "utilization ", "description", "members", "pcmk_delay_")
+"""Settings that decide where or when an agent runs, but cannot make it fail."""
 
 
 class ParsedVersion:
