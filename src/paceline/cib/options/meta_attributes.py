@@ -93,7 +93,8 @@ CLONE_OPTIONS = (
     known(
         "globally-unique",
         "false",
-        "Each instance is distinct, and the agent receives its instance number.",
+        "Each instance is distinct, and the agent receives its instance number. The default is"
+        " true if clone-node-max is above 1.",
     ),
     known("interleave", "false", "Wait only for the other clone's instance on the same node."),
     known("master-max", "1", "Former name of promoted-max."),
