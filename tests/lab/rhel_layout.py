@@ -119,9 +119,7 @@ _FILES = {
     "/root/stand-ins/usr/sbin/crm_mon": "echo stand-in\n",
     "/root/stand-ins/usr/lib/systemd/system/httpd.service": _HTTPD_UNIT,
     "/root/stand-ins/usr/lib/tmpfiles.d/httpd.conf": "d /run/httpd 710 root apache\n",
-    "/root/stand-ins/etc/httpd/conf/httpd.conf": httpd_conf(
-        server_name="localhost", user="apache", group="apache"
-    ),
+    "/root/stand-ins/etc/httpd/conf/httpd.conf": httpd_conf(user="apache", group="apache"),
 }
 _DISGUISE = """\
 set -e

@@ -30,7 +30,6 @@ def make_cluster(lab: CheckedLab, reader: Reader) -> None:
         printed = reader.follow(section("first-cluster", "3. Create the cluster"))
     assert "worker2: fencing works" in printed
     reader.follow(section("first-cluster", "4. Add the web service"))
-    run(lab.node("worker1"), "paceline service files exclude web /etc/httpd/conf/httpd.conf")
     wait_for(lab, "worker1", "paceline service list", "passing")
     printed = reader.follow(section("first-cluster", "5. Check that it works"))
     assert "Version 1" in printed and "web can fail over to worker" in printed

@@ -19,7 +19,7 @@ mkdir -p /var/www/html /etc/httpd/conf /run/httpd /var/log/httpd /var/log/nginx 
 echo "<html>served by $(hostname)</html>" >/var/www/html/index.html
 ln -sfn /usr/lib/apache2/modules /etc/httpd/modules
 cat >/etc/httpd/conf/httpd.conf <<'END'
-{httpd_conf(server_name="localhost", user="www-data", group="www-data")}
+{httpd_conf(user="www-data", group="www-data")}
 END
 cat >/etc/systemd/system/pages.service <<END
 [Service]

@@ -138,7 +138,7 @@ def make_disk(root: Path, template: Path, spec: LabSpec, member: str) -> None:
 
 
 def _files(spec: LabSpec, member: str, known: Accounts) -> list[tuple[str, str, int]]:
-    conf = webserver.httpd_conf(server_name=member, user=known.web_user, group=known.web_group)
+    conf = webserver.httpd_conf(user=known.web_user, group=known.web_group)
     stacks = [
         (f"etc/pam.d/common-{kind}", line, 0o644) for kind, line in sorted(_PAM_STACKS.items())
     ]

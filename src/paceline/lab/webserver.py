@@ -34,7 +34,7 @@ MODULE_FOLDERS = (
 )
 
 
-def httpd_conf(*, server_name: str, user: str, group: str) -> str:
+def httpd_conf(*, user: str, group: str) -> str:
     """Return /etc/httpd/conf/httpd.conf; /etc/httpd/modules is a link to the modules."""
     loads = "".join(
         f"<IfModule !{name}_module>\n"
@@ -46,7 +46,7 @@ def httpd_conf(*, server_name: str, user: str, group: str) -> str:
     )
     return f"""# The web server of a lab's node.
 ServerRoot "/etc/httpd"
-ServerName {server_name}
+ServerName localhost
 Listen 80
 PidFile /run/httpd/httpd.pid
 User {user}

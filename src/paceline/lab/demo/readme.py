@@ -52,10 +52,10 @@ def play_service(scene: Scene) -> None:
     stage.say(
         """
         The warning is there because the lab has no gateway. Paceline also warns if the site's
-        files differ between the nodes. Two of them name their node on purpose, so we exclude them.
+        files differ between the nodes. The page names its node on purpose, so we exclude it.
         """
     )
-    stage.shell(ACTIVE, f"paceline service files exclude web /etc/httpd/conf/httpd.conf {_PAGE}")
+    stage.shell(ACTIVE, f"paceline service files exclude web {_PAGE}")
     _wait_for_successor(scene, ACTIVE)
     stage.shell(ACTIVE, "paceline service list", expect=(r"^web\s+web\s+running",))
 
