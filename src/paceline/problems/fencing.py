@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from paceline.cib.features.fence_tests import under_test
 from paceline.cib.fencing.ability import Obstacle, device_faults, find_unfenceable
 from paceline.cib.fencing.devices import FenceDevice, levels_for, read_devices, usable_by
 from paceline.cib.parse.option_names import FENCE_TESTS
@@ -294,8 +295,9 @@ def _watchdog_and_timers(known: Known) -> Iterator[Problem]:
 def _tests(known: Known) -> Iterator[Problem]:
     """Without a schedule an untested node is only a hint, which `pcs status` gives to people."""
     fenced = last_fenced_of(known.view, known.fenced_ms)
+    running = under_test(known.snapshot.configuration, known.now_ms)
     for each in fenced:
-        if each.problem:
+        if each.problem and each.node not in running:
             yield Problem(
                 code="fence-test-failed",
                 severity=Severity.WARNING,

@@ -9,14 +9,17 @@ from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta, tzinfo
 from typing import NamedTuple
 
-from paceline.cib.dates import date_of_seconds, parse_date_ms
+from paceline.cib.dates import date_of_seconds
 from paceline.cib.edit.rule_parsing import DateCompare
 from paceline.cib.edit.rules import add_rule
 from paceline.cib.nvsets import add_pair, add_set, set_plain_attributes
 from paceline.cib.options.node_attributes import FENCE_TEST_PROBLEM
 from paceline.cib.parse.option_names import FENCE_TESTS
-from paceline.cib.parse.options import option_sets_of, own_value
+from paceline.cib.parse.options import option_sets_of, own_value, values_in_force
+from paceline.cib.rule_evaluation import Moment
 from paceline.cib.tree import Element, nodes, remove
+from paceline.model.configuration import Configuration
+from paceline.model.status import ClusterStatus
 from paceline.model.temporary_change import Owner, Purpose, TemporaryChange
 from paceline.model.values.durations import parse_duration_ms
 
@@ -106,7 +109,7 @@ def mark(
     The standby ends with its `owner`. The timeout is for nodes of an older release.
     """
     for node in (each for each in nodes(root) if each.get("uname") == name):
-        standby = _standby_id(node)
+        standby = _standby_id(node.get("id", ""))
         for old in [one for one in node if one.get("id") == standby]:
             remove(old)
         set_plain_attributes(root, node, {PROBLEM_ATTRIBUTE: problem})
@@ -120,17 +123,23 @@ def mark(
                 nvset[-1].set("id", TemporaryChange(Purpose.TEST, name, owner).id)
 
 
-def under_test(root: Element, now_ms: int) -> tuple[str, ...]:
+def under_test(configuration: Configuration, now_ms: int) -> tuple[str, ...]:
     """Return the nodes that a test keeps on standby."""
     return tuple(
-        node.get("uname", "")
-        for node in nodes(root)
-        for nvset in node
-        if nvset.get("id") == _standby_id(node)
-        for end in nvset.iterfind("rule/date_expression[@end]")
-        if parse_date_ms(end.get("end", "")) > now_ms
+        node.name
+        for node in configuration.nodes
+        for nvset in node.attributes
+        if nvset.id == _standby_id(node.id) and values_in_force((nvset,), Moment(now_ms))
     )
 
 
-def _standby_id(node: Element) -> str:
-    return f"nodes-{node.get('id')}-fence-test"
+def is_fenced_by_test(status: ClusterStatus, name: str) -> bool:
+    """Say whether a test is fencing the node, or has fenced it and it has not rejoined yet."""
+    last = next((each for each in reversed(status.fencing) if each.target == name), None)
+    if last is None or last.client != TEST_CLIENT:
+        return False
+    return last.state == "pending" or any(x.name == name and x.is_fenced for x in status.nodes)
+
+
+def _standby_id(node_id: str) -> str:
+    return f"nodes-{node_id}-fence-test"

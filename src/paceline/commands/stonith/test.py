@@ -123,12 +123,12 @@ def _begin(
 ) -> bool:
     """Check, and put the node on standby if nothing has changed since; say whether it is."""
     name, now_ms, root = node.name, ports.now_ms(), parse_cib(read.document)
-    for other in under_test(root, now_ms):
+    now = cluster_of(read, now_ms)
+    for other in under_test(now.configuration, now_ms):
         advice = f"  if that test was interrupted:  pcs stonith test {quote(other)} --cancel"
         raise refusal("test-under-way", f"a fencing test of {other} is in progress", advice=advice)
     until_ms, owner = now_ms + 2 * wait_ms + FENCE_MS_MAX, find_owner(ports.daemon, ports.cib)
     mark(root, name, problem=NOT_OVER, standby_until_ms=until_ms, owner=owner)
-    now = cluster_of(read, now_ms)
     emptied = with_configuration(now, root)
     found = [*objections_to_fencing(now, node), *objections_before(now, emptied, node)]
     if node.is_online and node.kind == "member":
@@ -185,9 +185,9 @@ def _empty(
     if not wait_until_idle(request, ports, wait_ms).is_ok:
         return f"it was not fenced: the cluster was still busy after {length_text(wait_ms)}"
     read, now_ms = ports.cib.read(), ports.now_ms()
-    if node.name not in under_test(parse_cib(read.document), now_ms):
-        raise refusal("test-canceled", f"the test was canceled; {node.name} was not fenced")
     now = cluster_of(read, now_ms)
+    if node.name not in under_test(now.configuration, now_ms):
+        raise refusal("test-canceled", f"the test was canceled; {node.name} was not fenced")
     found = objections_when_empty(now, node.name, serving_in(before))
     found += objections_to_fencing(now, node)
     found += _to_quorum(ports, node)

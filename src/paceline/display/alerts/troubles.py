@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from msgspec import Struct
 
+from paceline.cib.features.fence_tests import TEST_CLIENT, is_fenced_by_test
 from paceline.display.problems import advice_text, problem_line
 from paceline.display.status.history import task_text
 from paceline.display.status.view import StatusView, primitives
@@ -84,7 +85,7 @@ def troubles_of(
         is_leaving=here is not None and here.is_shutting_down,
         is_busy=any(each.severity is Severity.BUSY for each in flattened(problems)),
         broken=broken,
-        mishaps=dict(_mishaps(view)),
+        mishaps=dict(_mishaps(view, status)),
         remarks=tuple(map(_text, warnings_of(listed))),
         problems=tuple(problems),
         downtimes=tuple(_downtimes(view, episodes[-RECENT_EPISODES:])),
@@ -122,12 +123,13 @@ def _downtimes(view: StatusView, episodes: Sequence[Episode]) -> Iterator[Downti
             yield Downtime(service=service, began_ms=outage.began_ms, ended_ms=outage.ended_ms)
 
 
-def _mishaps(view: StatusView) -> Iterator[tuple[str, str]]:
+def _mishaps(view: StatusView, status: ClusterStatus) -> Iterator[tuple[str, str]]:
     """A key is what happened, the node or resource, and what tells it from other such events."""
     for node in view.lost:
-        yield f"lost {node}", f"{node} was lost."
+        if not is_fenced_by_test(status, node):
+            yield f"lost {node}", f"{node} was lost."
     for one in view.fencing:
-        if one.state == "done" and one.action != "on":
+        if one.state == "done" and one.action != "on" and one.client != TEST_CLIENT:
             yield f"fenced {one.target} {one.completed_ms}", f"{one.target} was fenced."
     for each in view.failures:
         if not each.is_ignored:

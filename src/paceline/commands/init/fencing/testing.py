@@ -38,9 +38,10 @@ def offer_test(site: Site, nodes: Sequence[str], unconfirmed: Sequence[str]) -> 
     question = f"Test fencing now? This reboots {', '.join(others)}."
     if not ask_yes_no(request, "test-fencing", question, default=False):
         return
-    interrupted = () if steps.is_dry_run else under_test(read_cib(site.ports), site.ports.now_ms())
-    for node in interrupted:
-        steps.run("stonith", "test", node, "--cancel")
+    if not steps.is_dry_run:
+        configuration = read_configuration(site.ports.cib.read().document)
+        for interrupted in under_test(configuration, site.ports.now_ms()):
+            steps.run("stonith", "test", interrupted, "--cancel")
     for node in others:
         if not steps.is_dry_run:  # The test refuses a cluster that is busy.
             steps.read("status", "wait", "5min")

@@ -1,0 +1,51 @@
+"""A fencing test is planned work: it sends no alert, unless it fails."""
+
+import shlex
+
+import msgspec
+import pytest
+from calm_cluster import CalmCluster, calm_cluster
+
+from paceline.display.alerts.alarm import Alarm
+from paceline.display.alerts.redundancy import RedundancyAlarm
+from paceline.display.alerts.troubles import Troubles
+from paceline.sim.admins.drawing import Line
+
+TEST = "pcs stonith test node2 --yes"
+
+
+def alerts_during(cluster: CalmCluster, line: str, seconds: int) -> str:
+    """Start a command, and return the titles of the alerts that one look a second leads to."""
+    clock, sent = cluster.world.clock, []
+    alarm, redundancy = Alarm(clock.now_ms), RedundancyAlarm(clock.now_ms)
+    for second in range(seconds):
+        printed = cluster.do("pcs monitoring troubles --output-format=json")
+        look = msgspec.json.decode(printed, type=Troubles)
+        sent.append(alarm.handle(look, quiet_ms=0, now_ms=clock.now_ms))
+        sent += redundancy.handle(look, quiet_ms=0, now_ms=clock.now_ms)
+        if not second:
+            typed = Line(argv=tuple(shlex.split(line)))
+            cluster.world.operators.type(typed, cluster.machine("node1"))
+        cluster.wait(1)
+    return "\n".join(each.title for each in sent if each)
+
+
+def test_passed_test_sends_no_alert_but_fencing_by_hand_does():
+    with calm_cluster(is_empty=True, nodes=2) as cluster:
+        assert alerts_during(cluster, TEST, 15) == ""
+        assert cluster.fenced() == ["node2"]
+        assert "node2 must be fenced" in alerts_during(cluster, "pcs stonith fence node2", 3)
+
+
+def test_crash_after_a_passed_test_is_reported():
+    with calm_cluster(is_empty=True, nodes=2) as cluster:
+        cluster.do(TEST, "pcs property set stonith-enabled=false --force")
+        cluster.unplug("node2")
+        assert "PROBLEM: node2 stopped responding" in alerts_during(cluster, "pcs status", 8)
+
+
+@pytest.mark.long
+def test_failed_test_is_reported():
+    with calm_cluster(is_empty=True, nodes=2) as cluster:
+        cluster.world.devices.unplugged.add("node2")
+        assert "PROBLEM: node2 cannot be fenced" in alerts_during(cluster, f"{TEST} --force", 70)
