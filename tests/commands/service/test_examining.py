@@ -57,6 +57,17 @@ def test_port_of_a_standby_is_tried_from_the_other_node(cluster):
     assert "whether clients can is unknown" in cluster.run(VERIFY)
 
 
+def test_server_that_has_stopped_for_standby_mode_is_not_taken_for_a_firewall(cluster):
+    cluster.run(f"{WEB} --warm")
+    standby = cluster.system("node2")
+    standby.listeners = (Listener(address="*", port=80),)
+    cluster.run(VERIFY)
+    cluster.run("pcs node standby node2")
+    standby.listeners, cluster.system("node1").connect = (), lambda *_: Handshake.RESET
+    (own,) = json.loads(cluster.run(f"{VERIFY} --local --json"))["results"]
+    assert not own.get("connections")
+
+
 def test_https_port_is_offered_and_named_while_it_is_closed(cluster, monkeypatch):
     for system in map(cluster.system, NODES):
         system.write(SITE, "SSLCertificateFile /a.pem\n")

@@ -55,7 +55,8 @@ def examine_services(services: Sequence[tuple[Service, Job]]) -> list[Readiness]
     ]
     earlier = before.status.readiness
     virtual_ips = {service.resources[0]: address_of(job) for service, job in services}
-    results = _with_connections(first.hosts, results, _merge(earlier, results), virtual_ips)
+    targets = _merge([each for each in earlier if _may_still_hold(each, view)], results)
+    results = _with_connections(first.hosts, results, targets, virtual_ips)
     known = _merge(earlier, results)
     results = [
         with_differences(ports, by_main[x.resource], x, known[x.resource], earlier) for x in results
@@ -108,6 +109,14 @@ def _merge(old: Sequence[Readiness], new: Sequence[Readiness]) -> dict[str, list
     for resource, node in sorted(latest):
         found.setdefault(resource, []).append(latest[resource, node])
     return found
+
+
+def _may_still_hold(result: Readiness, view: StatusView) -> bool:
+    """A node that is fenced, or has stopped its server since, would seem to have a firewall."""
+    node = view.node(result.node)
+    if node is None or node.is_unclean or not node.is_online:
+        return False
+    return not (node.is_standby and any(is_listening for _, is_listening in result.ports))
 
 
 def _with_connections(
