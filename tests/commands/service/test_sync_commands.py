@@ -69,6 +69,15 @@ def test_first_sync_asks_and_undo_keeps_its_record(cluster):
     assert "paceline-synced" not in cluster.run("paceline cluster cib")
 
 
+def test_first_sync_from_the_wrong_node_names_the_right_one(cluster):
+    page(cluster, "node2").write_text("newer")
+    os.utime(page(cluster, "node1"), (0, 0))
+    said = cluster.run(SYNC, 1)
+    assert "never synced, and node2 has newer ones" in said
+    cluster.run(said.partition("To copy those of node2: ")[2].splitlines()[0])
+    assert page(cluster, "node1").read_text() == "newer"
+
+
 def test_empty_source_needs_force(cluster):
     cluster.run(SYNC)
     page(cluster, "node1").unlink()
