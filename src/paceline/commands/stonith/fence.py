@@ -30,8 +30,8 @@ GIVES_UP_CHANGES = (
     " its further changes would be set aside too."
 )
 DANGER = (
-    "If node '{node}' is not powered off or it does have access to shared resources, data "
-    "corruption and/or cluster failure may occur"
+    "If {node} is still running, it keeps its services while another node starts them too."
+    " That can cause data corruption."
 )
 
 
