@@ -12,7 +12,7 @@ from paceline.commands.booth.holders import say_holder
 from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.history import AT, get_moment
+from paceline.commands.request.history import AT, get_moment, is_episode_name
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.why_node import why_node, why_node_without_cluster
 from paceline.display.dates import date_text
@@ -41,6 +41,7 @@ from paceline.model.status import Repetition
 from paceline.model.values.json import JsonRecord
 from paceline.problems.finder import find_problems, known_from
 from paceline.problems.known import Known
+from paceline.replica.member.presumed import with_presumed_rows
 from paceline.scheduler.explain.explanation import explain_all, score_tables
 from paceline.services.failover.rule import find_failover_rules
 
@@ -117,7 +118,9 @@ def _known(request: Request, ports: Ports, name: str) -> Known:
         return gather(ports, ports.cib.read())
     then = get_moment(request, ports, at, about=name)
     configuration = read_configuration(then.configuration)
-    return known_from(Snapshot(configuration=configuration, status=then.status))
+    # An incident stands for the scheduler's input, and a time for what people were shown.
+    status = then.status if is_episode_name(at) else with_presumed_rows(then.status, ())
+    return known_from(Snapshot(configuration=configuration, status=status))
 
 
 def _explanations(known: Known, parts: Sequence[ResourceState]) -> dict[ResourceId, Explanation]:

@@ -82,6 +82,20 @@ def test_why_at_says_what_was_said_then_also_on_the_lost_node(
         assert pcs.ok(f"why {words} --at {night.then}") == said != pcs.ok(f"why {words}")
 
 
+def test_why_at_a_time_of_probing_does_not_call_a_running_resource_stopped(tmp_path: Path) -> None:
+    class SlowProbes(KeptCluster):
+        is_slow = False
+
+        def _run(self, operation):
+            return None if self.is_slow else super()._run(operation)
+
+    cluster = SlowProbes(tmp_path)
+    cluster.is_slow = True
+    cluster.ask("a", ClearHistory(only_failed=False, resources=("web",), user="ann", origin="a"))
+    cluster.rest()
+    assert "is started on b" in cluster.pcs.ok(f"why web --at @{cluster.wall_ms / 1000}")
+
+
 @pytest.mark.parametrize("node", ["a", "b"])
 def test_why_of_a_node_that_is_back_says_why_it_was_fenced(night: KeptCluster, node: str) -> None:
     pcs = Prompt(night, node)

@@ -83,9 +83,14 @@ def get_episode(ports: Ports, name: str) -> tuple[Source, Episode]:
     return source, episode
 
 
+def is_episode_name(text: str) -> bool:
+    """Say whether a value of `--at` names an episode, and not a time."""
+    return _NAME.fullmatch(text) is not None
+
+
 def find_named_episode(ports: Ports, text: str) -> tuple[Source, Episode] | None:
     """Return the episode that a value of `--at` names; None if it is a time."""
-    return get_episode(ports, text) if _NAME.fullmatch(text) else None
+    return get_episode(ports, text) if is_episode_name(text) else None
 
 
 def get_moment(request: Request, ports: Ports, text: str, *, about: str = "") -> Moment:
