@@ -41,8 +41,8 @@ export function serviceButtons({ name, kind, state, nodes, check, is_replicated 
 
 /** @param {string} name */
 function removeButton(name) {
-  const button = make("button.harsh", { click, "aria-haspopup": "dialog" }, "Remove…");
   async function click() {
+    const page = location.hash; // The button is drawn again when the service has stopped.
     const title = `Stop and remove ${name}. Its data is kept`;
     const done = await runNow({
       title,
@@ -50,9 +50,9 @@ function removeButton(name) {
       isHarsh: true,
       verb: "Remove",
     });
-    if (done?.is_ok && button.isConnected) redirect("services");
+    if (done?.is_ok && location.hash === page) redirect("services");
   }
-  return button;
+  return make("button.harsh", { click, "aria-haspopup": "dialog" }, "Remove…");
 }
 
 /** @param {Database} database */
