@@ -75,7 +75,7 @@ def test_rare_parts_end_and_return(node):
     run(node, "pcs resource disable web")
     wait_for_event(node, "target-role")
     run(node, "pcs resource meta web target-role= paceline-check=tcp://127.0.0.1:9")
-    wait_for_event(node, "check-failed")
+    wait_for_event(node, "check-doubted")
     run(node, "pcs resource meta web paceline-check=")
     assert run(node, f"echo {MAIN}") == main
 
