@@ -4,11 +4,14 @@ import json
 from pathlib import Path
 
 import pytest
+from msgspec import structs
 from tests.commands.service.hosts_with_servers import RUNNING
 from tests.commands.service.test_add import NODES, WEB, Cluster
 from tests.commands.setup_in_memory import MemorySetup
 
+from paceline.commands.request.snapshots import cluster_of
 from paceline.model.service.decision import AVOID_PREFIX
+from paceline.model.snapshot import Snapshot
 from paceline.ports.host_calls import Handshake, HostChanged, Listener, PathKind, PathState
 from paceline.ports.setup_calls import MachineRead
 
@@ -45,6 +48,12 @@ def with_wanted_unit(system, wanted, error=""):
     system.run = run
 
 
+def tried_from_here(cluster):
+    cluster.system("node1").connect = lambda *_: Handshake.ACCEPTED
+    (own,) = json.loads(cluster.run(f"{VERIFY} --local --json"))["results"]
+    return [each["node"] for each in own.get("connections", ())]
+
+
 def test_port_of_a_standby_is_tried_from_the_other_node(cluster):
     cluster.run(WEB)
     cluster.system("node1").connect = lambda *_: Handshake.RESET
@@ -66,6 +75,30 @@ def test_server_that_has_stopped_for_standby_mode_is_not_taken_for_a_firewall(cl
     standby.listeners, cluster.system("node1").connect = (), lambda *_: Handshake.RESET
     (own,) = json.loads(cluster.run(f"{VERIFY} --local --json"))["results"]
     assert not own.get("connections")
+
+
+@pytest.mark.parametrize("is_standby", [False, True])
+def test_periodic_examination_tries_a_node_whose_result_still_holds(cluster, is_standby):
+    cluster.run(f"{WEB} --warm")
+    if is_standby:
+        cluster.run("pcs node standby node2")
+    cluster.system("node2").listeners = () if is_standby else (Listener(address="*", port=80),)
+    cluster.run(VERIFY)
+    assert tried_from_here(cluster) == ["node2"]
+
+
+def test_port_of_a_node_that_is_being_fenced_is_not_tried(cluster, monkeypatch):
+    def while_fencing(read, now_ms):
+        now = cluster_of(read, now_ms)
+        nodes = tuple(structs.replace(x, is_unclean=x.name == "node2") for x in now.status.nodes)
+        return Snapshot(
+            configuration=now.configuration, status=structs.replace(now.status, nodes=nodes)
+        )
+
+    cluster.run(WEB)
+    cluster.run(VERIFY)
+    monkeypatch.setattr("paceline.commands.service.examination_round.cluster_of", while_fencing)
+    assert tried_from_here(cluster) == []
 
 
 def test_https_port_is_offered_and_named_while_it_is_closed(cluster, monkeypatch):

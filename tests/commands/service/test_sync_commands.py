@@ -76,6 +76,9 @@ def test_first_sync_from_the_wrong_node_names_the_right_one(cluster):
     assert "never synced, and node2 has newer ones" in said
     cluster.run(said.partition("To copy those of node2: ")[2].splitlines()[0])
     assert page(cluster, "node1").read_text() == "newer"
+    page(cluster, "node1").write_text("one")
+    page(cluster, "node2").write_text("other")
+    assert "changed both on node2 and on node1" in cluster.run(SYNC, 1)
 
 
 def test_empty_source_needs_force(cluster):

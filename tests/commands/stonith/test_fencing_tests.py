@@ -162,6 +162,19 @@ def test_broken_off_test_keeps_others_out_and_its_standby_ends_by_itself(pcs: Ad
     assert ("Online: a b c" in pcs.ok("status nodes"), pcs.fenced) == (True, [])
 
 
+def test_expired_test_is_a_problem_also_while_another_runs(pcs: Admin) -> None:
+    pcs.is_lost_while_waiting = True
+    pcs("stonith test b --yes")
+    pcs.cluster.clock_ahead_ms += 3_600_000
+    pcs.cluster.tick(6000)
+    pcs.is_lost_while_waiting = True
+    pcs("stonith test c --yes")
+    said = pcs.ok("monitoring troubles")
+    assert "c is in standby" in said
+    assert "test of b has not passed" in said
+    assert "test of c has not passed" not in said
+
+
 def test_schedule_takes_one_node_a_night_and_each_once_in_its_time(pcs: Admin) -> None:
     pcs.ok(ALWAYS)
     tested = []

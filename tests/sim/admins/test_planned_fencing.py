@@ -6,9 +6,11 @@ import msgspec
 import pytest
 from calm_cluster import CalmCluster, calm_cluster
 
+from paceline.cib.features.fence_tests import TEST_CLIENT, is_fenced_by_test
 from paceline.display.alerts.alarm import Alarm
 from paceline.display.alerts.redundancy import RedundancyAlarm
 from paceline.display.alerts.troubles import Troubles
+from paceline.model.status import ClusterStatus, FencingRecord
 from paceline.sim.admins.drawing import Line
 
 TEST = "pcs stonith test node2 --yes"
@@ -35,6 +37,27 @@ def test_passed_test_sends_no_alert_but_fencing_by_hand_does():
         assert alerts_during(cluster, TEST, 15) == ""
         assert cluster.fenced() == ["node2"]
         assert "node2 must be fenced" in alerts_during(cluster, "pcs stonith fence node2", 3)
+
+
+def test_node_that_its_watchdog_resets_for_a_test_is_not_reported_as_lost():
+    with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
+        cluster.change("pcs property set stonith-watchdog-timeout=30s --force")
+        cluster.world.operators.type(Line(argv=tuple(TEST.split())), cluster.machine("node1"))
+        looks = []
+        for _ in range(20):
+            cluster.wait(1)
+            printed = cluster.do("pcs monitoring troubles --output-format=json")
+            looks.append(msgspec.json.decode(printed, type=Troubles))
+        assert not any(each.mishaps or each.broken for each in looks)
+        assert any(each.is_busy for each in looks) and not looks[-1].problems
+
+
+def test_node_that_is_lost_after_its_test_has_failed_is_not_excused():
+    record = FencingRecord(
+        target="b", action="reboot", executor="a", origin="a", client=TEST_CLIENT, state="failed"
+    )
+    status = ClusterStatus(now_ms=0, is_quorate=True, fencing=(record,))
+    assert not is_fenced_by_test(status, "b")
 
 
 def test_crash_after_a_passed_test_is_reported():
