@@ -5,7 +5,7 @@ from shlex import join
 
 from msgspec.structs import replace
 
-from paceline.cib.features.fence_tests import is_fenced_by_test
+from paceline.cib.features.fence_tests import is_fencing_a_test
 from paceline.cib.options.node_attributes import PATCH_PROGRESS
 from paceline.cib.parse.option_names import HOLD
 from paceline.display.diagnosis.fencing import confirm_remedy, diagnose_fencing
@@ -281,7 +281,7 @@ def _unclean(known: Known, state: NodeState) -> Problem:
         code, what = "node-lost", "stopped responding"
     else:
         code, what = "node-lost", "has not been seen since the cluster started"
-    if is_fenced_by_test(known.snapshot.status, name):
+    if is_fencing_a_test(known.snapshot.status, name):
         return _about(state, code, "is being fenced for a test", Severity.BUSY)
     told = [cause_text(each) for each in causes if each.code != "unclean"]
     waiting = f"Its resources cannot be recovered until {name} is fenced"

@@ -94,6 +94,8 @@ def test_why_at_a_time_of_probing_does_not_call_a_running_resource_stopped(tmp_p
     cluster.ask("a", ClearHistory(only_failed=False, resources=("web",), user="ann", origin="a"))
     cluster.rest()
     assert "is started on b" in cluster.pcs.ok(f"why web --at @{cluster.wall_ms / 1000}")
+    refresh = cluster.pcs.ok("history").splitlines()[-1].split()[0]
+    assert "Next: probe on a, probe on b" in cluster.pcs.ok(f"why web --at {refresh}")
 
 
 @pytest.mark.parametrize("node", ["a", "b"])

@@ -6,7 +6,7 @@ import msgspec
 import pytest
 from calm_cluster import CalmCluster, calm_cluster
 
-from paceline.cib.features.fence_tests import TEST_CLIENT, is_fenced_by_test
+from paceline.cib.features.fence_tests import TEST_CLIENT, is_fencing_a_test
 from paceline.display.alerts.alarm import Alarm
 from paceline.display.alerts.redundancy import RedundancyAlarm
 from paceline.display.alerts.troubles import Troubles
@@ -57,7 +57,7 @@ def test_node_that_is_lost_after_its_test_has_failed_is_not_excused():
         target="b", action="reboot", executor="a", origin="a", client=TEST_CLIENT, state="failed"
     )
     status = ClusterStatus(now_ms=0, is_quorate=True, fencing=(record,))
-    assert not is_fenced_by_test(status, "b")
+    assert not is_fencing_a_test(status, "b")
 
 
 def test_crash_after_a_passed_test_is_reported():

@@ -133,12 +133,10 @@ def under_test(configuration: Configuration, now_ms: int) -> tuple[str, ...]:
     )
 
 
-def is_fenced_by_test(status: ClusterStatus, name: str) -> bool:
-    """Say whether a test is fencing the node, or has fenced it and it has not rejoined yet."""
+def is_fencing_a_test(status: ClusterStatus, name: str) -> bool:
+    """Say whether a test's fencing of the node is in progress."""
     last = next((each for each in reversed(status.fencing) if each.target == name), None)
-    if last is None or last.client != TEST_CLIENT:
-        return False
-    return last.state == "pending" or any(x.name == name and x.is_fenced for x in status.nodes)
+    return last is not None and (last.client, last.state) == (TEST_CLIENT, "pending")
 
 
 def _standby_id(node_id: str) -> str:

@@ -114,7 +114,7 @@ def _merge(old: Sequence[Readiness], new: Sequence[Readiness]) -> dict[str, list
 def _may_still_hold(result: Readiness, view: StatusView) -> bool:
     """A node that is fenced, or has stopped its server since, would seem to have a firewall."""
     node = view.node(result.node)
-    if node is None or node.is_unclean or not node.is_online:
+    if node is None or node.is_unclean:
         return False
     return not (node.is_standby and any(is_listening for _, is_listening in result.ports))
 

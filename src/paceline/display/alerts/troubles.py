@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from msgspec import Struct
 
-from paceline.cib.features.fence_tests import TEST_CLIENT, is_fenced_by_test
+from paceline.cib.features.fence_tests import TEST_CLIENT, is_fencing_a_test
 from paceline.display.problems import advice_text, problem_line
 from paceline.display.status.history import task_text
 from paceline.display.status.view import StatusView, primitives
@@ -126,7 +126,7 @@ def _downtimes(view: StatusView, episodes: Sequence[Episode]) -> Iterator[Downti
 def _mishaps(view: StatusView, status: ClusterStatus) -> Iterator[tuple[str, str]]:
     """A key is what happened, the node or resource, and what tells it from other such events."""
     for node in view.lost:
-        if not is_fenced_by_test(status, node):
+        if not is_fencing_a_test(status, node):
             yield f"lost {node}", f"{node} was lost."
     for one in view.fencing:
         if one.state == "done" and one.action != "on" and one.client != TEST_CLIENT:

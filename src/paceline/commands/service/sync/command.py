@@ -96,8 +96,8 @@ def _check(request: Request, name: str, prepared: Prepared) -> None:
             message = f"these files were changed both on {node} and on {other}:\n{lines}"
             if prepared.generation.number == 1 and node != source:
                 message = f"these files were never synced, and {node} has newer ones:\n{lines}"
-                copying = shlex.join((request.program, "service", "sync", name, "--from", node))
-                advice = f"  To copy those of {node}: {copying}\n{advice}"
+                words = (request.program, "service", "sync", *request.arguments, "--from", node)
+                advice = f"  To copy those of {node}: {shlex.join(words)}\n{advice}"
             findings.error("files-conflict", message, advice=advice)
         if planned.kept.count and node != source:
             lines = "\n".join(name_lines("keep", planned.kept))
