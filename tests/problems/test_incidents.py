@@ -22,6 +22,11 @@ def test_root_takes_the_severity_and_impact_of_indirect_consequences():
     assert other.id == "other"
 
 
+def test_fault_that_lasts_comes_before_a_reminder():
+    found = group_by_cause((problem("check-moved"), problem("not-ready")), {}, 0)
+    assert [each.id for each in found] == ["not-ready", "check-moved"]
+
+
 def test_problems_that_cause_each_other_are_one_incident():
     found = (problem("b", caused_by=("a",)), problem("a", caused_by=("b",)))
     (root,) = group_by_cause(found, {}, 0)

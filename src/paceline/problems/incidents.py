@@ -5,6 +5,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from msgspec.structs import replace
 
 from paceline.model.health.problem import Acknowledgement, Impact, Problem, ServiceState, Severity
+from paceline.model.health.problem_kinds import kind_of
 
 _STATES = tuple(ServiceState)
 
@@ -79,7 +80,8 @@ def _marked(incident: Problem, acknowledgement: Acknowledgement | None, now_ms: 
     return replace(incident, acknowledged=acknowledgement)
 
 
-def _order(problem: Problem) -> tuple[bool, int, int]:
+def _order(problem: Problem) -> tuple[bool, int, int, bool]:
     """Problems of equal weight keep the order of the checks."""
     down = sum(each.state is not ServiceState.AT_RISK for each in problem.affected)
-    return problem.acknowledged is not None, problem.severity.rank, -down
+    is_over = kind_of(problem.code).is_reminder and not problem.consequences
+    return problem.acknowledged is not None, problem.severity.rank, -down, is_over

@@ -32,6 +32,8 @@ class ProblemKind(NamedTuple):
     in_status: InStatus
     setting: str = ""
     """For a problem that a configuration change begins: what the history says of that change."""
+    is_reminder: bool = False
+    """It is about something that is over, and ends by itself."""
 
 
 PROBLEM_KINDS = {
@@ -63,12 +65,12 @@ PROBLEM_KINDS = {
     "address-unreachable": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "temporary-change": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "part-disabled": ProblemKind(Alert.NEVER, InStatus.HINTED),
-    "check-moved": ProblemKind(Alert.FAULT, InStatus.HINTED),
+    "check-moved": ProblemKind(Alert.FAULT, InStatus.HINTED, is_reminder=True),
     "check-invalid": ProblemKind(Alert.SETTING, InStatus.HINTED),
     "not-ready": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "readiness-hint": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "readiness-unknown": ProblemKind(Alert.NEVER, InStatus.HINTED),
-    "failed-earlier": ProblemKind(Alert.NEVER, InStatus.HINTED),
+    "failed-earlier": ProblemKind(Alert.NEVER, InStatus.HINTED, is_reminder=True),
     "failover-in-doubt": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "setup-differs": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "files-differ": ProblemKind(Alert.NEVER, InStatus.HINTED),
@@ -134,7 +136,7 @@ PROBLEM_KINDS = {
     "clock-skew": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "certificate-expiring": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "configuration-superseded": ProblemKind(Alert.SETTING, InStatus.HINTED),
-    "recently-fenced": ProblemKind(Alert.NEVER, InStatus.HINTED),
+    "recently-fenced": ProblemKind(Alert.NEVER, InStatus.HINTED, is_reminder=True),
     "no-quorum": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "maintenance-mode": ProblemKind(Alert.NEVER, InStatus.EVIDENT, "maintenance-mode="),
     "stop-all-resources": ProblemKind(Alert.NEVER, InStatus.HINTED, "stop-all-resources="),
