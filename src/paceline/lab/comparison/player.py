@@ -52,6 +52,7 @@ class Player:
         self._hands = Hands(lab, lambda line: None)
         self._configuration = ""
         self._stopped_by_hand: list[str] = []
+        self._cut_off: set[str] = set()
 
     def set_up(self) -> None:
         """Make the cluster and its resources. Raises LabError."""
@@ -134,6 +135,8 @@ class Player:
                 device = layout.PUBLIC.device if step.action is Action.LINK_CUT else ""
                 for other in {*lab.spec.node_names} - {*step.nodes}:
                     lab.cut(step.nodes[0], other, device=device)
+                if step.action is Action.PARTITION:
+                    self._cut_off.add(step.nodes[0])
             case Action.KILL_MANAGER | Action.KILL_COROSYNC:
                 is_manager = step.action is Action.KILL_MANAGER
                 for node in running:
@@ -179,6 +182,7 @@ class Player:
 
     def _repair(self) -> None:
         self._lab.heal()
+        self._cut_off.clear()
         self._hands.repair_agents()
 
     # ---- observations ----
@@ -241,11 +245,13 @@ class Player:
                 return not any(map(_has_quorum, running))
             status = quorate[0].shell(_STATUS, timeout_s=_LOOK_TIMEOUT_S).out
             nodes = _NODE.findall(status)
+            online = {name for name, facts in nodes if facts.startswith('online="true"')}
+            if online & self._cut_off and online - self._cut_off:
+                return False  # Corosync has not noticed the partition yet.
             return (
                 '<current_dc present="true"' in status
                 and 'with_quorum="true"' in status
-                and {name for name, facts in nodes if facts.startswith('online="true"')}
-                == {node.name for node in running}
+                and online == {node.name for node in running}
                 and not any('unclean="true"' in f or 'pending="true"' in f for _, f in nodes)
                 and quorate[0].shell("timeout 20 crm_resource --wait").is_ok
             )
