@@ -9,7 +9,7 @@ from replica_stories import started
 
 from paceline.model.activation import Activation, ActiveRole
 from paceline.model.service_identity import fingerprint_of
-from paceline.model.status import ClusterStatus
+from paceline.model.status import ClusterStatus, FencingRecord
 from paceline.replica.events import Departure
 from paceline.replica.log.apply_activations import find_activation
 from paceline.replica.log.descendants import find_descendant
@@ -96,6 +96,20 @@ def test_copy_whose_operation_was_interrupted_is_not_presumed_to_serve():
     status = ClusterStatus(now_ms=1, is_quorate=True, nodes=(node,))
     [shown] = with_presumed_rows(status, ()).nodes
     assert [row.resource for row in shown.history] == ["B"]
+
+
+@pytest.mark.parametrize(
+    ("states", "presumed"), [(["pending"], []), (["failed"], []), (["failed", "done"], ["A"])]
+)
+def test_copy_is_not_presumed_to_serve_before_its_node_is_unfenced(states, presumed):
+    node = replace(Ledger().status("n1"), activations=(record("A"),))
+    off = FencingRecord(
+        target="n1", action="off", executor="n2", origin="n2", client="", state="done"
+    )
+    fencing = (off, *(replace(off, action="on", state=state) for state in states))
+    status = ClusterStatus(now_ms=1, is_quorate=True, nodes=(node,), fencing=fencing)
+    [shown] = with_presumed_rows(status, ()).nodes
+    assert [row.resource for row in shown.history] == presumed
 
 
 def test_leaving_members_stay_until_a_fencing_has_ended():

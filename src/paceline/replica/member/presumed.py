@@ -3,7 +3,8 @@
 After a daemon's restart or a refresh, a node has no history until its probes have answered. The
 scheduler must not guess, and waits for them. Everybody else is told what the activation records
 say, which is what ran a moment ago. A connection to a remote node has no record, and is presumed
-only during a planned restart of its holder (`planned_restarts`).
+only during a planned restart of its holder (`planned_restarts`). Nothing is presumed on a node
+that waits for unfencing: it has no access to its disks, and its probes may wait for a long time.
 """
 
 from collections.abc import Sequence
@@ -11,7 +12,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from paceline.model.activation import Activation, ActiveRole
-from paceline.model.identifiers import ResourceId
+from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, Reach
 from paceline.replica.member.results import RC_OK, RC_PROMOTED
 from paceline.replica.remote.messages import CONNECTION_AGENT, Hold
@@ -26,8 +27,15 @@ def as_connected(status: ClusterStatus, holds: Sequence[Hold]) -> ClusterStatus:
 
 def with_presumed_rows(status: ClusterStatus, holds: Sequence[Hold]) -> ClusterStatus:
     """Return the status with rows for what waits for its probe, and for these connections."""
-    nodes = (_with_rows(_with_connections(node, holds)) for node in status.nodes)
+    shut_out = _waiting_for_unfencing(status)
+    connected = (_with_connections(node, holds) for node in status.nodes)
+    nodes = (node if node.name in shut_out else _with_rows(node) for node in connected)
     return replace(status, nodes=tuple(nodes))
+
+
+def _waiting_for_unfencing(status: ClusterStatus) -> set[NodeName]:
+    latest = {each.target: each for each in status.fencing}
+    return {name for name, each in latest.items() if each.action == "on" and each.state != "done"}
 
 
 def _with_connections(node: NodeStatus, holds: Sequence[Hold]) -> NodeStatus:
