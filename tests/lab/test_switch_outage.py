@@ -10,7 +10,7 @@ from tests.harness.waiting import wait_until
 from paceline.lab.cluster import fence_device_command, set_up
 from paceline.lab.layout import BmcSpec
 
-pytestmark = [pytest.mark.long, pytest.mark.expects("node loss")]
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.expects("node loss")]
 
 NODES = ("worker1", "worker2")
 BMCS = BmcSpec(delay_ms=2000, shares_network=True, shares_power=True)
