@@ -271,7 +271,7 @@ def test_nothing_is_recovered_until_a_node_reaches_the_switch_and_a_ban_counts(l
     lab.cut("worker1", "bmc3")
     lab.cut("worker2", "bmc3")
     lab.hang(VICTIM)
-    failed = rf"was NOT able to off node worker3 .*: ipmi: off failed after {TIME} \(.+\)"
+    failed = rf"was NOT able to off node worker3 .*: ipmi: status failed after {TIME} \(.+\)"
     wait_for(lab.nodes[0], "paceline why worker3", rf"worker1 {failed}\n  worker2 {failed}")
     assert re.search(f"worker2 {failed}", run(lab, "paceline why service"))
     assert runners(lab, "worker1", "worker2") == []
