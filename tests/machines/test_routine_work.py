@@ -22,6 +22,8 @@ hostname >/var/www/html/index.html
 cat >/etc/systemd/system/pages.service <<END
 [Service]
 ExecStart=/usr/bin/python3 -m http.server -d /var/www/html 8000
+# It prints a traceback if a slow machine lets it see the reset that ends a TCP check.
+StandardError=null
 [Install]
 WantedBy=multi-user.target
 END
