@@ -5,11 +5,13 @@ from msgspec.structs import replace
 from replica_bus import Bus
 from replica_ledger import IDS, Ledger, history_row
 from replica_plans import DUMMY, action, fence
-from replica_stories import started
+from replica_stories import options, started
 
+from paceline.cib.parse.document import read_configuration
 from paceline.model.activation import Activation, ActiveRole
+from paceline.model.configuration import Configuration
 from paceline.model.service_identity import fingerprint_of
-from paceline.model.status import ClusterStatus, FencingRecord
+from paceline.model.status import UNFENCED_ATTRIBUTE, ClusterStatus
 from paceline.replica.events import Departure
 from paceline.replica.log.apply_activations import find_activation
 from paceline.replica.log.descendants import find_descendant
@@ -94,21 +96,32 @@ def test_copy_whose_operation_was_interrupted_is_not_presumed_to_serve():
     records = (record("A", role=ActiveRole.PROMOTED, interrupted="promote"), record("B"))
     node = replace(Ledger().status("n1"), activations=records)
     status = ClusterStatus(now_ms=1, is_quorate=True, nodes=(node,))
-    [shown] = with_presumed_rows(status, ()).nodes
+    [shown] = with_presumed_rows(status, (), Configuration).nodes
     assert [row.resource for row in shown.history] == ["B"]
 
 
 @pytest.mark.parametrize(
-    ("states", "presumed"), [(["pending"], []), (["failed"], []), (["failed", "done"], ["A"])]
+    ("provides", "is_fencing_on", "is_unfenced", "presumed"),
+    [
+        ("unfencing", True, False, []),
+        ("unfencing", True, True, ["A"]),
+        ("unfencing", False, False, ["A"]),
+        ("nothing", True, False, ["A"]),
+    ],
 )
-def test_copy_is_not_presumed_to_serve_before_its_node_is_unfenced(states, presumed):
-    node = replace(Ledger().status("n1"), activations=(record("A"),))
-    off = FencingRecord(
-        target="n1", action="off", executor="n2", origin="n2", client="", state="done"
-    )
-    fencing = (off, *(replace(off, action="on", state=state) for state in states))
-    status = ClusterStatus(now_ms=1, is_quorate=True, nodes=(node,), fencing=fencing)
-    [shown] = with_presumed_rows(status, ()).nodes
+def test_copy_is_not_presumed_to_serve_while_its_node_waits_for_unfencing(
+    provides, is_fencing_on, is_unfenced, presumed
+):
+    document = f"""<cib><configuration>
+        <crm_config>{options(stonith_enabled=str(is_fencing_on)).decode()}</crm_config>
+        <resources><primitive id="disk" class="stonith" type="fence_scsi">
+          <meta_attributes id="m"><nvpair id="p" name="provides" value="{provides}"/>
+          </meta_attributes>
+        </primitive></resources></configuration></cib>"""
+    attributes = ((UNFENCED_ATTRIBUTE, "1"),) if is_unfenced else ()
+    node = replace(Ledger().status("n1"), activations=(record("A"),), attributes=attributes)
+    status = ClusterStatus(now_ms=1, is_quorate=True, nodes=(node,))
+    [shown] = with_presumed_rows(status, (), lambda: read_configuration(document.encode())).nodes
     assert [row.resource for row in shown.history] == presumed
 
 

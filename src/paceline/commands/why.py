@@ -119,7 +119,9 @@ def _known(request: Request, ports: Ports, name: str) -> Known:
     then = get_moment(request, ports, at, about=name)
     configuration = read_configuration(then.configuration)
     # An incident stands for the scheduler's input, and a time for what people were shown.
-    status = then.status if is_episode_name(at) else with_presumed_rows(then.status, ())
+    status = then.status
+    if not is_episode_name(at):
+        status = with_presumed_rows(status, (), lambda: configuration)
     return known_from(Snapshot(configuration=configuration, status=status))
 
 

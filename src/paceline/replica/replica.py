@@ -173,7 +173,8 @@ class Replica:
     def status_for_client(self, *, with_private: bool, with_history: bool) -> ClusterStatus:
         """Return the status to show, with or without private attributes and operation history."""
         status = self._read_shown_status(None if with_history else lambda _node: ())
-        status = with_presumed_rows(status, self._restarts.holds) if with_history else status
+        if with_history:
+            status = with_presumed_rows(status, self._restarts.holds, self._settings.whole)
         return with_private_attributes(status, self._state) if with_private else status
 
     def shared_reports(self) -> SharedReports:

@@ -7,15 +7,19 @@ only during a planned restart of its holder (`planned_restarts`). Nothing is pre
 that waits for unfencing: it has no access to its disks, and its probes may wait for a long time.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace
 
+from paceline.cib.fencing.devices import unfencing_level
+from paceline.cib.rule_evaluation import Moment
 from paceline.model.activation import Activation, ActiveRole
-from paceline.model.identifiers import NodeName, ResourceId
-from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, Reach
+from paceline.model.configuration import Configuration
+from paceline.model.identifiers import ResourceId
+from paceline.model.status import UNFENCED_ATTRIBUTE, ClusterStatus, HistoryEntry, NodeStatus, Reach
 from paceline.replica.member.results import RC_OK, RC_PROMOTED
 from paceline.replica.remote.messages import CONNECTION_AGENT, Hold
+from paceline.scheduler.options import options_at
 
 
 def as_connected(status: ClusterStatus, holds: Sequence[Hold]) -> ClusterStatus:
@@ -25,17 +29,21 @@ def as_connected(status: ClusterStatus, holds: Sequence[Hold]) -> ClusterStatus:
     return replace(status, nodes=tuple(nodes)) if remotes else status
 
 
-def with_presumed_rows(status: ClusterStatus, holds: Sequence[Hold]) -> ClusterStatus:
-    """Return the status with rows for what waits for its probe, and for these connections."""
-    shut_out = _waiting_for_unfencing(status)
-    connected = (_with_connections(node, holds) for node in status.nodes)
-    nodes = (node if node.name in shut_out else _with_rows(node) for node in connected)
+def with_presumed_rows(
+    status: ClusterStatus,
+    holds: Sequence[Hold],
+    read_configuration: Callable[[], Configuration | None],
+) -> ClusterStatus:
+    """Return the status with rows for what waits for its probe, and for these connections.
+
+    `read_configuration` can be slow, so it is called only if something waits for its probe.
+    """
+    nodes = []
+    for node in (_with_connections(each, holds) for each in status.nodes):
+        rows = _presumed_rows(node)
+        is_shown = rows and not _waits_for_unfencing(node, read_configuration(), status.now_ms)
+        nodes.append(replace(node, history=(*node.history, *rows)) if is_shown else node)
     return replace(status, nodes=tuple(nodes))
-
-
-def _waiting_for_unfencing(status: ClusterStatus) -> set[NodeName]:
-    latest = {each.target: each for each in status.fencing}
-    return {name for name, each in latest.items() if each.action == "on" and each.state != "done"}
 
 
 def _with_connections(node: NodeStatus, holds: Sequence[Hold]) -> NodeStatus:
@@ -48,13 +56,21 @@ def _with_connections(node: NodeStatus, holds: Sequence[Hold]) -> NodeStatus:
     return replace(node, history=(*others, *rows))
 
 
-def _with_rows(node: NodeStatus) -> NodeStatus:
+def _presumed_rows(node: NodeStatus) -> tuple[HistoryEntry, ...]:
     if not node.activations or not (node.is_online or node.reach is Reach.HELD):
-        return node
+        return ()
     known = {row.resource for row in node.history}
     unprobed = (x for x in node.activations if x.resource not in known and _is_settled(x))
-    rows = tuple(map(_as_found, unprobed))
-    return replace(node, history=(*node.history, *rows)) if rows else node
+    return tuple(map(_as_found, unprobed))
+
+
+def _waits_for_unfencing(
+    node: NodeStatus, configuration: Configuration | None, now_ms: int
+) -> bool:
+    if configuration is None or UNFENCED_ATTRIBUTE in dict(node.attributes):
+        return False
+    is_fencing_on = options_at(configuration.options, Moment(now_ms)).fencing_enabled
+    return is_fencing_on and bool(unfencing_level(configuration, node.name))
 
 
 def _is_settled(record: Activation) -> bool:
