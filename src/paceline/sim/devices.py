@@ -11,6 +11,7 @@ A request once sent is carried out whatever becomes of him who asked. A trouble 
 
 A device cannot be reached while the network switch is down, nor for a machine that is unplugged.
 The agent then tries again by itself, so its request may arrive long after it was started.
+A device can also need time for each login, take one session at a time, or hang at some actions.
 
 sbd is no power switch. It leaves a message on a shared disk and reports success, whether or not
 the target's sbd still runs to read it. That is how it is meant to work, so it excuses nothing.
@@ -83,6 +84,15 @@ class FenceDevices:
         self.trouble = ""
         self.switching_ms = (200, 3_000)
         """The shortest and the longest time that a healthy device needs to act."""
+        self.login_ms = (0, 0)
+        """The shortest and the longest time that an agent needs before it can send its request."""
+        self.late_ms: dict[NodeName, int] = {}
+        """How much longer the agents of a node need to start."""
+        self.has_one_session = False
+        """While one agent is logged in, all others are refused."""
+        self.hanging: tuple[str, ...] = ()
+        """The actions that are never answered."""
+        self._is_in_session: Callable[[], bool] = lambda: False
         self.outage_ends_us = 0
         """Until then the network switch is down."""
         self.unplugged: set[NodeName] = set()
@@ -119,7 +129,7 @@ class FenceDevices:
             if entry.said or not is_alive():
                 return
             if self._is_reachable(entry):
-                self._receive(entry, end)
+                self._log_in(entry, is_alive, end)
                 return
             entry.was_unreachable = True
             if len(gaps_ms) > 1:
@@ -127,7 +137,8 @@ class FenceDevices:
             else:
                 self._clock.after_ms(sum(gaps_ms), lambda: end("failed"))
 
-        self._clock.after_us(SENT_US, lambda: try_to_send(self.retry_gaps_ms))
+        start_us = SENT_US + self.late_ms.get(executor, 0) * MS
+        self._clock.after_us(start_us, lambda: try_to_send(self.retry_gaps_ms))
         self._clock.after_ms(operation.timeout_ms, lambda: end("timed out"))
 
     def _is_reachable(self, entry: LedgerEntry) -> bool:
@@ -135,9 +146,32 @@ class FenceDevices:
             return True
         return self._clock.now_us >= self.outage_ends_us and entry.target not in self.unplugged
 
+    def _log_in(
+        self, entry: LedgerEntry, is_alive: Callable[[], bool], end: Callable[[str], None]
+    ) -> None:
+        """An agent that ends during its login has sent no request, and frees its session."""
+
+        def is_running() -> bool:
+            return not entry.said and is_alive()
+
+        def send() -> None:
+            if is_running():
+                self._receive(entry, end)
+
+        if self.has_one_session and self._is_in_session():
+            entry.was_troubled = True
+            end("failed")
+            return
+        self._is_in_session = is_running
+        if any(self.login_ms):
+            self._clock.after_ms(self._chance.between(*self.login_ms), send)
+        else:
+            send()
+
     def _receive(self, entry: LedgerEntry, end: Callable[[str], None]) -> None:
         """The device has the request: it acts on it, whatever becomes of the agent."""
-        trouble, is_question = self.trouble, entry.task in QUESTIONS
+        trouble = "dead" if entry.task in self.hanging else self.trouble
+        is_question = entry.task in QUESTIONS
         entry.was_troubled = bool(trouble)
         if trouble == "dead":
             return
