@@ -2,7 +2,7 @@
 
 from msgspec.structs import replace
 
-from paceline.cib.fencing.ability import Obstacle, Unfenceable, find_unfenceable
+from paceline.cib.fencing.ability import UNANSWERED, Obstacle, Unfenceable, find_unfenceable
 from paceline.cib.parse.document import read_configuration
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.status import ClusterStatus, FencingRecord, HistoryEntry, NodeStatus
@@ -89,3 +89,14 @@ def test_only_a_failed_command_still_counts_after_the_target_has_come_back() -> 
     assert find_after("status", "failed") == FAILED
     assert find_after("status", "failed", "cancelled") is None
     assert find_after("off", "failed", "cancelled") == FAILED
+
+
+def test_command_to_a_silent_device_counts_only_while_the_target_is_down() -> None:
+    record = FencingRecord(
+        target=NodeName("n1"), action="reboot", executor="n2", origin="n2", client="pcs",
+        state="failed", completed_ms=5000,
+        exit_reason=f"ipmi: off failed after 20.0 s (no); {UNANSWERED}",
+    )  # fmt: skip
+    back = replace(status(n2=STARTED), fencing=(record,))
+    down = replace(back, nodes=(replace(back.nodes[0], is_online=False), *back.nodes[1:]))
+    assert (find(down, bans=("n3",)), find(back, bans=("n3",))) == (FAILED, None)

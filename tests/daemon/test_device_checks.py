@@ -23,12 +23,18 @@ def questions(count=2, local="n1", constraints="", **more):
     online = {"is_member": True, "is_online": True, "is_expected": True}
     nodes = tuple(NodeStatus(name=f"n{n}", node_id=n, **online) for n in range(1, count + 1))
     status = ClusterStatus(now_ms=0, is_quorate=True, local_node=local, nodes=nodes, **more)
-    return choose_device_checks(read_configuration(cib.encode()), status)
+    return choose_device_checks(
+        read_configuration(cib.encode()), status, command="reboot", timeout_ms=45_000
+    )
 
 
 def test_member_asks_about_the_three_next_ones_and_switches_nothing():
     asked = [(each.device, each.target, each.task) for each in questions(6, "n5")]
     assert asked == [(f"bmc{n}", f"n{n}", "status") for n in (6, 1, 2)]
+
+
+def test_question_may_take_as_long_as_a_fencing():
+    assert [each.timeout_ms for each in questions()] == [45_000]
 
 
 def test_nothing_is_asked_of_a_banned_device_or_during_a_fencing():

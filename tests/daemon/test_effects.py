@@ -35,6 +35,7 @@ from paceline.replica.effects import (
     Leave,
     Note,
     ProbeAddress,
+    ProbeNetwork,
     RaiseAlert,
     Reply,
     Say,
@@ -72,6 +73,7 @@ ON_LINES = (
     HangUp(line=1),
 )
 ON_ADDRESSES = (
+    ProbeNetwork(operation_id="1", addresses=()),
     ProbeAddress(probe=AddressProbe(number=1, address="192.0.2.1", has_rival=True)),
     ClaimAddress(address="192.0.2.1", lasts_ms=5),
     AnnounceAddress(address="192.0.2.1"),

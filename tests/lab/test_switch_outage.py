@@ -8,18 +8,19 @@ from tests.harness.labs import CheckedLab
 from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import fence_device_command, set_up
-from paceline.lab.layout import BmcSpec
+from paceline.lab.layout import CLIENT, PUBLIC, BmcSpec, address
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.expects("node loss")]
 
 NODES = ("worker1", "worker2")
 BMCS = BmcSpec(delay_ms=2000, shares_network=True, shares_power=True)
 NOTICED_S = 12
-"""An outage that ends before the nodes have asked their BMCs twice can cost worker2 a reboot."""
+"""An outage that ends before the nodes have missed their gateway can cost worker2 a reboot."""
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def lab():
+    """Each test has its own cluster, because a second loss within minutes is not forgiven."""
     with CheckedLab("switch", nodes=2, token_ms=3000, controllers=True, bmcs=BMCS) as lab:
         set_up(lab, print)
         lab.node("worker1").shell(
@@ -44,8 +45,13 @@ def switched_off(lab, since):
     return [each.plug for each in lab.ledger()[since:] if each.verb != "on"]
 
 
-@pytest.mark.parametrize("seconds", [4, 7, 9, 13, 18, 23, 28, 36, 47, 60])
-def test_outage_leaves_a_survivor(lab, seconds):
+@pytest.mark.parametrize(
+    ("seconds", "has_gateway"),
+    [*((x, True) for x in (4, 9, 13, 18, 28, 47)), *((x, False) for x in (7, 12, 23, 36, 60))],
+)
+def test_outage_leaves_a_survivor(lab, seconds, has_gateway):
+    if has_gateway:
+        lab.shell_everywhere(f"ip route replace default via {address(CLIENT, PUBLIC)}")
     wait_until(lambda: is_calm(lab), "a calm cluster")
     since = len(lab.ledger())
     for name in NODES:
@@ -56,7 +62,7 @@ def test_outage_leaves_a_survivor(lab, seconds):
     wait_until(lambda: is_calm(lab), "a calm cluster")
     rebooted = switched_off(lab, since)
     print(f"outage of {seconds} s: rebooted {', '.join(rebooted) or 'nobody'}")
-    assert rebooted in ([[], ["worker2"]] if seconds < NOTICED_S else [[]])
+    assert rebooted in ([[]] if has_gateway and seconds >= NOTICED_S else [[], ["worker2"]])
 
 
 def test_favoured_node_survives_if_only_the_bmcs_come_back(lab):

@@ -9,6 +9,7 @@ from collections import deque
 from collections.abc import Callable
 
 from paceline.model.address_probe import Obstacle
+from paceline.model.client_network import Connection
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.operation import FenceOperation, FenceResult, Operation, OperationResult
 from paceline.model.plan import Plan
@@ -29,6 +30,7 @@ from paceline.replica.effects import (
     Leave,
     Note,
     ProbeAddress,
+    ProbeNetwork,
     RaiseAlert,
     Reply,
     Send,
@@ -51,6 +53,7 @@ from paceline.replica.events import (
     JournalFailed,
     JournalWritten,
     MemberAddress,
+    NetworkProbed,
     NodesConfigured,
     OperationFinished,
     PlanComputed,
@@ -210,6 +213,7 @@ class Bus:
         self.has_names = True
         """Whether corosync.conf has names for the nodes."""
         self.is_scheduler_slow = False
+        self.test_network = lambda _: Connection.CONNECTED
         self.do_waits_last = False
         """A fencing's wait takes its time; else it is over at once."""
         self.dropped: Callable[[str, str], bool] = lambda sender, receiver: False
@@ -377,6 +381,11 @@ class Bus:
                 node.computations.append(effect)
                 if not self.is_scheduler_slow:
                     self.compute(node.name)
+            case ProbeNetwork():
+                connection = self.test_network(effect)
+                node.inbox.append(
+                    NetworkProbed(operation_id=effect.operation_id, connection=connection)
+                )
             case ProbeAddress():
                 node.inbox.append(AddressProbed(probe=effect.probe, obstacle=Obstacle.NONE))
             case SetTimer():

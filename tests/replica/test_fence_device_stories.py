@@ -12,7 +12,6 @@ from paceline.model.status import OperationOutcome
 from paceline.replica.events import Departure, FenceDelayOver, FenceFinished
 from paceline.replica.log.entries import AttributesSet, FenceReported, FenceWanted, Flight
 from paceline.replica.member.fencing.delays import TWO_NODE_DELAY_MS
-from paceline.replica.member.fencing.gate import PAUSE_MS
 from paceline.replica.member.fencing.power_on import Owed, PowerReturns
 from paceline.replica.member.fencing.run import FenceRun, Life
 from paceline.replica.member.fencing.steps import steps_of
@@ -108,7 +107,7 @@ def test_wait_doubles_with_each_failure_and_each_end_is_logged_and_alerted():
         bus.tick(4000)
         assert not bus.replica("worker1").is_idle()
         reply(bus, rc)
-    assert [each for each in waits(bus) if each != PAUSE_MS] == [1000, 2000, 4000]
+    assert waits(bus) == [1000, 2000, 4000]
     assert bus.logged("fencing-ended", "worker2")[-2:] == [
         "error: worker3 could not be fenced (reboot by worker1) "
         "power: reboot failed after 0.0 s (exit status 1)",

@@ -3,22 +3,21 @@
 import pytest
 from msgspec.structs import replace
 from replica_plans import action, fence
-from test_fence_device_stories import NAMES, asked, device, fencing, reply
+from test_fence_device_stories import NAMES, asked, device, fencing, reply, waits
 
 from paceline.cib.fencing.devices import FenceDevice
 from paceline.model.activation import Activation, ActiveRole
+from paceline.model.client_network import Connection, VirtualAddress
 from paceline.model.operation import FenceResult
 from paceline.model.plan import Agent
+from paceline.model.stateless import ADDRESS_AGENT
 from paceline.model.status import OperationOutcome
 from paceline.replica.events import FenceFinished
 from paceline.replica.log import apply_fencing
 from paceline.replica.log.entries import FEATURE_LEVEL
 from paceline.replica.log.interlock import Allowance, Limits
 from paceline.replica.member.fencing.delays import (
-    LEAD_MS_MIN,
     REJOIN_MS_MIN,
-    Delays,
-    Race,
     racing_delay_ms,
 )
 from paceline.replica.member.fencing.rejoin import may_stay
@@ -69,111 +68,90 @@ def test_agent_without_a_working_status_still_fences(status, monitor):
     assert asked(bus) == ["power reboot"]
 
 
-def test_one_of_two_nodes_sends_a_command_without_an_answer_first_and_as_a_last_resort():
-    bus = losing(device(pcmk_reboot_retries="1"), names=NAMES[:2])
-    bus.answer_question = lambda _: 1
-    answer(bus, 1)
-    reply(bus, 1)
-    commands = []
-    for _ in range(4):
-        bus.plan(fence(1, "worker2"))
-        bus.tick(10_000)
-        commands.append(len(asked(bus)))
-    assert commands == [1, 1, 1, 2]
+def test_agent_that_has_neither_question_only_waits_for_its_delay():
+    bus = losing(device(pcmk_delay_base="2s"), names=NAMES[:2])
+    assert [answer(bus, LACKS), answer(bus, LACKS)] == ["status", "monitor"]
+    bus.tick(2000)
+    assert (asked(bus), states(bus)) == (["power reboot"], ["pending"])
 
 
-def test_last_resort_is_not_for_a_device_that_has_passed_its_start():
-    bus = fencing(device(pcmk_reboot_retries="1"), names=NAMES[:2])
-    agent = Agent(agent_class="stonith", provider="", agent_type="fence_lab")
-    bus.plan(replace(action(1, "start", "power", "worker1"), agent=agent))
+@pytest.mark.parametrize(("delay_s", "expected_s"), [(0, [0, 70]), (5, [15, 140])])
+def test_agent_that_refuses_all_questions_gets_the_command_once_and_then_in_turns(
+    delay_s, expected_s
+):
+    power = device(pcmk_reboot_retries="1", pcmk_delay_base=f"worker2:{delay_s}s")
+    bus = fencing(power, names=NAMES[:2], rc=1)
     bus.answer_question = lambda _: 1
     bus.lose("worker2")
-    bus.plan(fence(1, "worker2"))
-    reply(bus, 1)
-    for _ in range(5):
-        bus.plan(fence(1, "worker2"))
-        bus.tick(20_000)
-    assert (asked(bus), states(bus)) == (["power reboot"], ["failed"] * 6)
-
-
-def seconds_until_command(delay_s, late, *, target="worker2"):
-    """Fence with `priority-fencing-delay`; `late` maps a question's number to its time in ms.
-
-    The result counts the pauses and the time that the late answers report.
-    """
-    bus = fencing(
-        device("bmc", "fence_ipmilan", pcmk_host_list="worker1 worker2"),
-        names=NAMES[:2],
-        priority_fencing_delay=f"{delay_s}s",
-    )
-    bus.answer_question = lambda _: None
-    bus.lose(target)
-    bus.plan(replace(fence(1, target), fencing_delay_ms=delay_s * 1000))
-    answered = waited_ms = 0
-    while not asked(bus) and waited_ms < 300_000:
-        if len(bus["worker1"].questions) > answered:
-            answer(bus, 0, late.get(answered, 0))
-            waited_ms += late.get(answered, 0)
-            answered += 1
-        else:
-            bus.tick(500)
-            waited_ms += 500
-    return waited_ms / 1000
+    commands_s = []
+    for second in range(160):
+        if "pending" not in states(bus):
+            bus.plan(fence(1, "worker2"))
+        commands_s += [second] * (len(asked(bus)) - len(commands_s))
+        bus.tick(1000)
+    assert [each // 10 for each in commands_s] == [each // 10 for each in expected_s]
 
 
 @pytest.mark.parametrize(
-    ("late", "expected_s"),
-    [({}, 15), ({0: 2000}, 19), ({5: 2000}, 19), ({1: 2000, 6: 4000}, 27)],
-    ids=str,
+    ("parameters", "expected_s"),
+    [
+        ({}, 60),
+        ({"pcmk_reboot_timeout": "90"}, 90),
+        ({"pcmk_reboot_timeout": "480"}, 120),
+        ({"pcmk_status_timeout": "10"}, 10),
+    ],
 )
-def test_late_answers_lengthen_a_long_delay_by_twice_their_time(late, expected_s):
-    assert seconds_until_command(15, late) == expected_s
+def test_question_has_the_timeout_of_the_command(parameters, expected_s):
+    (question,) = losing(device(**parameters))["worker1"].questions
+    assert question.timeout_ms == expected_s * 1000
 
 
-def test_late_answers_beyond_the_grace_are_an_outage():
-    assert seconds_until_command(15, {1: 4000, 3: 4000}) > 60
+@pytest.mark.parametrize(("delay_s", "expected_s"), [(15, 15), (3, 6)])
+def test_priority_delay_keeps_a_lead_over_the_default_delay_of_the_other_node(delay_s, expected_s):
+    bmc = device("bmc", "fence_ipmilan", pcmk_host_list="worker1 worker2")
+    bus = fencing(bmc, names=NAMES[:2], priority_fencing_delay=f"{delay_s}s")
+    bus.lose("worker2")
+    bus.plan(replace(fence(1, "worker2"), fencing_delay_ms=delay_s * 1000))
+    assert waits(bus) == [expected_s * 1000]
 
 
-def test_short_priority_delay_keeps_a_lead_over_the_default_delay_of_the_other_node():
-    assert seconds_until_command(3, {}) == 6
-
-
-def test_monitor_stands_in_for_a_status_that_always_hangs():
-    bus = losing()
-    for _ in range(4):
-        assert answer(bus, SILENT, 20_000) == "status"
-        bus.tick(10_000)
-        bus.plan(fence(1, "worker3"))
-    bus.answer_question = lambda question: 0 if question.task == "monitor" else None
-    answer(bus, SILENT, 20_000)
-    bus.tick(REJOIN_MS_MIN)
-    assert asked(bus) == ["power reboot"]
-
-
-def test_next_device_is_used_at_once_if_it_has_answered_all_the_time():
+def test_next_device_is_used_at_once_if_it_answers():
     bus = losing(device("bmc", priority="1"), device("pdu"))
-    answer(bus, 0, index=1)
-    assert asked(bus) == []
-    answer(bus, SILENT, 20_000, index=0)
+    answer(bus, SILENT, 20_000)
+    answer(bus, 0)
     assert asked(bus) == ["pdu reboot"]
 
 
-def test_answer_after_retries_gives_the_target_time_to_rejoin():
+@pytest.mark.parametrize("names", [NAMES, NAMES[:2]])
+def test_slow_answer_is_an_answer_and_the_delay_passes_in_silence(names):
+    bus = losing(device(pcmk_delay_base="15s"), names=names)
+    bus.tick(25_000)
+    answer(bus, 0, 25_000)
+    bus.tick(15_000)
+    assert (waits(bus), len(bus["worker1"].questions)) == ([15_000], 1)
+    assert asked(bus) == ["power reboot"]
+
+
+def test_answer_after_a_failure_gives_the_target_time_to_rejoin():
     bus = losing()
-    bus.answer_question = lambda _: 0
-    answer(bus, 0, 12_000)
+    answer(bus, SILENT, 20_000)
+    bus.plan(fence(1, "worker3"))
+    answer(bus, 0)
     bus.tick(REJOIN_MS_MIN - 500)
     assert asked(bus) == []
     bus.tick(500)
     assert asked(bus) == ["power reboot"]
 
 
-def test_device_that_is_always_slow_fences_in_the_end():
-    bus = losing()
-    for _ in range(10):
-        answer(bus, 0, 3000)
-        bus.tick(REJOIN_MS_MIN)
-    assert asked(bus) == ["power reboot"]
+def test_network_is_tested_where_the_lost_node_had_its_addresses():
+    bus, tested = fencing(names=NAMES[:2]), []
+    bus.test_network = lambda probe: tested.extend(probe.addresses) or Connection.CONNECTED
+    parameters = (("ip", "192.0.2.1"), ("nic", "eth1:web"))
+    start = action(1, "start", "vip", "worker2")
+    bus.plan(replace(start, agent=ADDRESS_AGENT, parameters=parameters))
+    bus.lose("worker2")
+    bus.plan(fence(1, "worker2"))
+    assert tested == [VirtualAddress(ip="192.0.2.1", interface="eth1")]
 
 
 def test_delay_of_the_agent_is_waited_in_its_place():
@@ -271,13 +249,11 @@ def test_target_that_returns_while_a_device_lists_its_nodes_is_not_a_failed_fenc
     assert (asked(bus), states(bus)) == (["power list"], ["cancelled"])
 
 
-@pytest.mark.parametrize(
-    ("before", "now", "expected"), [(0, SILENT, []), (SILENT, 2, ["second reboot"])]
-)
-def test_next_level_is_asked_again_after_a_command_has_failed(before, now, expected):
-    bus = losing(device("first", priority="1", pcmk_reboot_retries="1"), device("second"))
-    answer(bus, 0, index=0)
-    answer(bus, before, index=1)
+@pytest.mark.parametrize(("now", "expected"), [(SILENT, []), (0, ["second reboot"])])
+def test_next_level_is_asked_after_a_command_has_failed(now, expected):
+    first = device("first", priority="1", pcmk_reboot_retries="1", pcmk_delay_base="5s")
+    bus = losing(first, device("second"))
+    answer(bus, 0)
     bus.tick(60_000)
     reply(bus, 1)
     assert (asked(bus), states(bus)) == (["first reboot"], ["pending"])
@@ -324,54 +300,6 @@ def test_delay_of_a_device_behind_a_heuristic_counts_in_the_race():
     assert racing_delay_ms(((ping, bmc),), "worker2", 0) == 30_000
 
 
-@pytest.mark.parametrize("priority_delays", [(False, False), (True, False), (True, True)])
-def test_two_nodes_never_wait_equally_long_after_an_outage(priority_delays):
-    """Both get the priority delay if the favoured node's resources stop during the outage."""
-    lower_ms, higher_ms = (
-        Delays(
-            usual_ms=0,
-            race=Race(
-                own_ms=0,
-                other_ms=0,
-                priority_ms=1000,
-                has_priority_delay=has_delay,
-                has_higher_id=has_higher_id,
-                question_ms=20_000,
-            ),
-        ).after_outage_ms(60_000)
-        for has_higher_id, has_delay in zip((False, True), priority_delays, strict=True)
-    )
-    assert abs(lower_ms - higher_ms) > 20_000 + LEAD_MS_MIN
-
-
-def test_node_that_alone_noticed_an_outage_lets_the_other_use_its_usual_delay_and_grace():
-    race = Race(
-        own_ms=0,
-        other_ms=6000,
-        priority_ms=0,
-        has_priority_delay=False,
-        has_higher_id=False,
-        question_ms=20_000,
-    )
-    assert Delays(usual_ms=0, race=race).after_outage_ms(3000) == 12_000
-    race = replace(race, other_ms=0, priority_ms=6000)
-    other = Delays(usual_ms=6000, race=replace(race, has_priority_delay=True, has_higher_id=True))
-    latest_ms = other.usual_ms + other.grace_ms()
-    assert (latest_ms, Delays(usual_ms=0, race=race).after_outage_ms(3000)) == (12_000, 18_000)
-
-
-def test_one_of_two_nodes_has_no_grace_without_priority_delay():
-    race = Race(
-        own_ms=6000,
-        other_ms=0,
-        priority_ms=0,
-        has_priority_delay=False,
-        has_higher_id=True,
-        question_ms=20_000,
-    )
-    assert Delays(usual_ms=6000, race=race).grace_ms() == 0
-
-
 def test_level_with_two_power_supplies_gets_no_command_while_one_switch_is_silent():
     bus = cut_off_with_levels((device("a"), device("b")), "a,b", answer_question=lambda _: None)
     answer(bus, 0, index=0)
@@ -395,6 +323,18 @@ def test_node_that_is_lost_again_in_the_same_boot_is_a_new_incident():
     bus.plan(fence(1, "worker3"))
     answer(bus, 0)
     assert asked(bus) == ["power reboot"]
+
+
+@pytest.mark.parametrize(("later_s", "expected"), [(590, ["power reboot"]), (610, [])])
+def test_return_is_forgiven_once_in_ten_minutes(later_s, expected):
+    bus = cut_off()
+    rejoin(bus)
+    bus.tick(later_s * 1000)
+    bus.split(list(NAMES[:2]), [NAMES[2]])
+    bus.plan(fence(1, "worker3"))
+    rejoin(bus)
+    answer(bus, 0)
+    assert asked(bus) == expected
 
 
 def test_cancelled_fencing_leaves_no_record_below_its_feature_level(monkeypatch):

@@ -109,7 +109,7 @@ def test_higher_of_two_nodes_waits_before_it_shoots_when_no_delay_is_configured(
     assert [wait.delay_ms for wait in bus["worker2"].fence_waits] == [1000]
 
 
-@pytest.mark.parametrize(("status", "tasks"), [(2, ["reboot"]), (0, []), (1, [])])
+@pytest.mark.parametrize(("status", "tasks"), [(2, ["reboot"]), (0, [])])
 def test_race_delay_ends_only_if_the_device_reports_the_target_off(
     status: int, tasks: list[str]
 ) -> None:

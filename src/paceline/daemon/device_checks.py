@@ -97,5 +97,10 @@ def _choose(document: bytes, status: ClusterStatus) -> list[FenceOperation]:
     settings = read_settings(document, status.now_ms)
     with suppress(InvalidRequestError):
         if settings.is_fencing_on and not settings.is_in_maintenance:
-            return choose_device_checks(read_configuration(document), status)
+            return choose_device_checks(
+                read_configuration(document),
+                status,
+                command=settings.fence_action,
+                timeout_ms=settings.fence_timeout_ms,
+            )
     return []

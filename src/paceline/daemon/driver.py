@@ -49,6 +49,7 @@ from paceline.replica.effects import (
     Leave,
     Note,
     ProbeAddress,
+    ProbeNetwork,
     RaiseAlert,
     Reply,
     Say,
@@ -113,7 +114,7 @@ class Driver:
         self.on_line: Callable[[Dial | Say | HangUp], None] = lambda effect: None
         """Carries out what concerns the lines to remote nodes."""
         self.on_address: Callable[[AddressEffect], None] = lambda effect: None
-        """Carries out what concerns stateless addresses."""
+        """Carries out what concerns virtual IPs and the clients' network."""
         self._after_event = after_event
         self._inbox: deque[Event] = deque()
         self._outbox: deque[bytes] = deque()
@@ -247,7 +248,9 @@ class Driver:
                 self._executor.cancel_recurring(effect.resource, effect.task, effect.interval_ms)
             case Dial() | Say() | HangUp():
                 self.on_line(effect)
-            case ProbeAddress() | ClaimAddress() | AnnounceAddress() | WatchLinks():
+            case (
+                ProbeNetwork() | ProbeAddress() | ClaimAddress() | AnnounceAddress() | WatchLinks()
+            ):
                 self.on_address(effect)
             case WaitFenceDelay():
                 self._executor.wait_fence_delay(effect.operation_id, effect.delay_ms)

@@ -1,21 +1,25 @@
-"""Connect the replica's questions about stateless addresses to the network and to Corosync."""
+"""Connect the replica's questions about virtual IPs to the network and to Corosync."""
 
 import asyncio
+import threading
 from collections.abc import Callable
 from contextlib import suppress
 from typing import assert_never
 
 from paceline.adapters.corosync.link_silence import LinkSilence
 from paceline.adapters.host.address_probes import AddressProbes
+from paceline.adapters.host.client_network import ClientNetworks
+from paceline.model.client_network import Connection
 from paceline.ports.clock import Clock
 from paceline.replica.effects import (
     AddressEffect,
     AnnounceAddress,
     ClaimAddress,
     ProbeAddress,
+    ProbeNetwork,
     WatchLinks,
 )
-from paceline.replica.events import Event, LinksChanged
+from paceline.replica.events import Event, NetworkProbed
 
 
 class StatelessAddresses:
@@ -25,16 +29,19 @@ class StatelessAddresses:
         """Give events to `handler`, on the running loop."""
         loop = asyncio.get_running_loop()
 
-        def from_thread(event: LinksChanged) -> None:
+        def from_thread(event: Event) -> None:
             with suppress(RuntimeError):  # The daemon has ended.
                 loop.call_soon_threadsafe(handler, event)
 
         self._probes = AddressProbes(handler, loop)
+        self._networks, self._from_thread = ClientNetworks(), from_thread
         self.silence = LinkSilence(clock.now_ms, from_thread)
 
     def carry_out(self, effect: AddressEffect) -> None:
         """Begin what the effect asks for."""
         match effect:
+            case ProbeNetwork():
+                threading.Thread(target=self._probe_network, args=(effect,), daemon=True).start()
             case ProbeAddress():
                 self._probes.probe(effect.probe)
             case ClaimAddress():
@@ -45,3 +52,10 @@ class StatelessAddresses:
                 self.silence.node_ids = effect.node_ids
             case _:
                 assert_never(effect)
+
+    def _probe_network(self, probe: ProbeNetwork) -> None:
+        connection = Connection.CONNECTED
+        try:
+            connection = self._networks.test(probe.addresses)
+        finally:  # A fencing waits for the answer.
+            self._from_thread(NetworkProbed(operation_id=probe.operation_id, connection=connection))

@@ -10,8 +10,9 @@ from typing import NamedTuple
 from paceline.display.problems import names_text
 from paceline.display.status.view import find_resources, places, primitives
 from paceline.foresight.design.members import members_of
+from paceline.model.client_network import find_virtual_address
 from paceline.model.corosync.corosync_conf import UDP_PORT, read_link_ports
-from paceline.model.health.node_report import DeadInterface, Link, NodeReport, interface_of
+from paceline.model.health.node_report import DeadInterface, Link, NodeReport
 from paceline.model.health.problem import (
     CLUSTER,
     Impact,
@@ -30,7 +31,6 @@ from paceline.problems.moves import is_managed, what_follows
 from paceline.services.databases import read_databases
 from paceline.services.failover.rule import find_failover_rules, why_check_cannot_move
 
-_ADDRESS_PARAMETERS = {"IPaddr2": "ip", "IPaddr": "ip", "IPv6addr": "ipv6addr"}
 _LOST = (Condition.NO_CARRIER, Condition.CUT_OFF)
 
 Pair = frozenset[str]
@@ -121,10 +121,9 @@ def _addresses(known: Known) -> Iterator[_Address]:
     for each in primitives(known.view.resources):
         where.setdefault(base_name(each.id), set()).update(on.node for on in places(each))
     for member in members_of(known.snapshot.configuration):
-        ip = member.parameters.get(_ADDRESS_PARAMETERS.get(member.ocf_type, ""))
-        if ip:
-            nic = interface_of(member.parameters.get("nic", ""))
-            yield _Address(member.id, ip, nic, member.top, frozenset(where.get(member.id, ())))
+        if address := find_virtual_address(member.ocf_type, member.parameters):
+            nodes = frozenset(where.get(member.id, ()))
+            yield _Address(member.id, address.ip, address.interface, member.top, nodes)
 
 
 def _impacts(used: Sequence[_Address], state: ServiceState, since_ms: int) -> tuple[Impact, ...]:

@@ -3,6 +3,7 @@
 from msgspec import Struct
 
 from paceline.model.address_probe import AddressProbe
+from paceline.model.client_network import VirtualAddress
 from paceline.model.identifiers import NodeId, NodeName, RequestId, ResourceId
 from paceline.model.operation import FenceOperation, Operation
 from paceline.model.status import ClusterStatus
@@ -125,6 +126,13 @@ class ExecuteFence(Struct, frozen=True, gc=False, kw_only=True):
     operation: FenceOperation
 
 
+class ProbeNetwork(Struct, frozen=True, gc=False, kw_only=True):
+    """Test the carrier and the gateway on the clients' networks; `NetworkProbed` follows."""
+
+    operation_id: str
+    addresses: tuple[VirtualAddress, ...]
+
+
 class ProbeAddress(Struct, frozen=True, gc=False, kw_only=True):
     """Ask the network whether an address is free; `AddressProbed` follows."""
 
@@ -230,7 +238,7 @@ class Leave(Struct, frozen=True, gc=False, kw_only=True):
     self_fencing: str = ""
 
 
-AddressEffect = ProbeAddress | ClaimAddress | AnnounceAddress | WatchLinks
+AddressEffect = ProbeNetwork | ProbeAddress | ClaimAddress | AnnounceAddress | WatchLinks
 Effect = (
     Send
     | WriteJournal

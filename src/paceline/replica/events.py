@@ -10,6 +10,7 @@ from enum import StrEnum
 from msgspec import Struct
 
 from paceline.model.address_probe import AddressProbe, Obstacle
+from paceline.model.client_network import Connection
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.operation import FenceResult, OperationResult
 from paceline.replica.packed_plans import PackedPlan
@@ -136,6 +137,16 @@ class FenceFinished(Struct, frozen=True, gc=False, kw_only=True):
     result: FenceResult
 
 
+class NetworkProbed(Struct, frozen=True, gc=False, kw_only=True):
+    """The answer to `ProbeNetwork`."""
+
+    operation_id: str
+    connection: Connection
+
+
+FenceEvent = FenceDelayOver | FenceFinished | NetworkProbed
+
+
 class AddressProbed(Struct, frozen=True, gc=False, kw_only=True):
     """The answer to `ProbeAddress`. `hardware` is the MAC of the host that is in the way."""
 
@@ -217,6 +228,7 @@ Event = (
     | LineClosed
     | FenceDelayOver
     | FenceFinished
+    | NetworkProbed
     | AddressProbed
     | LinksChanged
     | PlanComputed

@@ -30,6 +30,7 @@ from paceline.replica.events import (
     LinksChanged,
     LoopStalled,
     MemberAddress,
+    NetworkProbed,
     NodesConfigured,
     OperationFinished,
     PlanComputed,
@@ -350,7 +351,7 @@ class Replica:
                 self._execution.links.heard(event)
             case LineClosed():
                 self._execution.links.closed(event)
-            case FenceDelayOver() | FenceFinished():
+            case FenceDelayOver() | FenceFinished() | NetworkProbed():
                 self._fencing.hear(event)
             case AddressProbed():
                 self._execution.guard.probed(event)

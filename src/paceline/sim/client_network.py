@@ -1,4 +1,4 @@
-"""The network on which clients reach the stateless addresses: ARP, a gateway, and their faults.
+"""The network on which clients reach the virtual IPs: ARP, a gateway, and their faults.
 
 It is separate from Corosync's links, so that each can fail alone. A paused machine answers nothing.
 """
@@ -9,12 +9,16 @@ from functools import partial
 from typing import Protocol
 
 from paceline.model.address_probe import CLAIM_MS, REQUEST_GAP_MS, REQUESTS, AddressProbe, Obstacle
+from paceline.model.client_network import Connection
 from paceline.model.identifiers import NodeName
-from paceline.replica.events import AddressProbed
+from paceline.replica.effects import ProbeNetwork
+from paceline.replica.events import AddressProbed, NetworkProbed
 from paceline.sim.clock import MS, Act, Clock
 from paceline.sim.services import Copy, Services
 
 GATEWAY = NodeName("gateway")
+GATEWAY_WAIT_MS = 1200
+"""How long the real test waits for a gateway that does not answer."""
 
 
 class Host(Protocol):
@@ -40,6 +44,8 @@ class ClientNetwork:
         self.hosts: dict[NodeName, Host] = {}
         self.hears_others = True
         """False is an injected bug: probes hear nothing but the gateway."""
+        self.has_gateway = True
+        """Without one, a test of the network notices no outage: the carrier always stays."""
         self._outages: Counter[NodeName] = Counter()
         self._repaired_us: dict[NodeName, int] = {}
         self._claims_us: dict[tuple[NodeName, str], int] = {}
@@ -82,6 +88,21 @@ class ClientNetwork:
         """The daemon that sent a node's requests is gone."""
         self._claims_us = {key: at for key, at in self._claims_us.items() if key[0] != name}
 
+    def test(
+        self,
+        name: NodeName,
+        probe: ProbeNetwork,
+        after: Callable[[int, Act], None],
+        answer: Callable[[NetworkProbed], None],
+    ) -> None:
+        """Ask for the gateway; `after` is the asking daemon's timer."""
+        if not self.has_gateway or (self.is_connected(name) and self.is_connected(GATEWAY)):
+            connection = Connection.CONNECTED
+        else:
+            connection = Connection.NO_GATEWAY
+        event = NetworkProbed(operation_id=probe.operation_id, connection=connection)
+        after((GATEWAY_WAIT_MS if connection.is_lost else 1) * MS, partial(answer, event))
+
     def probe(
         self,
         name: NodeName,
@@ -106,7 +127,7 @@ class ClientNetwork:
         if name in self.holders(probe.address):
             answer(AddressProbed(probe=probe, obstacle=Obstacle.NONE))
         else:
-            ask(REQUESTS, needs_gateway=probe.has_rival)
+            ask(REQUESTS, needs_gateway=probe.has_rival and self.has_gateway)
 
     def _listen(self, name: NodeName, address: str) -> Obstacle:
         if not self.is_connected(name) or not self.hears_others:

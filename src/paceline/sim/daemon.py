@@ -38,6 +38,7 @@ from paceline.replica.effects import (
     Leave,
     Note,
     ProbeAddress,
+    ProbeNetwork,
     RaiseAlert,
     Reply,
     Say,
@@ -489,7 +490,9 @@ class Daemon:
                 self._around.agents.cancel(str(effect.resource), effect.task, effect.interval_ms)
             case Dial() | Say() | HangUp():
                 self._lines.carry_out(effect)
-            case ProbeAddress() | ClaimAddress() | AnnounceAddress() | WatchLinks():
+            case (
+                ProbeNetwork() | ProbeAddress() | ClaimAddress() | AnnounceAddress() | WatchLinks()
+            ):
                 self._stateless.carry_out(effect)
             case WaitFenceDelay():
                 over = FenceDelayOver(operation_id=effect.operation_id)

@@ -12,6 +12,7 @@ from paceline.replica.effects import Effect, ExecuteFence, Note
 from paceline.replica.events import Event, Submitted
 from paceline.replica.requests import FenceNode
 from paceline.sim.cibs import BMC_DELAY_MS
+from paceline.sim.client_network import GATEWAY, ClientNetwork
 from paceline.sim.clock import MS, Clock
 from paceline.sim.devices import FenceDevices, LedgerEntry
 from paceline.sim.engine import SimulatedEngine
@@ -23,6 +24,8 @@ REJOINED_MS = 3_000
 """After this time in one ring, the daemons have agreed on a view."""
 COMMAND_MS_MAX = BMC_DELAY_MS + 2_000
 """The longest delay that a run configures, and the time to ask a healthy device a question."""
+FORGIVEN_MS = 600_000
+"""A node whose return has cancelled a fencing is not spared again for so long."""
 BY_HAND_MS = 600_000
 """A request by hand may go from node to node for so long, each with its timeouts."""
 
@@ -35,12 +38,13 @@ class FencingJudge:
         clock: Clock,
         engine: SimulatedEngine,
         devices: FenceDevices,
+        network: ClientNetwork,
         harm: HarmJudge,
         judge: Judge,
         machines: Mapping[NodeName, Machine],
     ) -> None:
         """Begin to watch; `machines` are the cluster's nodes at any time."""
-        self._clock, self._engine, self._devices = clock, engine, devices
+        self._clock, self._engine, self._devices, self._network = clock, engine, devices, network
         self._harm, self._judge, self._machines = harm, judge, machines
         self._requested_us: dict[NodeName, int] = {}
         """When an administrator last asked to fence each node."""
@@ -48,6 +52,8 @@ class FencingJudge:
         """When each node last began a fencing that has sent no command, and in which ring."""
         self._attempts_us: list[int] = []
         """When all fencings began, also those that failed without asking a device."""
+        self._cancelled_us: dict[NodeName, int] = {}
+        """When each node last ended a fencing because that had become needless."""
         devices.on_off = self._check_survivor
 
     def saw_event(self, machine: Machine, event: Event, effects: tuple[Effect, ...]) -> None:
@@ -58,6 +64,8 @@ class FencingJudge:
             if isinstance(effect, Note) and effect.code == "fencing-began":
                 self._began[machine.name] = (self._clock.now_us, self._ring_of(machine))
                 self._attempts_us.append(self._clock.now_us)
+            elif isinstance(effect, Note) and effect.code == "fencing-needless":
+                self._cancelled_us[machine.name] = self._clock.now_us
             elif isinstance(effect, ExecuteFence) and effect.operation.task in OFF_TASKS:
                 self._check_command(machine, effect.operation)
 
@@ -66,9 +74,14 @@ class FencingJudge:
         began_us, ring = self._began.pop(executor.name, (0, None))
         if target is None or self._is_requested(target.name):
             return
-        if self._has_rejoined(executor, target):
+        cancelled_us = self._cancelled_us.get(executor.name)
+        is_repeat = cancelled_us is not None and began_us < cancelled_us + FORGIVEN_MS * MS
+        if self._has_rejoined(executor, target) and not is_repeat:
             self._judge.accuse("N6", target.name, f"fenced by {executor.name} after it rejoined")
         is_undisturbed = ring is self._ring_of(executor) and self._harm.is_sound(executor)
+        is_undisturbed &= not any(
+            self._network.was_disconnected(each, began_us) for each in (executor.name, GATEWAY)
+        )
         waited_ms = (self._clock.now_us - began_us) // MS
         if is_undisturbed and waited_ms > COMMAND_MS_MAX and self._has_only_old_failures(began_us):
             what = f"waited {waited_ms} ms to fence {target.name} with a device that works"

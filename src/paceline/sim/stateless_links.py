@@ -1,4 +1,4 @@
-"""What a simulated daemon does for stateless addresses: probes, announcements and silent links."""
+"""What a simulated daemon does for virtual IPs: probes, announcements and silent links."""
 
 from collections.abc import Callable
 from typing import assert_never
@@ -10,6 +10,7 @@ from paceline.replica.effects import (
     AnnounceAddress,
     ClaimAddress,
     ProbeAddress,
+    ProbeNetwork,
     WatchLinks,
 )
 from paceline.replica.events import Event, LinksChanged
@@ -42,6 +43,8 @@ class StatelessLinks:
     def carry_out(self, effect: AddressEffect) -> None:
         """Begin what the effect asks for."""
         match effect:
+            case ProbeNetwork():
+                self._network.test(self._name, effect, self._after, self._post)
             case ProbeAddress():
                 self._network.probe(self._name, effect.probe, self._after, self._post)
             case ClaimAddress():

@@ -242,7 +242,13 @@ class World:
         if options.devices == "bmc":
             self.devices.switching_ms = (BMC_ACTS_MS, BMC_ACTS_MS)
         self._fencing_judge = FencingJudge(
-            self.clock, self.engine, self.devices, self.harm, self.judge, self._by_name
+            self.clock,
+            self.engine,
+            self.devices,
+            self.network,
+            self.harm,
+            self.judge,
+            self._by_name,
         )
         self.judge.node_count = count
         self.judge.has_watchdogs = options.has_watchdogs

@@ -30,16 +30,16 @@ SETUPS = {
 }
 FAVOUR_NODE2 = ("agent", "priority")
 NOTICED_S = 3
-"""An outage that ends before both nodes have asked their BMCs is an ordinary fence race."""
-RETRY_S = 2
-"""A node with a long delay takes one retry of its question for a lost packet, not for an outage."""
+"""An outage that ends before both nodes have tested their network is an ordinary fence race."""
 long = pytest.mark.long
 
 
-def set_up(cluster, setup):
+def set_up(cluster, setup, *, call_s=0, has_gateway=True):
     cluster.change("pcs resource create R ocf:heartbeat:Dummy", *SETUPS[setup])
-    cluster.change("pcs stonith delete power")
+    cluster.change("pcs stonith delete power", "pcs property set stonith-timeout=")
     cluster.world.devices.switching_ms = (2_000, 2_000)
+    cluster.world.devices.login_ms = (call_s * 1000, call_s * 1000)
+    cluster.world.network.has_gateway = has_gateway
 
 
 def outage(cluster, seconds, agent="ipmitool", *, heals_nodes=True):
@@ -57,7 +57,7 @@ def partition_after_outage(cluster, seconds, agent):
     """Return who was fenced when only the BMCs came back, and then repair the cluster."""
     before = len(cluster.fenced())
     outage(cluster, seconds, agent, heals_nodes=False)
-    for _ in range(180):
+    for _ in range(400):
         if cluster.fenced()[before:]:
             break
         cluster.wait(1)
@@ -75,17 +75,31 @@ def lengths(*short):
 @pytest.mark.parametrize("agent", RETRY_GAPS_MS)
 @pytest.mark.parametrize("outages", lengths(2, 18, 61), ids=str)
 def test_switch_that_restarts_reboots_nobody(outages, agent):
-    with calm_cluster(outages[0], nodes=2, is_empty=True) as cluster:
-        set_up(cluster, "base")
-        for seconds in outages:
-            fenced, events = cluster.fenced(), cluster.events("R")
+    for seconds in outages:  # A second outage of the same cluster would not be forgiven.
+        with calm_cluster(seconds, nodes=2, is_empty=True) as cluster:
+            set_up(cluster, "base")
+            events = cluster.events("R")
             outage(cluster, seconds, agent)
             cluster.wait(45)
-            if seconds <= NOTICED_S and cluster.fenced() != fenced:
-                assert cluster.fenced() == [*fenced, "node2"], seconds
+            if seconds <= NOTICED_S and cluster.fenced():
+                assert cluster.fenced() == ["node2"], seconds
             else:
-                assert (cluster.fenced(), cluster.events("R")) == (fenced, events), seconds
-        assert (len(cluster.nodes_of("R")), cluster.violations()) == (1, [])
+                assert (cluster.fenced(), cluster.events("R")) == ([], events), seconds
+            assert (len(cluster.nodes_of("R")), cluster.violations()) == (1, [])
+
+
+@pytest.mark.parametrize("has_gateway", [True, False])
+@pytest.mark.parametrize("call_s", [3, *(pytest.param(x, marks=long) for x in (0, 25, 55))])
+@pytest.mark.parametrize("outages", lengths(11, 24, 75), ids=str)
+def test_outage_after_outage_leaves_a_survivor_with_any_device(outages, call_s, has_gateway):
+    with calm_cluster(outages[0], nodes=2, is_empty=True) as cluster:
+        set_up(cluster, "base", call_s=call_s, has_gateway=has_gateway)
+        for seconds, agent in zip(outages, cycle(RETRY_GAPS_MS)):
+            before = len(cluster.fenced())
+            outage(cluster, seconds, agent)
+            cluster.wait(120 + 4 * call_s)
+            assert len(set(cluster.fenced()[before:])) <= 1, seconds
+            assert len(cluster.nodes_of("R")) == 1, seconds
 
 
 @pytest.mark.parametrize("outages", lengths(14, 18), ids=str)
@@ -108,8 +122,7 @@ def test_every_kind_of_delay_keeps_its_lead(setup, outages):
         for seconds, agent in zip(outages, cycle(RETRY_GAPS_MS)):
             fenced = partition_after_outage(cluster, seconds, agent)
             # If only the favoured node notices a short outage, the other one goes first.
-            short_s = NOTICED_S + (RETRY_S if setup == "priority" else 0)
-            assert fenced == [loser] or (seconds <= short_s and len(fenced) == 1), seconds
+            assert fenced == [loser] or (seconds <= NOTICED_S and len(fenced) == 1), seconds
         assert (len(cluster.nodes_of("R")), cluster.violations()) == (1, [])
 
 

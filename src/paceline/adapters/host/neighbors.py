@@ -186,11 +186,7 @@ class Neighbors:
         with suppress(OSError):
             if (place := find_place(address, self._virtual)) is None or address in place.local:
                 return ""
-            with closing(Solicitor(place.device, address.version)) as link:
-                for wait_s in WAITS_S:
-                    for answers in _ask(link, place, (address,), wait_s):
-                        if address in answers:
-                            return answers[address].hex(":")
+            return (find_answer(place, (address,)) or b"").hex(":")
         return ""
 
     def hear(self, address: Address) -> Hearing | None:
@@ -293,6 +289,16 @@ def find_gateways(place: Place, virtual: Set[Address]) -> list[Address]:
     ]
     defaults = [each for each in routes if each.is_default]
     return list(dict.fromkeys(each.address for each in defaults or routes))[:KNOWN_MAX]
+
+
+def find_answer(place: Place, targets: Sequence[Address]) -> bytes | None:
+    """Return the hardware address of the first target that answers. Raises OSError."""
+    with closing(Solicitor(place.device, place.network.version)) as link:
+        for wait_s in WAITS_S:
+            for answers in _ask(link, place, targets, wait_s):
+                if found := [answers[each] for each in targets if each in answers]:
+                    return found[0]
+    return None
 
 
 def _ask(

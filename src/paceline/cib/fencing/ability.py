@@ -23,6 +23,8 @@ from paceline.model.status import (
 
 DeviceFailures = frozenset[tuple[str, str]]
 """Pairs of a fence device and a member from which it does not work."""
+UNANSWERED = "no device had answered a query before the command"
+"""In the record of a failed fencing: the devices may only have been unreachable."""
 _ENDED_WELL = (OperationOutcome.DONE, OperationOutcome.CANCELLED)
 
 
@@ -144,15 +146,19 @@ def _failed_attempts(
 ) -> Iterator[tuple[str, str]]:
     """An attempt fails only after every device that its executor may use has failed.
 
-    If the target has come back since, only a failed command still counts. A device that gave no
-    answer was probably cut off with the target, and the device checks report it if that lasts.
+    If the target has come back since, only a command that failed after an answer still counts. A
+    device that gave no answer was probably cut off with the target, and the device checks report it
+    if that lasts.
     """
     is_back = False
+    is_online = any(each.name == target and each.is_online for each in status.nodes)
     for record in reversed(status.fencing):
         if record.target != target or record.action == "on" or record.state == "pending":
             continue
         is_back = is_back or record.is_cancelled
         if record.is_cancelled or (is_back and _has_only_failed_questions(record)):
+            continue
+        if is_online and UNANSWERED in record.exit_reason:
             continue
         if record.state != "failed":
             return

@@ -12,14 +12,15 @@ from paceline.model.status import ClusterStatus, NodeKind, NodeStatus
 
 TARGETS_MAX = 3
 """Each member is checked by the three before it, so the logins grow only with the nodes."""
-TIMEOUT_MS = 20_000
-"""As for a device's monitor. `pcmk_status_timeout` replaces it."""
 
 
 def choose_device_checks(
-    configuration: Configuration, status: ClusterStatus
+    configuration: Configuration, status: ClusterStatus, *, command: str, timeout_ms: int
 ) -> list[FenceOperation]:
-    """Return the local member's questions. None of them switches anything."""
+    """Return the local member's questions. None of them switches anything.
+
+    `command` and `timeout_ms` are the cluster's `stonith-action` and `stonith-timeout`.
+    """
     members = [
         x for x in status.nodes if x.kind is NodeKind.MEMBER and x.has_joined and not x.is_unclean
     ]
@@ -35,12 +36,13 @@ def choose_device_checks(
         attributes = (*permanent.get(target.name, ()), *target.attributes)
         levels = levels_for(configuration, target.name, attributes, executor=members[index].name)
         found += [
-            _question(each, target) for each in dict.fromkeys(x for one in levels for x in one)
+            _question(each, target, each.question_timeout_ms(command, timeout_ms))
+            for each in dict.fromkeys(x for one in levels for x in one)
         ]
     return found
 
 
-def _question(device: FenceDevice, target: NodeStatus) -> FenceOperation:
+def _question(device: FenceDevice, target: NodeStatus, timeout_ms: int) -> FenceOperation:
     return FenceOperation(
         operation_id=OperationId(f"check/{device.id}/{target.name}"),
         device=device.id,
@@ -48,6 +50,6 @@ def _question(device: FenceDevice, target: NodeStatus) -> FenceOperation:
         task="status" if device.switches_power else "monitor",
         target=target.name,
         parameters=device.parameters_for(target.name),
-        timeout_ms=TIMEOUT_MS,
+        timeout_ms=timeout_ms,
         target_id=target.node_id,
     )

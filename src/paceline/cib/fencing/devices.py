@@ -37,6 +37,9 @@ from paceline.model.values.scores import add_scores
 RETRIES = 2
 """How often a device is tried in all, where the device does not say (pcmk_TASK_retries)."""
 RETRIES_MAX = 10
+CONNECT_MS_MAX = 120_000
+"""Linux gives up a connection after about this time. A command with a longer timeout needs the rest
+to wait for the power to go off."""
 HEURISTICS = "fence_heuristics_"
 """Agents that only say whether others may fence: alone they switch nothing off."""
 KDUMP = "fence_kdump"
@@ -138,6 +141,10 @@ class FenceDevice(Struct, frozen=True, gc=False, kw_only=True):
     def timeout_ms(self, task: str, default_ms: int) -> int:
         """Return the time limit of one run."""
         return _duration(self.find_special(f"pcmk_{task}_timeout"), default_ms)
+
+    def question_timeout_ms(self, command: str, default_ms: int) -> int:
+        """Return how long `status` may take: by default, as long as the command after it."""
+        return self.timeout_ms("status", min(self.timeout_ms(command, default_ms), CONNECT_MS_MAX))
 
     def retries(self, task: str) -> int:
         """Return how often it is tried in all. A question is repeated only on request."""

@@ -2,50 +2,28 @@
 
 Two nodes that lose contact both have quorum, and both fence. A command that a device has received
 takes effect whatever becomes of its sender. So one node survives only if its command takes effect
-before the other sends one. The delays give one node that lead. We assume that the lead is longer
-than a device needs from command to effect; a BMC that acts after 2 s needs a lead of more than 2 s.
+before the other sends one. The delays give one node that lead, which we assume to be longer than a
+device needs to act. Each node computes the other's delays from the configuration.
 
-A delay before the agent starts is no lead while the devices are unreachable: both agents start,
-both retry inside, and both commands arrive when the network returns. Therefore no command is sent
-before the device has answered a question that switches nothing, and the delay counts from that
-answer. The device is asked throughout the delay, and once more at its end (`gate`).
+1. A delay is no lead while the devices are unreachable: both agents retry, and both commands arrive
+   together. So the delay counts from a device's answer to a question, however long that took.
+   The leader begins without a question, so its lead grows with the slowness of the devices.
+2. A node without the clients' network gives way: it lets the other's delay and the lead pass.
+3. A node gives way after an outage too, because the other may not have noticed that, or may rejoin.
+   An outage is a failed test of the network, or a question that fails after the delays are over.
+4. If both have noticed it, their agents can get through a whole gap between two retries apart.
+   So the node that is to lose adds that gap.
+5. A device that answers no question still gets the command. The nodes take turns at that, and a
+   turn is longer than a command. From the second turn on, a node with an answer waits one more gap.
 
-1. The devices answer promptly all the time. Both nodes get their first answer at about the same
-   moment, and each waits for its `usual_ms`. The lead is the configured one.
-2. The outage begins before the delay. Neither node sends a command while it lasts. Afterwards the
-   first answers can be far apart, because each agent may be anywhere between two retries. But a
-   question ends at its timeout and the next one follows, so they are at most `_gap_ms` apart,
-   whatever the agent does inside. The node that is to lose waits for that gap and for the lead on
-   top of the other's wait. Both first wait long enough for Corosync to merge the partitions, so
-   after a restart of the switch both fencings are cancelled (`rejoin`).
-3. The outage begins during the delay. A question fails or is slow, so the waiting node starts again
-   as in 2. If the leader has sent its command by then, its agent may still be retrying. That
-   arrives within the gap, or the agent fails and the leader is in case 2 as well.
-4. The outage begins after the delay. The node with the longer delay sends a command only if the
-   other had the whole lead with reachable devices and did not use it. So only one command is out.
-5. Only one node notices the outage, because it ends between their first questions. That node waits
-   until the other's usual delay and the lead have passed, so by then it has been fenced, or the
-   other is not going to do that.
-6. A second outage starts the wait again, so the cases above apply to the last one.
-7. With `priority-fencing-delay`, the wait after an outage takes minutes, so an answer that is only
-   late is none. The node that certainly has the longer delay adds twice that answer's time to its
-   wait, which covers a retry of the other's command. If that would exceed its `grace_ms`, it is an
-   outage. In case 5 the other node waits for that grace too.
-
-`pcmk_delay_base`, `pcmk_delay_max`, an agent's own `delay` and the default delay follow from the
-configuration, so each node can compute the other's. `priority-fencing-delay` depends on the other
-node's plan. After an outage the node that has it waits longest. Both have it if the favoured node's
-resources have stopped meanwhile; then the other delays decide.
-
-Each fencing level is asked on its own and all are asked at once, so the argument holds for the
-first level that answers. A level that answered all the time uses the usual delay, even if others
-are dead. A target that its devices report as off cannot fence anybody, so it gets no delay.
+An outage that neither node notices can use up the lead. The ADR has the cases.
 """
 
 from msgspec import Struct
 
 from paceline.cib.fencing.agents import Levels
 from paceline.cib.fencing.devices import FenceDevice
+from paceline.model.client_network import VirtualAddress
 from paceline.model.identifiers import NodeName
 from paceline.model.values.agent_name import is_fence_plugin
 from paceline.replica.member.fencing.steps import IPMI_AGENTS
@@ -55,13 +33,22 @@ TWO_NODE_DELAY_MS = 1000
 TWO_NODE_BMC_DELAY_MS = 3000
 """The same with a BMC, which may cut the power two seconds after it has acknowledged a command."""
 LEAD_MS_MIN = 5000
-"""The least lead after an outage of the devices, when a few more seconds matter little."""
+"""The least lead that a node leaves when it gives way, when a few more seconds matter little."""
 REJOIN_MS_MIN = 5000
 """Corosync merges partitions within two tokens of a repair. Switch ports also return one by one."""
-PROMPT_MS = 1500
-"""An answer that takes this much longer than usual was retried: ipmitool does that after 2 s."""
-SKEW_MS = 4000
-"""Two nodes notice a loss up to 2 s apart, and pause for 2 s between two questions."""
+PRIORITY_PLACES = 3
+"""The gaps that `priority-fencing-delay` adds. The other node cannot know that this one has it, so
+it may add one gap too, which can be twice as long as ours."""
+BUSY_PAUSE_MS = 500
+"""The pause after a failed question while the other node may hold the device's only session."""
+OUTAGE_PAUSE_MS = 5000
+"""The pause after a failed question during an outage."""
+TURN_START_MS = 7000
+"""A command must start so early in its turn. That covers a pause and a test of the network."""
+TURN_MARGIN_MS = 10_000
+"""A turn is this much longer than a command, which may start late and take a moment to act."""
+SWITCH_RESTART_MS = 600_000
+"""For so long, a lost network explains why a device is silent, and its turns are not used."""
 BACKOFF_MS = 1000
 BACKOFF_MS_MAX = 60_000
 
@@ -70,8 +57,8 @@ class Race(Struct, frozen=True, gc=False, kw_only=True):
     """What decides between two nodes that may be fencing each other.
 
     `own_ms` and `other_ms` are their delays without `priority-fencing-delay`, which is
-    `priority_ms`. `question_ms` is the timeout of the other node's questions. `default_ms` is the
-    part of this node's delays that nobody has configured.
+    `priority_ms`. `default_ms` is the part of this node's delays that nobody has configured.
+    `addresses` are the virtual IPs, whose networks the winner should have.
     """
 
     own_ms: int
@@ -79,57 +66,104 @@ class Race(Struct, frozen=True, gc=False, kw_only=True):
     priority_ms: int
     has_priority_delay: bool
     has_higher_id: bool
-    question_ms: int
     default_ms: int = 0
+    addresses: tuple[VirtualAddress, ...] = ()
+
+    @property
+    def is_second(self) -> bool:
+        """Whether this node comes second, apart from priorities. Exactly one of the two does."""
+        return (self.own_ms, self.has_higher_id) > (self.other_ms, not self.has_higher_id)
 
 
 class Delays(Struct, frozen=True, gc=False, kw_only=True):
-    """The waits of one attempt. `usual_ms` applies if the devices have answered all the time."""
+    """The waits of one attempt. An `age_ms` counts from the loss of the target.
+
+    `usual_ms` applies if nothing has failed. `timeout_ms` is how long an agent of either node may
+    retry, and `patience_ms` is how long a failed question is repeated in place of a backoff.
+    """
 
     usual_ms: int
-    backoff_ms: int = 0
+    timeout_ms: int
+    patience_ms: int = 0
     rejoin_ms: int = REJOIN_MS_MIN
     race: Race | None = None
 
-    def grace_ms(self) -> int:
-        """Return by how much late answers may lengthen the usual wait before they are an outage."""
-        race = self.race
-        if not self._covers_rejoin(self.usual_ms):
+    @property
+    def place(self) -> int:
+        """How many gaps this node adds; 0 for the leader."""
+        if self.race is None:
             return 0
-        if race is None:
-            return self.usual_ms
-        if not race.priority_ms:
-            return 0
-        priority_ms = race.priority_ms if race.has_priority_delay else -race.priority_ms
-        return max(0, race.own_ms - race.other_ms + priority_ms)
+        for_priority = PRIORITY_PLACES if self.race.has_priority_delay else 0
+        return for_priority + (1 if self.race.is_second else 0)
 
-    def after_outage_ms(self, elapsed_ms: int) -> int:
-        """Return the wait from a device's return, `elapsed_ms` after the target was lost."""
+    @property
+    def longest_ms(self) -> int:
+        """The longest usual delay that either node can have."""
+        race = self.race
+        return 0 if race is None else max(race.own_ms, race.other_ms) + race.priority_ms
+
+    @property
+    def give_way_ms(self) -> int:
+        """The time in which a target that is alive has rejoined, or has fenced this node."""
         race = self.race
         if race is None:
-            return max(self.rejoin_ms, self.usual_ms)
-        longest_ms = max(race.own_ms, race.other_ms) + race.priority_ms
+            return self.rejoin_ms
         lead_ms = max(LEAD_MS_MIN, abs(race.own_ms - race.other_ms), race.priority_ms)
-        is_second = (race.own_ms, race.has_higher_id) > (race.other_ms, not race.has_higher_id)
-        turns = 1 if is_second else 0
-        if race.has_priority_delay:
-            turns += 3  # The other node may take a turn, and its gap may be twice as long as ours.
-        if race.priority_ms and self._covers_rejoin(longest_ms):
-            longest_ms += abs(race.own_ms - race.other_ms) + race.priority_ms  # The longest grace.
-        first_ms = max(self.rejoin_ms, longest_ms + lead_ms)
-        return first_ms + turns * (_gap_ms(race, elapsed_ms) + lead_ms)
+        return max(self.rejoin_ms, self.longest_ms + lead_ms)
 
-    def _covers_rejoin(self, wait_ms: int) -> bool:
-        """Say whether a target that is alive rejoins within this wait after a late answer."""
-        return wait_ms + PROMPT_MS >= self.rejoin_ms
+    @property
+    def trial_ms(self) -> int:
+        """The age at which an agent that refuses all questions at once gets the command.
 
+        It may be able to do nothing but fence. Otherwise the command fails at once too.
+        """
+        return self.usual_ms + (self.give_way_ms if self.place else 0)
 
-def _gap_ms(race: Race, elapsed_ms: int) -> int:
-    """Return how much later than this node the other one can get its first answer.
+    def after_answer_ms(
+        self,
+        *,
+        age_ms: int,
+        asking_ms: int,
+        call_ms: int,
+        has_device_outage: bool,
+        was_cut_off: bool,
+        is_cut_off: bool,
+    ) -> int:
+        """Return the wait after an answer that took `call_ms`, or `asking_ms` with all failures."""
+        if not has_device_outage and not was_cut_off:
+            return self.usual_ms
+        if self.race is None:
+            return max(self.usual_ms, self.rejoin_ms)
+        # An agent that doubles its waits has no gap of more than half its timeout.
+        gap_ms = self.timeout_ms // 2 + OUTAGE_PAUSE_MS
+        wait_ms = self.usual_ms + self.place * (min(gap_ms, 2 * asking_ms) + call_ms)
+        if not is_cut_off:
+            wait_ms += self.give_way_ms
+        elif has_device_outage:
+            # The other node may be in the last place, get its answer late, and have a slow call.
+            last_place = 1 + (PRIORITY_PLACES if self.race.priority_ms else 0)
+            wait_ms += 2 * self.give_way_ms + (last_place + 2) * gap_ms
+        else:
+            wait_ms += call_ms  # It gave way before it asked, but not for a slow device.
+        if age_ms + wait_ms >= 2 * self._turn_ms - TURN_MARGIN_MS:
+            wait_ms += gap_ms
+        return wait_ms
 
-    An agent that doubles its waits does not wait for longer than it has been trying.
-    """
-    return min(race.question_ms, elapsed_ms) + SKEW_MS
+    def next_turn_ms(self, age_ms: int, *, used_ms: int, was_cut_off: bool) -> int:
+        """Return the age from which a device may get the command without having answered.
+
+        That is the start of this node's next turn after `used_ms`. It may just have passed.
+        """
+        start_ms = self._turn_ms if self.race is None else TURN_START_MS
+        barred_ms = max(used_ms, self.usual_ms, SWITCH_RESTART_MS if was_cut_off else 0)
+        turn = max(age_ms - start_ms, barred_ms) // self._turn_ms + 1
+        if self.race is not None and self.race.is_second != (turn % 2 == 0):
+            turn += 1
+        return turn * self._turn_ms
+
+    @property
+    def _turn_ms(self) -> int:
+        return self.timeout_ms + TURN_MARGIN_MS
 
 
 def rejoin_ms(token_ms: int) -> int:

@@ -1,167 +1,214 @@
-"""Hold back the command for a lost node until its devices answer and the delay has passed.
+"""Hold back the command to one fencing level, so that one of two nodes survives (`delays`).
 
-For the level whose turn it is:
+    test the network --> ask the devices --> wait out the delay --> go
 
-    asking --it answers--> waiting --the last question is answered promptly--> go
-    asking, waiting --it reports the target as off--> go
-    asking, waiting --it does not answer--> skip
-    waiting --it answers late--> waiting longer, or from the start if that was an outage
+- A node without the clients' network gives way before it asks.
+- A target that is reported as off cannot fence anybody, so it gets no delay.
+- A level that does not answer is skipped. The last one is asked again until the backoff is over.
+- If the network fails during the delay, all begins again.
+- The command needs no answer if this node leads a race, in a silent level's turn,
+  and once for an agent that refuses all questions.
 
-`delays` explains why that leaves a survivor. Until "go", no device has received anything that
-could switch the target, so the fencing can still be cancelled.
+Only one of two nodes tests the network. Until "go", no device has received anything that could
+switch the target, so the fencing can still be cancelled.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from enum import Enum, auto
 
-from paceline.model.identifiers import OperationId
-from paceline.replica.effects import Effect, WaitFenceDelay
-from paceline.replica.events import FenceDelayOver, FenceFinished
-from paceline.replica.member.fencing.delays import Delays
-from paceline.replica.member.fencing.incident import Incident
-from paceline.replica.member.fencing.level_watch import (
-    FAILURES_BEFORE_GUESSING,
-    LevelWatch,
-    Response,
-)
+from msgspec.structs import replace
 
-RACE_PAUSE_MS = 2000
-"""The pause between questions while the target may be fencing this node. It is long enough for the
-devices' own monitors to get a turn."""
-PAUSE_MS = 10_000
-"""The pause otherwise, when it only decides how soon a repaired device is noticed."""
-RESTARTS_MAX = 3
-"""After so many, the wait only pauses for an outage. Else a flaky device would never fence."""
+from paceline.cib.fencing.devices import FenceDevice
+from paceline.model.client_network import Connection
+from paceline.model.identifiers import OperationId
+from paceline.model.operation import FenceOperation
+from paceline.replica.effects import Effect, Note, ProbeNetwork, WaitFenceDelay
+from paceline.replica.events import FenceEvent, FenceFinished, NetworkProbed
+from paceline.replica.member.fencing.delays import BUSY_PAUSE_MS, OUTAGE_PAUSE_MS, Delays
+from paceline.replica.member.fencing.incident import Incident, Silence
+from paceline.replica.member.fencing.question import Question, Response
+
+Effects = tuple[Effect, ...]
+Step = Callable[[], Effects]
 
 
 class Verdict(Enum):
-    """What to do with a level now."""
+    """What to do with the level now."""
 
     WAIT = auto()
     GO = auto()
+    GO_UNANSWERED = auto()
     SKIP = auto()
 
 
 class Gate:
-    """The questions and waits of one attempt to fence a lost node."""
+    """One attempt to pass. Each step starts something, and names the step that follows its end."""
 
     def __init__(
         self,
-        watches: Sequence[LevelWatch],
+        level: tuple[FenceDevice, ...],
         delays: Delays,
         incident: Incident,
         *,
+        is_last: bool,
+        make_question: Callable[[FenceDevice, str], FenceOperation],
         next_id: Callable[[], OperationId],
         now_ms: Callable[[], int],
     ) -> None:
-        """Begin before the first level; there is a watch for each."""
-        self._watches = list(watches)
+        """Prepare; `advance` takes the first step. `is_last`: no other level follows."""
+        self.verdict = Verdict.WAIT
+        self._level, self._is_last = level, is_last
+        self._devices = [each for each in level if each.switches_power]
         self._delays, self._incident = delays, incident
-        self._next_id, self._now_ms = next_id, now_ms
-        self._unpaid_ms = delays.usual_ms
-        self._pause_ms = PAUSE_MS if delays.race is None else RACE_PAUSE_MS
-        self._backoff = OperationId("")
-        self._is_counting = False
-        self.failures: tuple[str, ...] = ()
-        """Why the last level was skipped."""
+        self._make_question, self._next_id, self._now_ms = make_question, next_id, now_ms
+        self._patient_until_ms = self._age_ms() + (delays.patience_ms if is_last else 0)
+        self._connection = Connection.CONNECTED
+        self._question = Question(self._operation)
+        self._asked_ms = 0
+        self._awaited = ""
+        self._next_step: Step = self._begin
 
-    def open(self) -> tuple[Effect, ...]:
-        """Begin the backoff. The devices are asked meanwhile, and the return of one ends it."""
-        if not self._delays.backoff_ms:
-            return ()
-        self._backoff = self._next_id()
-        return (WaitFenceDelay(operation_id=self._backoff, delay_ms=self._delays.backoff_ms),)
+    @property
+    def failures(self) -> tuple[str, ...]:
+        """Why the level was skipped, as text for the record."""
+        return tuple(self._question.failures.values())
 
-    def hear(self, event: FenceDelayOver | FenceFinished) -> tuple[Effect, ...] | None:
-        """Take an answer or the end of a wait; None if it is not the gate's."""
+    def hear(self, event: FenceEvent) -> Effects | None:
+        """Take the end of what a step has started; None if the event is not the gate's."""
         if isinstance(event, FenceFinished):
-            asking = (each for each in self._watches if each.has_asked(event.result.operation_id))
-            watch = next(asking, None)
-            return None if watch is None else watch.take(event.result)
-        if event.operation_id == self._backoff:
-            self._backoff = OperationId("")
-            return ()
-        for watch in self._watches:
-            if watch.pause == event.operation_id:
-                watch.is_due = True
-                return ()
-        return None
+            return self._question.take(event.result)
+        if event.operation_id != self._awaited:
+            return None
+        self._awaited = ""
+        return self._take_connection(event.connection) if isinstance(event, NetworkProbed) else ()
+
+    def advance(self) -> Effects:
+        """Take the next step if it is due. That may decide the `verdict`."""
+        return self._next_step() if self._is_due() else ()
 
     def hold(self) -> None:
-        """This member may not fence now. An answer that waits would be stale when it may again."""
-        for watch in self._watches:
-            if watch.has_news and not watch.is_asking:
-                watch.has_news, watch.is_due = False, True
+        """This member may not fence now. What it has found out would be stale when it may again."""
+        if self._is_due():
+            self._next_step = self._begin
 
-    def forget_answers(self) -> None:
-        """A level has failed, maybe after minutes. What the others said before that is outdated."""
-        for watch in self._watches:
-            watch.response, watch.has_news, watch.is_due = None, False, not watch.is_asking
+    # The steps, in their order
 
-    def check(self, own_delay_ms: int) -> tuple[Verdict, tuple[Effect, ...]]:
-        """Decide about the next level, whose first device has a delay that is not yet counted.
+    def _begin(self) -> Effects:
+        return self._test_network(then=self._give_way)
 
-        After any verdict but `WAIT`, the next call is about the level that follows.
-        """
-        effects = [effect for watch in self._watches for effect in watch.ask_if_due()]
-        verdict = self._judge(self._watches[0], own_delay_ms, effects)
-        if verdict is Verdict.WAIT:
-            idle = (each for each in self._watches if not each.is_asking and not each.pause)
-            effects += [self._pause(watch, self._pause_ms) for watch in idle]
-            return verdict, tuple(effects)
-        watch, self._is_counting = self._watches.pop(0), False
-        self.failures = tuple(watch.failures.values())
-        if verdict is Verdict.GO:
-            self._unpaid_ms, self._incident.rest_ms, self._incident.restarts = 0, None, 0
-        if verdict is Verdict.GO and watch.is_back:
-            self._incident.troubled.difference_update(device.id for device in watch.devices)
-        return verdict, tuple(effects)
+    def _give_way(self) -> Effects:
+        rest_ms = self._delays.give_way_ms - self._age_ms() if self._connection.is_lost else 0
+        return self._pause(rest_ms, then=self._ask)
 
-    def _judge(self, watch: LevelWatch, own_delay_ms: int, effects: list[Effect]) -> Verdict:
-        if any(each.is_back for each in self._watches):
-            self._backoff = OperationId("")
-        if self._backoff or watch.response is None:
-            return Verdict.WAIT
-        if watch.response is Response.SILENT or (
-            watch.response is Response.REFUSES and not self._may_guess(watch)
-        ):
-            return Verdict.SKIP
-        if watch.is_asking or (self._is_counting and not watch.has_news):
-            return Verdict.WAIT
-        if watch.response is Response.REPORTS_OFF:
-            return Verdict.GO
-        rest_ms = self._count_down(watch, own_delay_ms)
-        if rest_ms <= 0:
-            return Verdict.GO
-        pause_ms = min(rest_ms, self._pause_ms)
-        self._incident.rest_ms = rest_ms - pause_ms
-        effects.append(self._pause(watch, pause_ms))
-        return Verdict.WAIT
+    def _ask(self) -> Effects:
+        self._asked_ms = self._age_ms()
+        if not self._devices:
+            return self._wait()
+        is_silent = self._level in self._incident.silences
+        if self._is_leading() or (is_silent and self._next_turn_ms() <= self._age_ms()):
+            return self._go_unanswered()
+        self._question, self._next_step = Question(self._operation), self._judge
+        return self._question.ask(self._devices)
 
-    def _may_guess(self, watch: LevelWatch) -> bool:
-        """Say whether to send the command although both questions have failed at once.
+    def _judge(self) -> Effects:
+        response = self._question.response
+        if response is Response.REPORTS_OFF:
+            return self._go()
+        if response is Response.ANSWERS:
+            return self._test_network(then=self._wait) if self._connection.is_lost else self._wait()
+        is_untried = self._note_silence().commanded_ms is None and not self._incident.was_cut_off
+        if response is Response.REFUSES and is_untried and self._age_ms() >= self._delays.trial_ms:
+            return self._go_unanswered()
+        if self._next_turn_ms() <= self._age_ms():
+            return self._begin()
+        if self._age_ms() >= self._patient_until_ms:
+            self.verdict = Verdict.SKIP
+            return ()
+        is_outage = self._has_device_outage()
+        return self._pause(OUTAGE_PAUSE_MS if is_outage else BUSY_PAUSE_MS, then=self._begin)
 
-        The agent may be able to do nothing but fence, and it does not retry inside. In a race the
-        backoffs undo the lead, so after the first attempt that is a last resort. It is none for a
-        device that used to answer: without a route, its agent fails at once too.
-        """
-        failures = self._incident.failures
-        is_last_resort = failures >= FAILURES_BEFORE_GUESSING and watch.may_only_fence
-        return self._delays.race is None or not failures or is_last_resort
+    def _wait(self) -> Effects:
+        silence = self._incident.silences.get(self._level)
+        wait_ms = self._delays.after_answer_ms(
+            age_ms=self._age_ms(),
+            asking_ms=self._age_ms() - (silence.began_ms if silence else self._asked_ms),
+            call_ms=self._question.took_ms,
+            has_device_outage=self._has_device_outage(),
+            was_cut_off=self._incident.was_cut_off,
+            is_cut_off=self._connection.is_lost,
+        )
+        if not wait_ms or self._connection.is_lost:
+            return self._pause(wait_ms, then=self._go)
+        return self._pause(wait_ms, then=lambda: self._test_network(then=self._go_if_connected))
 
-    def _count_down(self, watch: LevelWatch, own_delay_ms: int) -> int:
-        """Return what is left of the wait after a round of questions."""
-        incident = self._incident
-        is_new = watch.was_disturbed or not self._is_counting
-        watch.has_news, watch.was_disturbed, self._is_counting = False, False, True
-        if incident.rest_ms is not None and (not is_new or incident.restarts >= RESTARTS_MAX):
-            return incident.rest_ms + (watch.took_ms if watch.was_late else -watch.took_ms)
-        if incident.rest_ms is not None:
-            incident.restarts += 1
-        if watch.is_back:
-            return self._delays.after_outage_ms(self._now_ms() - incident.began_ms)
-        return self._unpaid_ms + own_delay_ms + (watch.took_ms if watch.was_late else 0)
+    def _go_if_connected(self) -> Effects:
+        return self._give_way() if self._connection.is_lost else self._go()
 
-    def _pause(self, watch: LevelWatch, pause_ms: int) -> Effect:
-        watch.pause = self._next_id()
-        return WaitFenceDelay(operation_id=watch.pause, delay_ms=pause_ms)
+    def _go(self) -> Effects:
+        self._incident.silences.pop(self._level, None)
+        self.verdict = Verdict.GO
+        return ()
+
+    def _go_unanswered(self) -> Effects:
+        self._note_silence().commanded_ms = self._age_ms()
+        self.verdict = Verdict.GO_UNANSWERED
+        return ()
+
+    # What the steps use
+
+    def _age_ms(self) -> int:
+        return self._now_ms() - self._incident.began_ms
+
+    def _is_due(self) -> bool:
+        return not self._awaited and not self._question.is_open
+
+    def _is_leading(self) -> bool:
+        """Say whether this node is to win a race without a delay, and has no other level."""
+        has_wait = self._delays.place or self._delays.usual_ms
+        has_trouble = self._incident.failures or self._incident.was_cut_off
+        return self._delays.race is not None and self._is_last and not has_wait and not has_trouble
+
+    def _has_device_outage(self) -> bool:
+        silence = self._incident.silences.get(self._level)
+        return silence is not None and silence.failed_ms >= self._delays.longest_ms
+
+    def _note_silence(self) -> Silence:
+        fresh = Silence(began_ms=self._asked_ms, failed_ms=0)
+        silence = self._incident.silences.setdefault(self._level, fresh)
+        silence.failed_ms = self._age_ms()
+        return silence
+
+    def _next_turn_ms(self) -> int:
+        return self._delays.next_turn_ms(
+            self._age_ms(),
+            used_ms=self._incident.silences[self._level].commanded_ms or 0,
+            was_cut_off=self._incident.was_cut_off,
+        )
+
+    def _operation(self, device: FenceDevice, task: str) -> FenceOperation:
+        """Return a question. One that is repeated ends in time for this node's next turn."""
+        operation = self._make_question(device, task)
+        if self._level not in self._incident.silences:
+            return operation
+        rest_ms = max(OUTAGE_PAUSE_MS, self._next_turn_ms() - self._age_ms())
+        return replace(operation, timeout_ms=min(operation.timeout_ms, rest_ms))
+
+    def _pause(self, pause_ms: int, *, then: Step) -> Effects:
+        if pause_ms <= 0:
+            return then()
+        self._awaited, self._next_step = self._next_id(), then
+        return (WaitFenceDelay(operation_id=self._awaited, delay_ms=pause_ms),)
+
+    def _test_network(self, *, then: Step) -> Effects:
+        if self._delays.race is None:
+            return then()
+        self._awaited, self._next_step = self._next_id(), then
+        return (ProbeNetwork(operation_id=self._awaited, addresses=self._delays.race.addresses),)
+
+    def _take_connection(self, connection: Connection) -> Effects:
+        self._connection = connection
+        if not connection.is_lost or self._incident.was_cut_off:
+            return ()
+        self._incident.was_cut_off = True
+        text = f"this node {connection} on the clients' network, so the other node may fence first"
+        return (Note(level="warning", code="fencing-gives-way", message=text),)

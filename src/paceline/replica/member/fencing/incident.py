@@ -6,7 +6,23 @@ the other wants it fenced. Nothing here is replicated or stored, so it cannot de
 
 from dataclasses import dataclass, field
 
+from paceline.cib.fencing.devices import FenceDevice
 from paceline.replica.member.fencing.steps import Life
+
+PROBATION_MS = 600_000
+"""After a node's return has cancelled its fencing, another return does not for so long."""
+
+
+@dataclass(slots=True, kw_only=True)
+class Silence:
+    """The devices of a level have not answered. Times count from the start of the incident."""
+
+    began_ms: int
+    """When they were first tried in vain."""
+    failed_ms: int
+    """When that last happened."""
+    commanded_ms: int | None = None
+    """When they last got the command anyway."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -15,23 +31,21 @@ class Incident:
 
     life: Life
     began_ms: int
-    failures: int = 0
+    is_repeat: bool = False
+    """The target was forgiven a loss minutes ago, so its return does not end the fencing."""
     is_half_done: bool = False
     """A device has switched the target or cut it off, so its return does not end the fencing."""
-    troubled: set[str] = field(default_factory=set)
-    """The devices that were unreachable, and have not got a command since."""
-    answered_before: set[str] = field(default_factory=set)
-    """The devices that had passed their start or monitor when they were first asked."""
-    without_status: set[str] = field(default_factory=set)
-    """The devices that answer `monitor`, but not `status`."""
-    rest_ms: int | None = None
-    """What is left of the wait before the command; None if that has not begun."""
-    restarts: int = 0
-    """How often that wait began again."""
+    failures: int = 0
+    was_cut_off: bool = False
+    """This member has failed a test of the clients' network."""
+    silences: dict[tuple[FenceDevice, ...], Silence] = field(default_factory=dict)
+    """By level. One ends when the level has answered and got its command."""
 
-    def forget_devices(self) -> None:
-        """The devices were reconfigured, so their failures say nothing about the next attempt."""
-        self.failures, self.rest_ms, self.restarts = 0, None, 0
-        self.troubled.clear()
-        self.answered_before.clear()
-        self.without_status.clear()
+    def remarks(self, target: str) -> str:
+        """Return what has made this fencing differ from the usual one, as text for the record."""
+        remarks = []
+        if self.was_cut_off:
+            remarks.append("the fencing node waited longer, because it lost the clients' network")
+        if self.is_repeat:
+            remarks.append(f"{target} was lost twice within {PROBATION_MS // 60_000} minutes")
+        return "; ".join(remarks)

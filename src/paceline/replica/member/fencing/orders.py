@@ -16,7 +16,7 @@ from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import UNFENCED_BY_ATTRIBUTE
 from paceline.replica.effects import Effect, Note
-from paceline.replica.events import FenceDelayOver, FenceFinished, NodesConfigured
+from paceline.replica.events import FenceEvent, FenceFinished, NetworkProbed, NodesConfigured
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_activations import activations_on
 from paceline.replica.log.apply_fencing import NO_NODE_ID, OFF_TASKS, find_present
@@ -25,7 +25,7 @@ from paceline.replica.log.happenings import FlightBegan, PlanBegan, ViewEstablis
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence
 from paceline.replica.log.views import View
-from paceline.replica.member.fencing.incident import Incident
+from paceline.replica.member.fencing.incident import PROBATION_MS, Incident
 from paceline.replica.member.fencing.power_on import PowerReturns
 from paceline.replica.member.fencing.rejoin import is_termination_requested, may_stay
 from paceline.replica.member.fencing.run import FenceRun
@@ -50,10 +50,12 @@ class FenceOrders:
         self._settings = settings
         self._timing = FenceTiming(identity, log, outlet, settings)
         self._incidents: dict[tuple[NodeName, bool], Incident] = {}
+        self._forgiven: dict[NodeName, tuple[Life, int]] = {}
+        """The last life of each node whose return has cancelled a fencing, and when."""
         self._runs: dict[str, FenceRun] = {}
         self._reports: dict[str, tuple[FenceRun, int]] = {}
         self._sent: dict[str, str] = {}
-        self._heard: list[FenceDelayOver | FenceFinished] = []
+        self._heard: list[FenceEvent] = []
         self._returns = PowerReturns()
         self._numbers = 0
         self._last_view = ""
@@ -111,11 +113,12 @@ class FenceOrders:
             target_id=row.node_id if row is not None else None,
             # A test must take the steps that a failover would.
             is_urgent=dict(flight.action.meta).get("client", TEST_CLIENT) == TEST_CLIENT,
-            incident=self._incident_of(flight.action, life),
+            incident=self._incident_of(flight.action, life, is_lost=is_lost),
             is_for_loss=is_lost and not is_by_hand(flight.action),
             reset_ms=0 if why_no_reset else settings.watchdog_timeout_ms,
             why_no_reset=why_no_reset if is_explained else "",
             delay_of=lambda device: self._timing.device_delay_ms(flight.action, device),
+            now_ms=lambda: self._outlet.now_ms,
         )
         self._runs[flight.ref] = run
         began = Note(
@@ -127,13 +130,16 @@ class FenceOrders:
         )
         self._outlet.emit(began, *self._timing.begin(run, self._levels(run)))
 
-    def _incident_of(self, action: PlannedAction, life: Life) -> Incident:
+    def _incident_of(self, action: PlannedAction, life: Life, *, is_lost: bool) -> Incident:
         """Return the incident that an attempt belongs to. A request by hand is one of its own."""
         fresh = Incident(life=life, began_ms=self._outlet.now_ms)
         if is_by_hand(action):
             return fresh
         known = self._incidents.get(_subject(action))
         if known is None or known.life != life:
+            forgiven, at_ms = self._forgiven.get(action.node, (None, 0))
+            is_recent = forgiven == life and fresh.began_ms < at_ms + PROBATION_MS
+            fresh.is_repeat = is_lost and is_recent
             known = self._incidents[_subject(action)] = fresh
         return known
 
@@ -216,7 +222,7 @@ class FenceOrders:
                 and run.outcome is None
                 and (levels := self._levels(run)) != run.levels
             ):
-                run.incident.forget_devices()
+                run.incident.failures = 0
                 effects.extend(self._timing.begin(run, levels))
         return tuple(effects)
 
@@ -232,13 +238,14 @@ class FenceOrders:
             )
         return why_not_counted(self._state, view, settings, flight.action.node)
 
-    def hear(self, event: FenceDelayOver | FenceFinished) -> None:
+    def hear(self, event: FenceEvent) -> None:
         """A delay is over, or a device answered: that is looked at once the inbox is empty.
 
         What waits there may say that the target is back with another life, which is not to be shot.
         """
         self._heard.append(event)
-        self._outlet.emit(*self._returns.hear(event))
+        if not isinstance(event, NetworkProbed):
+            self._outlet.emit(*self._returns.hear(event))
 
     def go_on(self, *, is_quorate: bool) -> None:
         """The inbox is empty: go on with what was heard, and begin what has waited its time.
@@ -289,18 +296,15 @@ class FenceOrders:
     def _abandon(self, run: FenceRun, why_moot: str) -> tuple[Effect, ...]:
         run.is_paused = False
         run.abandon(why_moot, is_needless=not run.is_committed)
+        self._forgiven[run.target] = (run.life, self._outlet.now_ms)
         ended = "was not continued" if run.is_committed else "was cancelled"
         text = f"fencing of {run.target} {ended}: {why_moot}"
         position = self._state.core.value.position
         return (Note(level="notice", code="fencing-needless", message=text, position=position),)
 
-    def _go_on_with(
-        self, event: FenceDelayOver | FenceFinished, view: View | None, may_go: bool
-    ) -> tuple[Effect, ...]:
+    def _go_on_with(self, event: FenceEvent, view: View | None, may_go: bool) -> tuple[Effect, ...]:
         """Go on with the fencing that the event belongs to; late answers are passed over."""
-        name = (
-            event.operation_id if isinstance(event, FenceDelayOver) else event.result.operation_id
-        )
+        name = event.result.operation_id if isinstance(event, FenceFinished) else event.operation_id
         for run in self._runs.values():
             if (effects := run.take_for_gate(event)) is not None:
                 return effects
@@ -309,7 +313,7 @@ class FenceOrders:
         return ()
 
     def _take(
-        self, run: FenceRun, event: FenceDelayOver | FenceFinished, view: View | None, may_go: bool
+        self, run: FenceRun, event: FenceEvent, view: View | None, may_go: bool
     ) -> tuple[Effect, ...]:
         if run.is_resetting:
             self._reset_is_over(run, view)
@@ -373,7 +377,8 @@ class FenceOrders:
         if self._is_confirmed(run):
             return f"{run.target} is confirmed off by now"
         is_back = find_present(self._state, self._log.view, run.target) is not None
-        may_end = is_back and run.is_for_loss and not run.incident.is_half_done
+        is_final = run.incident.is_half_done or run.incident.is_repeat
+        may_end = is_back and run.is_for_loss and not is_final
         if may_end and may_stay(self._state, run.target, self._log.plans.limits):
             return f"{run.target} rejoined the cluster"
         return ""

@@ -21,6 +21,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from paceline.cib.agents.metadata import AgentMetadata
+from paceline.cib.fencing.ability import UNANSWERED
 from paceline.cib.fencing.agents import Levels, read_fence_agent
 from paceline.cib.fencing.devices import FenceDevice, HostCheck
 from paceline.model.identifiers import NodeId, NodeName, OperationId
@@ -28,13 +29,12 @@ from paceline.model.operation import FenceOperation, FenceResult
 from paceline.model.status import WATCHDOG, OperationOutcome
 from paceline.model.values.node_name import find_name
 from paceline.replica.effects import Effect, ExecuteFence, Note, WaitFenceDelay
-from paceline.replica.events import FenceDelayOver, FenceFinished
+from paceline.replica.events import FenceEvent
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.entries import Flight
 from paceline.replica.member.fencing.delays import Delays, agent_delay_ms
 from paceline.replica.member.fencing.gate import Gate, Verdict
 from paceline.replica.member.fencing.incident import Incident
-from paceline.replica.member.fencing.level_watch import LevelWatch, question_timeout_ms
 from paceline.replica.member.fencing.power_on import Owed
 from paceline.replica.member.fencing.steps import Life, Step, steps_of, together
 from paceline.replica.member.fencing.summary import (
@@ -76,6 +76,7 @@ class FenceRun:
         reset_ms: int = 0,
         why_no_reset: str = "",
         delay_of: Callable[[FenceDevice], int] = lambda _device: 0,
+        now_ms: Callable[[], int] = lambda: 0,
     ) -> None:
         """Prepare; `begin` says what to do first.
 
@@ -107,14 +108,15 @@ class FenceRun:
         self.learning = ""
         """The agent type whose metadata is awaited."""
         self._target_id = target_id
-        self._has_run_agent = False
+        self._has_run_agent = self._has_answer = False
         self._is_urgent = is_urgent
         self._together: dict[OperationId, FenceResult | None] = {}
         self._task = flight.action.task
         self.levels: Levels = ()
         self._levels: list[tuple[FenceDevice, ...]] = []
         self._gate: Gate | None = None
-        self._is_at_gate = False
+        self._gate_delays: Delays | None = None
+        self._now_ms = now_ms
         self._number = number
         self._timeout_ms = timeout_ms
         self._reset_ms = reset_ms
@@ -131,13 +133,16 @@ class FenceRun:
         self._used: list[str] = []
         self._said: list[str] = []
 
-    def begin(self, levels: Levels, *, delay_ms: int) -> tuple[Effect, ...]:
+    def begin(
+        self, levels: Levels, *, delay_ms: int, gate_delays: Delays | None = None
+    ) -> tuple[Effect, ...]:
         """Wait for the delay, if there is one, and then for `go_on`; it holds the first device's.
 
         While it waits it can begin again, with other devices and another delay.
+        With `gate_delays`, each level gets its command only when its gate allows that.
         """
         self.levels, self.learning = levels, ""
-        self._gate, self._is_at_gate = None, False
+        self._gate, self._gate_delays = None, gate_delays
         self._levels = [level for level in levels if level]
         self._has_waited = {device.id for level in levels[:1] for device in level[:1]}
         self.is_paused = delay_ms <= 0
@@ -146,37 +151,10 @@ class FenceRun:
             return ()
         return (WaitFenceDelay(operation_id=self._current, delay_ms=delay_ms),)
 
-    def begin_with_gate(
-        self,
-        levels: Levels,
-        delays: Delays,
-        usual_ms: Callable[[FenceDevice], int],
-        now_ms: Callable[[], int],
-    ) -> tuple[Effect, ...]:
-        """Begin for a lost node: each level gets its command only when the gate allows that.
-
-        `usual_ms` says how long a device normally takes to answer.
-        """
-
-        def question(device: FenceDevice, task: str) -> FenceOperation:
-            operation = self._operation(Step(device=device, task=task), task)
-            command_ms = device.timeout_ms(self._task, self._timeout_ms)
-            limit_ms = question_timeout_ms(device, usual_ms(device), command_ms)
-            return replace(operation, timeout_ms=limit_ms)
-
-        self.begin(levels, delay_ms=0)
-        self._is_at_gate = True
-        watches = [
-            LevelWatch(level, self.incident, question, usual_ms, delays.grace_ms())
-            for level in self._levels
-        ]
-        self._gate = Gate(watches, delays, self.incident, next_id=self._next_id, now_ms=now_ms)
-        return self._gate.open()
-
-    def take_for_gate(self, event: FenceDelayOver | FenceFinished) -> tuple[Effect, ...] | None:
+    def take_for_gate(self, event: FenceEvent) -> tuple[Effect, ...] | None:
         """Pass an event to the gate; None if it is not the gate's."""
         effects = self._gate.hear(event) if self._gate and self.outcome is None else None
-        self.is_paused |= effects is not None and self._is_at_gate
+        self.is_paused |= effects is not None
         return effects
 
     def hold(self) -> None:
@@ -220,11 +198,13 @@ class FenceRun:
 
     def abandon(self, why: str, *, is_needless: bool = False, is_deviceless: bool = False) -> None:
         """No device is being asked, and the reason or the means to fence are gone."""
+        is_unanswered = self.is_committed and self._gate_delays and not self._has_answer
+        said = [*self._said, UNANSWERED] if is_unanswered else self._said
         self.outcome = FenceOutcome(
             is_done=False,
             is_needless=is_needless,
             is_deviceless=is_deviceless,
-            exit_reason=account(self._said, why),
+            exit_reason=account(said, why),
         )
 
     def finish(self, result: FenceResult, *, why_not: str) -> tuple[Effect, ...]:
@@ -272,7 +252,6 @@ class FenceRun:
     def _next_level(self) -> tuple[Effect, ...]:
         self._steps, self._used = [], []
         self._tries = self._spent_ms = 0
-        self._is_at_gate &= bool(self._levels)
         if not self._levels and self._reset_ms:
             return self.await_reset()
         if not self._levels:
@@ -281,29 +260,47 @@ class FenceRun:
             why = ", ".join(filter(None, (nobody, self._why_no_reset)))
             self.abandon(why, is_deviceless=not self._has_run_agent)
             return ()
-        if self._gate is not None:
-            return self._pass_gate(self._gate)
+        if self._gate_delays is not None:
+            return self._pass_gate(self._gate_delays)
         return self._use_level(self._levels.pop(0))
 
-    def _pass_gate(self, gate: Gate) -> tuple[Effect, ...]:
+    def _open_gate(self, delays: Delays) -> Gate:
         """The gate also waits in place of the first device, so that its delay can be cancelled."""
-        if not self._is_at_gate:
-            gate.forget_answers()
-        first, *others = self._levels[0]
+        level = self._levels[0]
+        first = level[0]
         own_ms = (
             0 if first.id in self._has_waited else self._delay_of(first) + agent_delay_ms(first)
         )
-        verdict, effects = gate.check(own_ms)
-        self._is_at_gate = verdict is not Verdict.GO
-        if verdict is Verdict.WAIT:
+        return Gate(
+            level,
+            replace(delays, usual_ms=delays.usual_ms + own_ms),
+            self.incident,
+            is_last=len(self._levels) == 1,
+            make_question=self._question,
+            next_id=self._next_id,
+            now_ms=self._now_ms,
+        )
+
+    def _question(self, device: FenceDevice, task: str) -> FenceOperation:
+        timeout_ms = device.question_timeout_ms(self._task, self._timeout_ms)
+        return replace(self._operation(Step(device=device, task=task), task), timeout_ms=timeout_ms)
+
+    def _pass_gate(self, delays: Delays) -> tuple[Effect, ...]:
+        gate = self._gate = self._gate or self._open_gate(delays)
+        effects = gate.advance()
+        if gate.verdict is Verdict.WAIT:
             self.is_waiting, self.is_delayed = not self.is_committed, self.is_committed
             self._current = OperationId("")
             return effects
-        del self._levels[0]
-        if verdict is Verdict.SKIP:
+        self._gate = None
+        first, *others = self._levels.pop(0)
+        if gate.verdict is Verdict.SKIP:
             self._said += gate.failures
             self._has_run_agent = True
             return (*effects, *self._next_level())
+        is_acting = not all(each.only_observes for each in (first, *others))
+        self._has_answer |= is_acting and gate.verdict is Verdict.GO
+        self._gate_delays = replace(delays, usual_ms=0)
         self._has_waited.add(first.id)
         if agent_delay_ms(first):
             first = replace(first, parameters=tuple(x for x in first.parameters if x[0] != "delay"))
@@ -433,7 +430,8 @@ class FenceRun:
 
     def _succeed(self) -> tuple[Effect, ...]:
         used = ",".join(dict.fromkeys(self._used))
-        self.outcome = FenceOutcome(is_done=True, device=used, exit_reason=account(self._said))
+        said = account(self._said, self.incident.remarks(self.target))
+        self.outcome = FenceOutcome(is_done=True, device=used, exit_reason=said)
         return ()
 
     def _fail(self, why: str) -> tuple[Effect, ...]:

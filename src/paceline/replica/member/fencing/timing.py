@@ -1,10 +1,10 @@
 """Gather from the cluster's state what `delays` needs, and begin a run with the result."""
 
 from paceline.cib.fencing.agents import Levels
-from paceline.cib.fencing.devices import FenceDevice, levels_for
-from paceline.model.identifiers import NodeName, base_name
+from paceline.cib.fencing.devices import CONNECT_MS_MAX, FenceDevice, levels_for
+from paceline.model.client_network import VirtualAddress, find_virtual_address
+from paceline.model.identifiers import NodeName
 from paceline.model.plan import PlannedAction
-from paceline.model.status import OperationOutcome
 from paceline.replica.effects import Effect
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_fencing import OFF_TASKS
@@ -21,8 +21,8 @@ from paceline.replica.member.fencing.delays import (
     racing_delay_ms,
     rejoin_ms,
 )
-from paceline.replica.member.fencing.level_watch import question_timeout_ms
 from paceline.replica.member.fencing.run import FenceRun
+from paceline.replica.member.fencing.watchdog_fencing import excludes_others
 from paceline.replica.member.outlet import Outlet
 from paceline.replica.member.settings import SettingsReader
 
@@ -62,15 +62,23 @@ class FenceTiming:
         usual_ms += self.device_delay_ms(action, first) if first is not None else 0
         if first is None or is_by_hand(action) or not self._is_lost(run.target):
             return run.begin(levels, delay_ms=usual_ms + waited_ms)
-        race, rejoining_ms = self._find_race(action, levels), rejoin_ms(self.token_ms)
-        if race is not None:
-            usual_ms += race.default_ms
+        theirs = self._find_other_levels(run.target)
+        race = None if theirs is None else self._race(action, levels, theirs)
+        usual_ms += agent_delay_ms(first) + (race.default_ms if race else 0)
         usual_ms += max(0, self._awaited_until_ms.get(run.target, 0) - self._outlet.now_ms)
-        if not any(device.switches_power for level in levels for device in level):
-            return run.begin(levels, delay_ms=usual_ms + waited_ms)
-        usual_ms += agent_delay_ms(first)
-        delays = Delays(usual_ms=usual_ms, backoff_ms=waited_ms, rejoin_ms=rejoining_ms, race=race)
-        return run.begin_with_gate(levels, delays, self._answer_ms, lambda: self._outlet.now_ms)
+        default_ms = self._settings.read().fence_timeout_ms
+        devices = (each for level in (*levels, *(theirs or ())) for each in level)
+        timeout_ms = max(each.timeout_ms(action.task, default_ms) for each in devices)
+        # A silent device is asked during the backoff, so that its repair is noticed soon.
+        patience_ms = waited_ms if levels[-1] in run.incident.silences else 0
+        delays = Delays(
+            usual_ms=usual_ms,
+            timeout_ms=min(timeout_ms, CONNECT_MS_MAX),
+            patience_ms=patience_ms,
+            rejoin_ms=rejoin_ms(self.token_ms),
+            race=race if self._may_others_fence() else None,
+        )
+        return run.begin(levels, delay_ms=waited_ms - patience_ms, gate_delays=delays)
 
     def device_delay_ms(self, action: PlannedAction, device: FenceDevice) -> int:
         """Return a device's own delay, which `stonith_admin --delay=-1` switches off."""
@@ -89,21 +97,20 @@ class FenceTiming:
         row = self._state.nodes.get(target)
         return row is not None and row.presence is Presence.LOST
 
-    def _find_race(self, action: PlannedAction, levels: Levels) -> Race | None:
-        """Return the terms of the race, if the lost target is the only other node."""
-        (rank, ranks), me = self._rank(), self._identity.node
-        configuration, settings = self._settings.whole(), self._settings.read()
-        if ranks != 2 or configuration is None:
+    def _may_others_fence(self) -> bool:
+        """Say whether a node outside the view may be fencing too. A quorum device prevents that."""
+        view, is_ignored = self._log.view, self._settings.read().no_quorum_policy == "ignore"
+        return view is None or is_ignored or not excludes_others(view)
+
+    def _find_other_levels(self, other: NodeName) -> Levels | None:
+        """Return the levels with which the other node fences this one, if there are two."""
+        configuration, me = self._settings.whole(), self._identity.node
+        if self._rank()[1] != 2 or configuration is None:
             return None
-        attributes = self._state.attributes.get(me) or ()
-        theirs = levels_for(configuration, me, attributes, executor=action.node)
-        timeouts = (
-            question_timeout_ms(
-                each, self._answer_ms(each), each.timeout_ms(action.task, settings.fence_timeout_ms)
-            )
-            for level in theirs
-            for each in level
-        )
+        return levels_for(configuration, me, self._state.attributes.get(me) or (), executor=other)
+
+    def _race(self, action: PlannedAction, levels: Levels, theirs: Levels) -> Race:
+        (rank, _), me, settings = self._rank(), self._identity.node, self._settings.read()
         own_default_ms = default_delay_ms(levels, theirs, me) if rank else 0
         other_default_ms = 0 if rank else default_delay_ms(theirs, levels, action.node)
         configured_ms = settings.priority_fencing_delay_ms
@@ -116,21 +123,17 @@ class FenceTiming:
             priority_ms=priority_ms,
             has_priority_delay=has_priority_delay,
             has_higher_id=rank > 0,
-            question_ms=max(timeouts, default=0),
+            addresses=self._active_addresses(),
         )
 
-    def _answer_ms(self, device: FenceDevice) -> int:
-        """Return the shortest time in which a device has passed its start or monitor, or 0."""
-        times = (
-            row.exec_ms
-            for table in self._state.history.values()
-            for row in table.values()
-            if row.agent_type == device.agent_type
-            and base_name(row.resource) == device.id
-            and (row.task == "start" or (row.task == "monitor" and row.interval_ms))
-            and (row.outcome, row.rc) == (OperationOutcome.DONE, 0)
+    def _active_addresses(self) -> tuple[VirtualAddress, ...]:
+        """Return the virtual IPs that are active on either node."""
+        found = (
+            find_virtual_address(each.agent.agent_type, dict(each.parameters or ()))
+            for records in self._state.activations.values()
+            for each in records
         )
-        return min(times, default=0)
+        return tuple(dict.fromkeys(each for each in found if each is not None))
 
 
 def is_by_hand(action: PlannedAction) -> bool:

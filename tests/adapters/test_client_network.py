@@ -1,0 +1,55 @@
+"""The test of carrier and gateway before a fence race, with the real kernel in namespaces."""
+
+import pytest
+from tests.adapters.test_address_probes import net
+
+from paceline.adapters.host.client_network import ClientNetworks
+from paceline.model.client_network import Connection, VirtualAddress
+
+__all__ = ["net"]
+pytestmark = pytest.mark.lab
+
+
+def watch(net, *addresses):
+    """Return a function that runs the test on the node."""
+    with net.node.entered():
+        networks = ClientNetworks()
+
+    def run():
+        with net.node.entered():
+            return networks.test(addresses)
+
+    return run
+
+
+@pytest.mark.parametrize("kind", ["address", "nic", "none", "foreign", "invalid"])
+def test_gateway_and_carrier_decide(net, kind):
+    addresses = {
+        "address": [VirtualAddress(ip=net.address)],
+        "nic": [VirtualAddress(ip=net.address, interface="eth0")],
+        "none": [],
+        "foreign": [VirtualAddress(ip="203.0.113.9")],
+        "invalid": [VirtualAddress(ip="web"), VirtualAddress(ip=net.address, interface="gone")],
+    }
+    connection = watch(net, *addresses[kind])
+    assert connection() is Connection.CONNECTED
+    net.node.run(f"ip route add default via {net.gateway}")
+    assert connection() is Connection.NO_GATEWAY
+    net.give(net.other, net.gateway)
+    assert connection() is Connection.CONNECTED
+    net.node.run("ip link set eth0 down")
+    assert connection() is Connection.NO_CARRIER
+
+
+def test_pulled_cable_is_noticed_without_a_gateway(net):
+    net.other.run("ip link set eth0 down; ip link show eth0")
+    net.node.run("ip link show eth0")
+    assert watch(net, VirtualAddress(ip=net.address))() is Connection.NO_CARRIER
+
+
+def test_other_network_counts_only_if_it_has_a_virtual_ip(net):
+    net.node.connect("eth1", net.make_host())
+    net.node.run("ip address add 203.0.113.2/24 dev eth1; ip route add default via 203.0.113.1")
+    first, second = VirtualAddress(ip=net.address), VirtualAddress(ip="203.0.113.9")
+    assert watch(net, first)() is Connection.CONNECTED
+    assert watch(net, first, second)() is Connection.NO_GATEWAY
