@@ -10,6 +10,7 @@ give it to a real device, and not used.
 import sys
 import time
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 
 from paceline.lab import layout, wire
@@ -179,6 +180,8 @@ def _act(options: dict[str, str]) -> int:
         return 1
     if action in ("off", "reboot"):
         time.sleep(_seconds(options, "delay", "0"))
+    with suppress(FileNotFoundError):
+        time.sleep(float((layout.NODE_RUN / layout.FENCE_CALL_S).read_text()))
     return _switch("list" if action == "list-status" else action, plug, timeout_s)
 
 

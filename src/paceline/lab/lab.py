@@ -22,6 +22,7 @@ from paceline.lab import launching, places, wire
 from paceline.lab.launching import LaunchError
 from paceline.lab.layout import (
     CLIENT,
+    FENCE_CALL_S,
     LAB_NAME_DEFAULT,
     TOKEN_MS_DEFAULT,
     TOKEN_MS_OF_MACHINES,
@@ -319,6 +320,18 @@ class Lab:
     def mend_power(self, name: str) -> None:
         """Make the power switch work for a node's plug again."""
         self._ask("mend-power", name)
+
+    def slow_fencing(self, call_s: float) -> None:
+        """Add this time to each further call of a fence agent on plain nodes, until it is set to 0.
+
+        It applies to `fence_lab`, and to `fence_ipmilan` with `controller.SLOW_OPTION`. The time
+        passes before the device is contacted, also for `status` and `monitor`.
+        """
+        for name in self.spec.node_names:
+            # An agent must not read a half-written file.
+            new = self.paths.run(name) / f"{FENCE_CALL_S}.new"
+            new.write_text(f"{call_s}\n")
+            new.replace(new.with_name(FENCE_CALL_S))
 
     def hold_boots(self, *, is_held: bool = True) -> None:
         """Let a node that a fence device switches on wait for `boot`; the device reports it as on.

@@ -33,6 +33,8 @@ EXIT_REBOOT = 100
 NODE_RUN = Path("/run/paceline-lab")
 # In there: a file for each stand-in and fence device that is to fail (`paceline lab break`).
 BROKEN = "broken"
+# Also in there: the seconds added to each call of a fence agent (`Lab.slow_fencing`).
+FENCE_CALL_S = "fence-call-seconds"
 OCF_AGENTS = Path("/usr/lib/ocf/resource.d")
 NODE_ENABLED = Path("/var/lib/paceline-lab/enabled")
 NODE_LOG = Path("/var/log/lab")

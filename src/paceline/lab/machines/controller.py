@@ -9,6 +9,7 @@ Source: ipmi_lan(5), ipmi_sim_cmd(5).
 """
 
 import os
+import shlex
 import sys
 from collections.abc import Mapping
 from pathlib import Path
@@ -19,6 +20,15 @@ from paceline.lab.wire import Request, WireError
 
 USER = "admin"
 PASSWORD = "secret"
+_CALL_S = layout.NODE_RUN / layout.FENCE_CALL_S
+SLOW_OPTION = "password_script=" + shlex.quote(
+    f"test -e {_CALL_S} && xargs -a {_CALL_S} sleep; echo {PASSWORD}"
+)
+"""Makes a `fence_ipmilan` device obey `Lab.slow_fencing`. It is quoted for a shell.
+
+The agent runs this script once in each call, before it contacts the BMC. The BMC itself cannot add
+that time: a call has one or many IPMI sessions, and ipmitool takes a late answer for a lost packet.
+"""
 _FOLDER = Path("/run/ipmi")
 _ASKED, _TOLD = _FOLDER / "asked", _FOLDER / "told"
 _PORT = 623
