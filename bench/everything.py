@@ -18,6 +18,7 @@ from pathlib import Path
 import peer
 from drafts import Draft, Process, stop
 from origin import CHECKOUT, RESULTS, origin_now, read_origins
+from scenarios import VARIANTS
 
 LOGS = CHECKOUT / "build/bench"
 KITS = CHECKOUT.parent / "shared/conformance"
@@ -65,7 +66,7 @@ def _part(name: str, minutes: int, full: str = "", trial: str = "", **more: obje
 
 
 def _failover(name: str, minutes: int, *scenarios: str) -> Part:
-    command = " ".join(("failover", *(each for each in scenarios if not each.endswith("-tuned"))))
+    command = " ".join(("failover", *(each for each in scenarios if not each.endswith(VARIANTS))))
     return Part(
         name=f"failover-{name}",
         minutes=minutes,
@@ -77,7 +78,7 @@ def _failover(name: str, minutes: int, *scenarios: str) -> Part:
 
 PARTS = (
     _part("web_service", 20, "--pairs 3", "--pairs 1", packages="--alternatives"),
-    _failover("fenced", 12, "crash-fenced", "crash-fenced-tuned"),
+    _failover("fenced", 20, "crash-fenced", "crash-fenced-slow", "crash-fenced-tuned"),
     _failover("unfenced", 7, "crash-default", "crash-default-tuned"),
     _failover("apache", 11, "crash", "stop", "move", "coldstart"),
     _failover("small", 5, "stop-vip", "move-vip", "kill"),

@@ -3,7 +3,7 @@
     ./dev bench                          list them
     ./dev bench all                      everything on the page, in parts that can be resumed
     ./dev bench failover [--pairs N]     every fail-over figure, beside the real Pacemaker
-    ./dev bench failover crash stop      only these; NAME brings NAME-tuned along
+    ./dev bench failover crash stop      only these; NAME brings NAME-slow and NAME-tuned along
     ./dev bench web_service              the README's cluster, beside keepalived
     ./dev bench idle_services            the processor time of 1 to 30 services
     ./dev bench file_sync                `service sync` beside rsync, and the cost of watching
@@ -49,7 +49,7 @@ from msgspec.structs import asdict
 from numbers_given import positive
 from origin import FOLDER, IS_DRAFT, RESULTS, code_now, origin_now
 from results import SIDES, Measured, table, write
-from scenarios import SCENARIOS, Row, Scenario, find_scenario
+from scenarios import SCENARIOS, VARIANTS, Row, Scenario, find_scenario
 from stacks import Paceline, Pacemaker
 from web_cluster import WebCluster
 from whole_report import find_problems, rewrite_report
@@ -116,7 +116,7 @@ def main(words: list[str]) -> int:
     unknown = [name for name in wanted if find_scenario(name) is None]
     if unknown:
         parser.error(f"there is no {', '.join(unknown)}; there is\n{listing()}")
-    wanted = list(dict.fromkeys(each for name in wanted for each in (name, f"{name}-tuned")))
+    wanted = [name + suffix for name in wanted for suffix in ("", *VARIANTS)]
     chosen = [each for each in SCENARIOS if not wanted or each.name in wanted]
     peer.install()
     origin = asdict(origin_now("bench", *words))

@@ -1,7 +1,7 @@
 """What is measured: the failover scenarios, and the figures of each."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 VIRTUAL_IP = "192.168.222.30"
 PAGE = f"http://{VIRTUAL_IP}/"
@@ -25,6 +25,8 @@ class Scenario:
     `timers`: `token` is 1000 ms on both sides; `default` is what each side's `cluster setup` leaves
     on bare metal, which without fencing are Corosync's default timers; `tuned` is what
     `paceline tune` sets, with the same corosync.conf and fencing delays for the peer.
+
+    `fence_call_s` is added to every call of the fence agent, from the creation of the device on.
     """
 
     name: str
@@ -34,11 +36,12 @@ class Scenario:
     figures: tuple[Figure, ...]
     timers: str = "token"
     is_fenced: bool = False
+    fence_call_s: int = 0
 
     @property
     def cluster(self) -> tuple[object, ...]:
         """Equal for scenarios that can run on one cluster."""
-        return (self.session, self.monitor, self.timers, self.is_fenced)
+        return (self.session, self.monitor, self.timers, self.is_fenced, self.fence_call_s)
 
 
 def _crash(name: str, timers: str) -> Scenario:
@@ -64,8 +67,18 @@ def _hang(name: str, timers: str) -> Scenario:
     )
 
 
+def _slow_hang(name: str, call_s: int) -> Scenario:
+    usual = _hang(name, "default")
+    first, second = usual.figures
+    first = replace(first, title=f"{first.title}, each call of the agent takes {call_s} s longer")
+    return replace(usual, figures=(first, second), fence_call_s=call_s)
+
+
+VARIANTS = ("-slow", "-tuned")
+"""A scenario whose name has such a suffix is also measured with the one that lacks it."""
 SCENARIOS = (
     _hang("crash-fenced", "default"),
+    _slow_hang("crash-fenced-slow", 3),
     _hang("crash-fenced-tuned", "tuned"),
     _crash("crash-default", "default"),
     _crash("crash-default-tuned", "tuned"),

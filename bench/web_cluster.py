@@ -12,6 +12,7 @@ from stacks import Stack, logged_time
 from paceline.lab import Lab
 from paceline.lab.cluster import fence_device_command
 from paceline.lab.lab import Member, Probe
+from paceline.lab.machines.controller import SLOW_OPTION
 from paceline.lab.pacemaker import COROSYNC_CONF
 from paceline.model.corosync.corosync_conf import parse_corosync_conf
 from paceline.model.corosync.ring_timers import read_timers
@@ -72,9 +73,11 @@ class WebCluster:
             if not line.startswith("#") and not is_skipped:
                 first.shell(line).check()
         if self._scenario.is_fenced:
+            self._lab.slow_fencing(self._scenario.fence_call_s)
+            slow = SLOW_OPTION if self._scenario.fence_call_s else ""
             for node in self._lab.nodes:
                 options = self._stack.fence_options(node.name, self._scenario.timers)
-                first.shell(f"{fence_device_command(node.name)} {options}").check()
+                first.shell(f"{fence_device_command(node.name)} {options} {slow}").check()
         self._settle()
         if self._scenario.timers == "tuned":
             self._stack.tune(self._lab)
