@@ -47,6 +47,14 @@ def test_every_run_begins_with_the_loss_of_a_node(seed):
     assert len(first[0].nodes) == 1
 
 
+@pytest.mark.parametrize("seed", range(20))
+def test_second_episode_loses_a_node_while_the_fence_devices_are_slow(seed):
+    slow, loss, repair, _ = draw_episodes(seed, NODES, 4)[1]
+    assert (slow.action, repair.action) == (Action.SLOW_FENCING, Action.REPAIR)
+    assert int(slow.words) >= 3
+    assert len(loss.nodes) == 1
+
+
 def test_each_kind_of_harm_is_reported_for_the_product_that_did_it():
     harmful = [Effect(ended=("Alone",), fenced=("worker1",), error="refused")]
     harmless = [Effect(running=ON_1)]

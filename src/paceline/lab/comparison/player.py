@@ -25,6 +25,7 @@ from paceline.lab.comparison.procedures import (
 )
 from paceline.lab.comparison.products import Product
 from paceline.lab.lab import Lab, LabError, Member
+from paceline.lab.machines.controller import SLOW_OPTION
 
 _SETTLE_S_MAX = 90.0
 _QUIET_S = 1.0
@@ -35,6 +36,7 @@ _SILENT = (
     Action.POWER_CUT, Action.HANG, Action.PARTITION, Action.LINK_CUT, Action.KILL_MANAGER,
     Action.KILL_COROSYNC, Action.CRASH, Action.STOP_BY_HAND, Action.START_BY_HAND,
 )  # fmt: skip
+_FENCE_OPTIONS = f"power_wait=0 {SLOW_OPTION}"
 _FENCE_DELAY = "pcmk_delay_base=4s"
 _NODE = re.compile(r'<node name="([^"]+)" id="\d+" (online=[^>]*)>')
 _STATUS = "timeout 10 crm_mon -1 --output-as=xml"
@@ -60,8 +62,8 @@ class Player:
         first, *others = self._lab.spec.node_names
         for line in (
             # The delay decides a partition of two nodes in the same way for both products.
-            f"{fence_device_command(first)} power_wait=0 {'' if others[1:] else _FENCE_DELAY}",
-            *(f"{fence_device_command(node)} power_wait=0" for node in others),
+            f"{fence_device_command(first)} {_FENCE_OPTIONS} {'' if others[1:] else _FENCE_DELAY}",
+            *(f"{fence_device_command(node)} {_FENCE_OPTIONS}" for node in others),
             "pcs property set dc-deadtime=8s",
             *RESOURCE_LINES,
             *preference_lines(self._lab.spec.node_names),
@@ -154,6 +156,8 @@ class Player:
                     file = lab.paths.misbehaviour(name, step.service)
                     file.parent.mkdir(exist_ok=True)
                     file.write_text(f"{step.words}\n")
+            case Action.SLOW_FENCING:
+                lab.slow_fencing(int(step.words))
             case Action.REPAIR:
                 self._repair()
             case _:
@@ -170,8 +174,12 @@ class Player:
         for name in missing:
             if self._lab.state.power(name) == "frozen":
                 self._hands.cut_power([name])
-            if self._lab.state.power(name) != "on":
+            try:
                 self._lab.boot(name)
+            except LabError:
+                # Not checked first: a slow fence device may switch it on at any moment.
+                if self._lab.state.power(name) != "on":
+                    raise
         for name in missing:
             self._product.start(self._lab.node(name))
 
@@ -182,6 +190,7 @@ class Player:
 
     def _repair(self) -> None:
         self._lab.heal()
+        self._lab.slow_fencing(0)
         self._cut_off.clear()
         self._hands.repair_agents()
 

@@ -17,6 +17,8 @@ PROMOTABLE = "Store"
 _SINGLES = ("Alone", "Other", "Data", "Database")
 _TOPS = (*PLACED, "Store-clone", "Helper-clone")
 _NESTED_PERCENT = 60
+_FENCE_CALLS_S = (3, 10, 25)
+"""From a slow BMC to a busy vCenter. All fit into the default timeout of a fencing, 60 s."""
 _OPERATIONS = "op start timeout=10s stop timeout=10s monitor interval=2s timeout=5s"
 _PLAIN = f"ocf:lab:{AGENT} {_OPERATIONS}"
 
@@ -65,6 +67,7 @@ class Action(StrEnum):
     STOP_BY_HAND = "stop {service} by hand"
     START_BY_HAND = "start {service} by hand on {nodes}"
     MISBEHAVE = "from now on, the agent of {service} does this where it runs: {words}"
+    SLOW_FENCING = "from now on, each call of a fence agent takes {words} s"
     REPAIR = "repair agents and network"
 
 
@@ -97,9 +100,10 @@ class _Cast:
 
 
 def draw_episodes(seed: int, nodes: Sequence[str], steps: int) -> list[Episode]:
-    """Return episodes with at least `steps` steps. The first has a fencing.
+    """Return episodes with at least `steps` steps.
 
-    A longer run begins as a shorter one does.
+    The first has a fencing, and the second has one with slow fence devices. A longer run begins as
+    a shorter one does.
     """
     chance = Random(f"{seed}-comparison")
 
@@ -113,6 +117,9 @@ def draw_episodes(seed: int, nodes: Sequence[str], steps: int) -> list[Episode]:
 
     episodes = [chance.choice(_losses(cast()))]
     while sum(map(len, episodes)) < steps:
+        if len(episodes) == 1:
+            episodes.append(chance.choice(_slow_losses(cast())))
+            continue
         family = chance.choice((_commands, _maintenance, _faults, _faults))
         episode = chance.choice(family(cast()))
         if chance.randrange(100) < _NESTED_PERCENT:
@@ -240,6 +247,16 @@ def _losses(cast: _Cast) -> list[Episode]:
     ]
 
 
+def _slow_losses(cast: _Cast, calls_s: Sequence[int] = _FENCE_CALLS_S) -> list[Episode]:
+    """Return the same faults, with fence devices that are slow until the node is fenced."""
+    repair = Step(action=Action.REPAIR)
+    return [
+        (Step(action=Action.SLOW_FENCING, words=str(call_s)), loss, repair, start)
+        for call_s in calls_s
+        for loss, *_, start in _losses(cast)
+    ]
+
+
 def _faults(cast: _Cast) -> list[Episode]:
     node, nodes, single = cast.node, cast.nodes, cast.single
     repair, start = Step(action=Action.REPAIR), _on(Action.START, *nodes)
@@ -261,6 +278,7 @@ def _faults(cast: _Cast) -> list[Episode]:
         (_on(Action.KILL_MANAGER, node), start),
         (_on(Action.KILL_MANAGER, *nodes), start),
         *_losses(cast),
+        *_slow_losses(cast, _FENCE_CALLS_S[:1]),
         (_on(Action.LINK_CUT, node), repair),
         (blackout, start),
         (blackout, _on(Action.START, *(other for other in nodes if other != node)), start),
