@@ -113,6 +113,10 @@ class Interface(Struct, frozen=True, kw_only=True):
     mtu: int
     is_up: bool
     addresses: tuple[str, ...] = ()
+    automatic: tuple[str, ...] = ()
+    """Those of its IPv6 addresses that come from SLAAC or DHCPv6."""
+    temporary: tuple[str, ...] = ()
+    """Those that are IPv6 privacy addresses, which the kernel replaces every day."""
 
 
 class CallRefused(Struct, frozen=True, kw_only=True):

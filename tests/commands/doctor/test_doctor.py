@@ -85,6 +85,16 @@ def test_doctor_does_not_blame_the_firewall_for_one_of_two_links() -> None:
     assert "-> check the interface, cable and switch of that link" in outcome.text
 
 
+def test_doctor_notes_a_single_link_and_does_not_fail() -> None:
+    ports = ports_of(_network(), "worker1")
+    words = ("worker1", "addr=192.168.222.31", "worker2", "addr=192.168.222.32")
+    set_up(ask("cluster setup", "demo", *words, start="").request, ports)
+    outcome = examine_nodes(ask("doctor").request, ports)
+    assert outcome.status == 0
+    assert outcome.text.count("note  redundancy    Corosync has only one link.") == 1
+    assert "pcs cluster link add worker1=172.16.1.31 worker2=172.16.1.32" in outcome.text
+
+
 def test_doctor_warns_of_a_node_that_will_not_start_at_boot() -> None:
     text = examine_nodes(ask("doctor").request, ports_of(_running(), "worker1")).text
     assert "warn  services      worker2 will not start the cluster at boot" in text

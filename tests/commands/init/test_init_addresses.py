@@ -32,3 +32,11 @@ def test_other_address_for_a_member_is_reported_as_not_used(bare: Bare) -> None:
 
 def test_dry_run_says_that_fencing_which_is_off_is_not_tested(bare: Bare) -> None:
     assert "not tested" in bare(f"{INIT.format('')} --test-fencing --dry-run")
+
+
+def test_single_link_is_named_until_the_advised_command_has_run(bare: Bare) -> None:
+    init = INIT.format(f"addr={bare.hosts['node1'].addresses[0]}")
+    said = bare(init)
+    assert "* Corosync has only one link." in said
+    bare(said.partition("Add a link:  paceline ")[2].splitlines()[0])
+    assert "link add" not in bare(init)

@@ -274,6 +274,8 @@ class LocalHostLook:
                     for found in row.get("addr_info", ())
                     if found.get("scope") == "global"
                 ),
+                automatic=_ipv6_addresses(row.get("addr_info", ()), flag="dynamic"),
+                temporary=_ipv6_addresses(row.get("addr_info", ()), flag="temporary"),
             )
             for row in rows
             if "LOOPBACK" not in row.get("flags", ())
@@ -293,6 +295,12 @@ class LocalHostLook:
             return ""
         done = run_bounded((found, *words), self._environment, PROGRAM_MS_MAX)
         return done.out.decode(errors="replace") if done.rc == 0 else ""
+
+
+def _ipv6_addresses(listed: Sequence[Mapping[str, object]], *, flag: str) -> tuple[str, ...]:
+    """Return the IPv6 addresses that `ip -json address` lists with this flag."""
+    flagged = (each for each in listed if each.get("family") == "inet6" and each.get(flag))
+    return tuple(f"{each['local']}/{each['prefixlen']}" for each in flagged)
 
 
 def _probe(target: tuple[str, str, int]) -> PeerSeen:

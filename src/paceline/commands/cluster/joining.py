@@ -12,8 +12,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from paceline.commands.cluster.first_timers import with_platform_timers
-from paceline.commands.cluster.link_addresses import find_addresses_like
 from paceline.commands.corosync.file import check_engine_takes
+from paceline.commands.corosync.link_addresses import find_addresses_like
 from paceline.commands.corosync.spreading import spread
 from paceline.commands.corosync.watchdogs import check_watchdogs
 from paceline.commands.peers.asking import ask_all, check_all_present

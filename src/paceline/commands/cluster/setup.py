@@ -10,7 +10,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from paceline.commands.cluster.first_timers import with_first_timers
-from paceline.commands.cluster.link_addresses import find_second_link
 from paceline.commands.cluster.services import enable_nodes, start_nodes, wait_for_nodes
 from paceline.commands.cluster.setup_words import (
     OLD_OPTIONS,
@@ -22,6 +21,7 @@ from paceline.commands.cluster.setup_words import (
     parse_setup,
 )
 from paceline.commands.corosync.file import check_engine_takes
+from paceline.commands.corosync.link_addresses import find_second_link
 from paceline.commands.corosync.options import KNET_LINKS_MAX, LINK_NAMES_IN_FILE
 from paceline.commands.peers.checks import (
     check_fitness,
@@ -172,7 +172,8 @@ def _addressed(
     }
     second = None
     if words.is_knet and not any(node.addresses for node in words.nodes):
-        second = find_second_link({n: f.interfaces for n, f in facts.items()}, first)
+        interfaces = {name: each.interfaces for name, each in facts.items()}
+        second = find_second_link(interfaces, first, words.transport_options.get("ip_version", ""))
     nodes = tuple(_node(name, first, second) for name in first)
     if second is not None and _unreached(peers, nodes, link=1):
         request.findings.warn(

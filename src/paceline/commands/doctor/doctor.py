@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from paceline.cib.access.stashed_parameters import deletion_command, stashed_parameters
 from paceline.cib.edit.ignored_options import find_ignored
 from paceline.cib.tree import parse_cib
+from paceline.commands.corosync.single_link import find_single_link
 from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.doctor.checks import (
     Check,
@@ -156,9 +157,11 @@ def _check_members(ports: Ports, found: Examined, conf: Section) -> dict[str, li
         if isinstance(sbd := sbds[name], SbdRead):
             checks[name] += check_sbd(name, facts, sbd, is_relied_on=has_sbd_device)
     # All nodes have the same configuration, so it is reported once.
-    checks[next(iter(members))] += [
-        Check(what="options", state=State.WARNING, detail=each) for each in ignored
-    ]
+    once = checks[next(iter(members))]
+    once += [Check(what="options", state=State.WARNING, detail=each) for each in ignored]
+    if single := find_single_link(conf, members):
+        # Not a warning: one link over a bond is a sound design.
+        once.append(Check(what="redundancy", state=State.NOTE, detail=single.text, fix=single.fix))
     return checks
 
 

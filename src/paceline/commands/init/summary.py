@@ -6,9 +6,11 @@ from collections.abc import Iterator, Sequence
 from paceline.cib.fencing.devices import read_devices
 from paceline.cib.fencing.shared_power import devices_lost_with
 from paceline.cib.parse.document import read_configuration
+from paceline.commands.corosync.single_link import find_single_link
 from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.init.fencing.fallback import fallback_advice
 from paceline.commands.init.fencing.plan import Site
+from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.problems.gather import Depth, gather
 from paceline.display.paragraphs import paragraph
 from paceline.foresight.survey.survey import Level
@@ -25,8 +27,15 @@ def summary(site: Site, untested: Sequence[str]) -> str:
     """Return the closing text for a running cluster."""
     local = site.access.local
     host = f"[{local}]" if ":" in local else local
-    foreseen = _foreseen(site) if site.is_in_place else ()
-    risks = [*_problems(site), *foreseen, *_limits_of_devices(site), *_untested(site, untested)]
+    single_link = list(_single_link(site))
+    foreseen = _foreseen(site, is_link_named=bool(single_link)) if site.is_in_place else ()
+    risks = [
+        *_problems(site),
+        *single_link,
+        *foreseen,
+        *_limits_of_devices(site),
+        *_untested(site, untested),
+    ]
     lines = [
         "",
         f"The cluster of {', '.join(site.nodes)} is running, and starts at boot.",
@@ -48,13 +57,20 @@ def _problems(site: Site) -> Iterator[str]:
         yield _item(f"{problem.title}. {problem.cause}", fix or "")
 
 
-def _foreseen(site: Site) -> Iterator[str]:
+def _single_link(site: Site) -> Iterator[str]:
+    facts = {name: machine.facts for name, machine in site.machines.items()}
+    if single := find_single_link(read_cluster_conf(site.ports), facts):
+        yield _item(single.text, "\n    ".join(single.fix))
+
+
+def _foreseen(site: Site, *, is_link_named: bool) -> Iterator[str]:
     result = site.steps.read("foresee", "--single", "--output-format=json")
     if not result.out:
         yield _item(f"Failures could not be simulated: {result.err.strip()}", "pcs foresee")
         return
     for found in json.loads(result.out)["findings"]:
-        if found["level"] != Level.RECOVERED.value:
+        is_repeated = is_link_named and found["code"] == "no-link"
+        if found["level"] != Level.RECOVERED.value and not is_repeated:
             faults = " and ".join(fault["text"] for fault in found["cases"][0]["faults"])
             yield _item(f"If {faults}: {found['why']}" if faults else found["why"], found["change"])
 
