@@ -100,6 +100,14 @@ def test_fencing_of_another_node_is_harm():
     assert differences([ours], [theirs]) == [(0, "fenced: worker1")]
 
 
+def test_much_later_fencing_is_harm():
+    def fencing(after_ms):
+        return [Effect(fenced=("worker1",), fenced_after_ms={"worker1": after_ms})]
+
+    assert differences(fencing(65_000), fencing(11_000)) == [(0, "fenced later: worker1")]
+    assert differences(fencing(14_000), fencing(11_000)) == []
+
+
 def test_second_fencing_of_a_node_is_harm():
     ours, theirs = Effect(fenced=("worker1",) * 2), Effect(fenced=("worker1",))
     assert differences([ours], [theirs]) == [(0, "fenced: worker1")]

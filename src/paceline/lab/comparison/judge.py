@@ -21,6 +21,7 @@ class Harm(StrEnum):
 
     TWICE = "ran twice"
     FENCED = "fenced"
+    FENCED_LATE = "fenced later"
     STOPPED = "interrupted"
     SLOW = "down for longer"
     DOWN = "left down"
@@ -44,12 +45,16 @@ class Effect:
     time for which a service ran nowhere, if it returned within the step. `changes` says how the
     configuration differs from the first one, and is None if no node could be asked. `error` is the
     message of a step that failed.
+
+    `fenced_after_ms` has the time from the step's start to each node's first fencing. The downtimes
+    leave that out for a node that hangs or is cut off, because its copies end only then.
     """
 
     ended: tuple[str, ...] = ()
     running: tuple[tuple[str, str], ...] = ()
     twice: tuple[str, ...] = ()
     fenced: tuple[str, ...] = ()
+    fenced_after_ms: dict[str, int] = field(default_factory=dict)
     downtimes_ms: dict[str, int] = field(default_factory=dict)
     changes: tuple[str, ...] | None = ()
     error: str = ""
@@ -126,18 +131,22 @@ def find_differences(ours: Sequence[Effect], theirs: Sequence[Effect]) -> Iterat
 
 def _compare_events(our: Effect, their: Effect, *, ignored: set[str]) -> dict[Harm, set[str]]:
     """Return what happened only to us during a step, except to the `ignored` services."""
-    slower = {
-        name
-        for name, downtime_ms in their.downtimes_ms.items()
-        if our.downtimes_ms.get(name, 0) > downtime_ms + DOWNTIME_MARGIN_MS
-    }
     return {
         Harm.TWICE: {*our.twice},
         Harm.FENCED: {*(Counter(our.fenced) - Counter(their.fenced))},
+        Harm.FENCED_LATE: _slower(our.fenced_after_ms, their.fenced_after_ms),
         Harm.STOPPED: {*(Counter(our.ended) - Counter(their.ended))} - ignored,
-        Harm.SLOW: slower - ignored,
+        Harm.SLOW: _slower(our.downtimes_ms, their.downtimes_ms) - ignored,
         Harm.REFUSED: {our.error} if our.error and not their.error else set(),
         Harm.UNSETTLED: {"the cluster"} if their.is_settled and not our.is_settled else set(),
+    }
+
+
+def _slower(ours_ms: dict[str, int], theirs_ms: dict[str, int]) -> set[str]:
+    return {
+        name
+        for name, their_ms in theirs_ms.items()
+        if ours_ms.get(name, 0) > their_ms + DOWNTIME_MARGIN_MS
     }
 
 

@@ -199,8 +199,12 @@ class Player:
     def _observe(self, since_ms: int) -> Effect:
         fencings = read_fencings(self._lab)
         copies = find_copies(read_all_marks(self._lab), [*fencings, *self._hands.power_losses])
-        fenced = sorted(each.node for each in fencings if each.begun_ms >= since_ms)
-        return replace(observe(copies, since_ms=since_ms), fenced=tuple(fenced))
+        recent = [each for each in fencings if each.begun_ms >= since_ms]
+        return replace(
+            observe(copies, since_ms=since_ms),
+            fenced=tuple(sorted(each.node for each in recent)),
+            fenced_after_ms={each.node: each.begun_ms - since_ms for each in reversed(recent)},
+        )
 
     def _find_changes(self) -> tuple[str, ...] | None:
         """Return how the configuration differs from the first one, if a node has quorum."""
