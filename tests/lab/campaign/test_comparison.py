@@ -47,6 +47,14 @@ def test_every_run_begins_with_the_loss_of_a_node(seed):
     assert len(first[0].nodes) == 1
 
 
+@pytest.mark.parametrize("seed", range(20))
+def test_second_episode_loses_a_node_while_the_fence_devices_are_slow(seed):
+    slow, loss, repair, _ = draw_episodes(seed, NODES, 4)[1]
+    assert (slow.action, repair.action) == (Action.SLOW_FENCING, Action.REPAIR)
+    assert int(slow.words) >= 3
+    assert len(loss.nodes) == 1
+
+
 def test_each_kind_of_harm_is_reported_for_the_product_that_did_it():
     harmful = [Effect(ended=("Alone",), fenced=("worker1",), error="refused")]
     harmless = [Effect(running=ON_1)]
@@ -90,6 +98,14 @@ def test_other_node_for_a_service_is_reported_once_while_it_lasts():
 def test_fencing_of_another_node_is_harm():
     ours, theirs = Effect(fenced=("worker1",)), Effect(fenced=("worker2",))
     assert differences([ours], [theirs]) == [(0, "fenced: worker1")]
+
+
+def test_much_later_fencing_is_harm():
+    def fencing(after_ms):
+        return [Effect(fenced=("worker1",), fenced_after_ms={"worker1": after_ms})]
+
+    assert differences(fencing(65_000), fencing(11_000)) == [(0, "fenced later: worker1")]
+    assert differences(fencing(14_000), fencing(11_000)) == []
 
 
 def test_second_fencing_of_a_node_is_harm():
