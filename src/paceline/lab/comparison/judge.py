@@ -48,6 +48,7 @@ class Effect:
 
     `fenced_after_ms` has the time from the step's start to each node's first fencing. The downtimes
     leave that out for a node that hangs or is cut off, because its copies end only then.
+    `fence_call_ms` is the time that was added to each call of a fence agent.
     """
 
     ended: tuple[str, ...] = ()
@@ -55,6 +56,7 @@ class Effect:
     twice: tuple[str, ...] = ()
     fenced: tuple[str, ...] = ()
     fenced_after_ms: dict[str, int] = field(default_factory=dict)
+    fence_call_ms: int = 0
     downtimes_ms: dict[str, int] = field(default_factory=dict)
     changes: tuple[str, ...] | None = ()
     error: str = ""
@@ -131,22 +133,21 @@ def find_differences(ours: Sequence[Effect], theirs: Sequence[Effect]) -> Iterat
 
 def _compare_events(our: Effect, their: Effect, *, ignored: set[str]) -> dict[Harm, set[str]]:
     """Return what happened only to us during a step, except to the `ignored` services."""
+    margin_ms = DOWNTIME_MARGIN_MS + our.fence_call_ms  # Paceline may ask the device first.
     return {
         Harm.TWICE: {*our.twice},
         Harm.FENCED: {*(Counter(our.fenced) - Counter(their.fenced))},
-        Harm.FENCED_LATE: _slower(our.fenced_after_ms, their.fenced_after_ms),
+        Harm.FENCED_LATE: _slower(our.fenced_after_ms, their.fenced_after_ms, margin_ms),
         Harm.STOPPED: {*(Counter(our.ended) - Counter(their.ended))} - ignored,
-        Harm.SLOW: _slower(our.downtimes_ms, their.downtimes_ms) - ignored,
+        Harm.SLOW: _slower(our.downtimes_ms, their.downtimes_ms, margin_ms) - ignored,
         Harm.REFUSED: {our.error} if our.error and not their.error else set(),
         Harm.UNSETTLED: {"the cluster"} if their.is_settled and not our.is_settled else set(),
     }
 
 
-def _slower(ours_ms: dict[str, int], theirs_ms: dict[str, int]) -> set[str]:
+def _slower(ours_ms: dict[str, int], theirs_ms: dict[str, int], margin_ms: int) -> set[str]:
     return {
-        name
-        for name, their_ms in theirs_ms.items()
-        if ours_ms.get(name, 0) > their_ms + DOWNTIME_MARGIN_MS
+        name for name, their_ms in theirs_ms.items() if ours_ms.get(name, 0) > their_ms + margin_ms
     }
 
 

@@ -54,6 +54,7 @@ class Player:
         self._hands = Hands(lab, lambda line: None)
         self._configuration = ""
         self._stopped_by_hand: list[str] = []
+        self._fence_call_ms = 0
         self._cut_off: set[str] = set()
 
     def set_up(self) -> None:
@@ -157,7 +158,7 @@ class Player:
                     file.parent.mkdir(exist_ok=True)
                     file.write_text(f"{step.words}\n")
             case Action.SLOW_FENCING:
-                lab.slow_fencing(int(step.words))
+                self._slow_fencing(int(step.words))
             case Action.REPAIR:
                 self._repair()
             case _:
@@ -188,9 +189,13 @@ class Player:
         for name in names:
             self._lab.node(name).shell(line).check()
 
+    def _slow_fencing(self, call_s: int) -> None:
+        self._fence_call_ms = 1000 * call_s
+        self._lab.slow_fencing(call_s)
+
     def _repair(self) -> None:
         self._lab.heal()
-        self._lab.slow_fencing(0)
+        self._slow_fencing(0)
         self._cut_off.clear()
         self._hands.repair_agents()
 
@@ -204,6 +209,7 @@ class Player:
             observe(copies, since_ms=since_ms),
             fenced=tuple(sorted(each.node for each in recent)),
             fenced_after_ms={each.node: each.begun_ms - since_ms for each in reversed(recent)},
+            fence_call_ms=self._fence_call_ms,
         )
 
     def _find_changes(self) -> tuple[str, ...] | None:
