@@ -18,9 +18,9 @@ def lab() -> Iterator[Lab]:
 @pytest.fixture(autouse=True)
 def healed(request: pytest.FixtureRequest) -> Iterator[None]:
     """Leave the shared lab as it was found."""
+    made: Lab | None = request.getfixturevalue("lab") if "lab" in request.fixturenames else None
     yield
-    if "lab" in request.fixturenames:
-        made: Lab = request.getfixturevalue("lab")
+    if made is not None:
         state = made.state
         made.heal()
         for name, power in state.members:
