@@ -15,6 +15,7 @@ def _parameter(
 
 
 def _per_action(action: str) -> tuple[AgentParameter, ...]:
+    usual = "the fencing's timeout (at most 120s)" if action == "status" else "stonith-timeout"
     return (
         _parameter(
             f"pcmk_{action}_action",
@@ -25,7 +26,7 @@ def _per_action(action: str) -> tuple[AgentParameter, ...]:
         ),
         _parameter(
             f"pcmk_{action}_timeout",
-            f"Timeout for '{action}' on this device, instead of stonith-timeout.",
+            f"Timeout for '{action}' on this device, instead of {usual}.",
             kind="time",
             default="60s",
             rare=True,
