@@ -144,3 +144,28 @@ def test_device_that_lost_power_with_its_node_is_recorded_as_silent():
         cluster.wait(50)
         history = cluster.do("pcs stonith history")
         assert "off failed" in history and "no device had answered" in history
+
+
+def test_node_gets_time_to_rejoin_if_its_bmc_returns_just_after_the_command_has_failed():
+    with cluster_with() as cluster:
+        cluster.world.devices.unplugged.add("node2")
+        cluster.machine("node2").freeze()
+        cluster.wait(46)
+        cluster.world.devices.unplugged.clear()
+        cluster.wait(6)
+        cluster.machine("node2").thaw()
+        cluster.wait(30)
+        assert cluster.fenced() == []
+
+
+def test_node_that_boots_faster_than_its_device_acts_is_not_rebooted_for_ever():
+    with cluster_with() as cluster:
+        cluster.change(
+            "pcs stonith create vm fence_vmware_rest pcmk_host_list='node1 node2' --force",
+            "pcs stonith delete bmc",
+        )
+        cluster.world.devices.login_ms = (50_000, 50_000)
+        cluster.machine("node2").power_off("panic")
+        cluster.machine("node2").power_on()
+        cluster.wait(300)
+        assert (cluster.fenced(), len(cluster.nodes_of("R"))) == (["node2"], 1)

@@ -67,6 +67,8 @@ class Gate:
         self._asked_ms = 0
         self._awaited = ""
         self._next_step: Step = self._begin
+        if level in incident.silences:
+            self._note_silence()  # An unanswered command may have failed only now.
 
     @property
     def failures(self) -> tuple[str, ...]:

@@ -405,6 +405,8 @@ class FenceOrders:
             run.incident.failures += 1
         else:
             self._incidents.pop(_subject(run.flight.action), None)
+            if run.is_for_loss and run.is_committed and self._has_booted(run):
+                self._timing.await_reboot(run)
 
     def tell_results(self) -> None:
         """Tell how fencings ended, each once in a view until that took effect."""

@@ -26,6 +26,9 @@ from paceline.replica.member.fencing.watchdog_fencing import excludes_others
 from paceline.replica.member.outlet import Outlet
 from paceline.replica.member.settings import SettingsReader
 
+BOOT_MS_MAX = 120_000
+"""How long a reboot is awaited at most. A node that needs longer is not hit by the next command."""
+
 
 class FenceTiming:
     """When this member's fencings send their commands."""
@@ -40,7 +43,7 @@ class FenceTiming:
         """Corosync's token timeout; 0 if it is not known."""
         self._had_no_quorum = False
         self._awaited_until_ms: dict[NodeName, int] = {}
-        """The nodes that were still lost when quorum returned, and how long they have to follow."""
+        """The nodes that are expected back, and until when they are not fenced for being lost."""
 
     def view_established(self, view: View) -> None:
         """Note who is missing when quorum returns: after an outage, nodes return one by one."""
@@ -50,6 +53,15 @@ class FenceTiming:
             until = dict.fromkeys(self._state.nodes.keys(), end_ms)
         self._awaited_until_ms = {name: at for name, at in until.items() if self._is_lost(name)}
         self._had_no_quorum = not view.is_quorate
+
+    def await_reboot(self, run: FenceRun) -> None:
+        """Give a target that has booted during its fencing the same time to boot again.
+
+        The command may have hit the new boot. Fencing that at once would hit the next one too.
+        """
+        now_ms = self._outlet.now_ms
+        took_ms = min(now_ms - run.incident.began_ms, BOOT_MS_MAX)
+        self._awaited_until_ms[run.target] = now_ms + took_ms + rejoin_ms(self.token_ms)
 
     def begin(self, run: FenceRun, levels: Levels) -> tuple[Effect, ...]:
         """Begin a run, or begin it again with other devices."""
