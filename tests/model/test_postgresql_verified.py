@@ -17,7 +17,7 @@ FOLLOWING, DIVERGED = Position(timeline=2, lsn=160), Position(timeline=1, lsn=90
 REPORT = Report(resource="db", node="a")
 
 
-def check(names=WITHOUT_C, *, lsn=150, before=REPORT, **known):
+def check(names=WITHOUT_C, *, lsn=150, before=REPORT, inserted=0, is_undermined=False, **known):
     """The primary a has left timeline 1 at 100. Both standbys claim to have all of its WAL."""
     seen = Primary(
         node="a",
@@ -26,6 +26,8 @@ def check(names=WITHOUT_C, *, lsn=150, before=REPORT, **known):
         segment_bytes=1000,
         senders=tuple(Standby(node=node, state="streaming", flushed_lsn=lsn) for node in "bc"),
         standby_names=names,
+        inserted_lsn=inserted,
+        is_undermined=is_undermined,
     )
     around = Surroundings(
         policy=STRICT,
@@ -117,3 +119,13 @@ def test_record_is_read_back_unless_it_was_copied_from_an_earlier_primary():
     for verified in (AB, replace(ABC, is_suspect=True)):
         assert parse_verified(f"{verified}\n", "a", 2) == verified
     assert parse_verified(str(ABC), "b", 3) == Verified(timeline=3, nodes={"b"}, is_suspect=True)
+
+
+def test_guarantee_returns_only_with_the_unflushed_commits_of_ended_sessions():
+    broken = check(is_undermined=True)
+    known = {"recorded": broken.guarantee, "verified": broken.verified}
+    ended = check(lsn=990, inserted=1010, **known)
+    assert (ended.guarantee, ended.needs_wal_switch) == (alone("a", 2), True)
+    before = replace(REPORT, waiting_from_lsn=ended.waiting_from_lsn)
+    assert check(lsn=1000, before=before, **known).guarantee == alone("a", 2)
+    assert check(lsn=2000, before=before, **known).guarantee == STRICT.synchronous(2)

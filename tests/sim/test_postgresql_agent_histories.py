@@ -6,11 +6,12 @@ from typing import NamedTuple
 
 import pytest
 
-from paceline.agents.postgresql import agent, candidate, health, node
+from paceline.agents.postgresql import agent, candidate, health, node, premises, promotion
 from paceline.agents.postgresql.cluster import Cluster
 from paceline.cib.edit import live_records
 from paceline.model.postgresql import election, primary
 from paceline.model.postgresql.guarantee import Guarantee, Mode
+from paceline.model.postgresql.sessions import Lowered
 from paceline.model.postgresql.verified import Verified
 from paceline.sim.postgresql.cli import format_story
 from paceline.sim.postgresql.history import Options, run_history
@@ -98,6 +99,14 @@ def promote_without_fetching(patch):
     patch(candidate, "_has_wal", lambda *_: True)
 
 
+def read_only_the_catalog(patch):
+    patch(premises, "outdated_sessions", lambda *_: ())
+
+
+def forget_a_standbys_sessions(patch):
+    patch(promotion, "recall_sessions", lambda _node: Lowered())
+
+
 class Bug(NamedTuple):
     inject: Callable
     rule: str
@@ -123,6 +132,8 @@ BUGS = (
     Bug(stop_waiting_before_the_record_is_durable, "lost-commit", 2, ADAPTIVE, "relapse"),
     Bug(need_one_vote_less, "lost-commit", 2, ADAPTIVE, "stale", "power-cut"),
     Bug(promote_without_fetching, "lost-commit", 3, SYNC, "absence"),
+    Bug(read_only_the_catalog, "lost-commit", 2, ADAPTIVE, "pool"),
+    Bug(forget_a_standbys_sessions, "lost-commit", 3, SYNC, "pool"),
 )
 
 

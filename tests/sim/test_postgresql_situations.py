@@ -6,6 +6,7 @@ from random import Random
 
 import pytest
 
+from paceline.agents.postgresql.node import Topic
 from paceline.model.postgresql.attributes import VOTE
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.votes import Vote
@@ -13,7 +14,7 @@ from paceline.model.postgresql.wal import Server
 from paceline.ports.postgresql.settings import AgentError
 from paceline.ports.postgresql.storage import STANDBY_SIGNAL
 from paceline.sim.postgresql.faults import FAULTS, end_all
-from paceline.sim.postgresql.node_ports import ModelLink
+from paceline.sim.postgresql.node_ports import ModelJobs, ModelLink
 from paceline.sim.postgresql.server_ports import ModelInstance
 from paceline.sim.postgresql.storage_ports import ModelCopier, ModelFiles
 from paceline.sim.postgresql.world import World
@@ -281,3 +282,32 @@ def test_background_work_does_not_undo_a_change_of_the_mode(start):
     changed_s = world.kernel.now_s
     world.kernel.sleep(10)
     assert not world.judge.has_served_since(changed_s)
+
+
+def faults_of(world, node):
+    return world.membership.partitions[node].reports[node].faults
+
+
+@pytest.mark.parametrize("event", ["lost report", "upgrade", "stricter mode"])
+def test_the_guarantee_returns_only_when_a_lowered_session_has_ended(start, monkeypatch, event):
+    world = start(2, Mode.ASYNCHRONOUS if event == "stricter mode" else Mode.ADAPTIVE)
+    primary, partition, note = world.find_primary(), world.membership.find_working(), ModelJobs.note
+    with monkeypatch.context() as patched:
+        if event == "upgrade":  # The earlier release has kept no such note.
+            patched.setattr(ModelJobs, "note", lambda *x: x[1] is Topic.SESSIONS or note(*x))
+        primary.alter_role(is_lowered=True)
+        world.kernel.sleep(15)
+    primary.open_session()
+    primary.alter_role(is_lowered=False)
+    world.kernel.sleep(100)
+    if event == "lost report":
+        del partition.reports["n1"]
+    world.change_mode(Mode.ADAPTIVE)
+    world.kernel.sleep(15)
+    assert [each.code for each in faults_of(world, "n1")] == ["old-sessions"]
+    assert "copies=1" in partition.configuration.attributes["n1", "db-guarantee"]
+    primary.sessions.clear()
+    primary.open_session()
+    world.kernel.sleep(15)
+    inject(world, "power-cut", "n1")
+    assert next_primary(world, 30) == "n2"

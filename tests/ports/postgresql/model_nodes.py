@@ -1,5 +1,6 @@
 """The simulator's servers, behind its ports."""
 
+from collections.abc import Callable
 from types import SimpleNamespace
 
 from tests.ports.postgresql.nodes import NAMES, Commit, Node
@@ -58,3 +59,10 @@ class ModelNode(Node):
     def freeze_sender(self, standby: Node) -> None:
         (sender,) = (x for x in self._host.server.senders if x.standby.host.name == standby.name)
         sender.is_stopped = True
+
+    def alter_role(self, *, is_lowered: bool) -> None:
+        self._host.server.alter_role(is_lowered=is_lowered)
+
+    def open_session(self) -> Callable[[], bool]:
+        session = self._host.server.open_session()
+        return lambda: self._host.server.commit(session=session).is_acknowledged

@@ -61,6 +61,14 @@ class Node(ABC):
     def freeze_sender(self, standby: "Node") -> None:
         """Send SIGSTOP to the WAL sender of a standby."""
 
+    @abstractmethod
+    def alter_role(self, *, is_lowered: bool) -> None:
+        """Lower or reset `synchronous_commit` for the role with which clients log in."""
+
+    @abstractmethod
+    def open_session(self) -> Callable[[], bool]:
+        """Log in. The result commits in that session, and says whether that was acknowledged."""
+
     def wait_until(self, find: Callable[[], Found | None], what: str) -> Found:
         deadline_s = self.clock.now_s() + WAIT_S
         while not (found := find()):

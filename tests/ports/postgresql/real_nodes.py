@@ -235,3 +235,19 @@ class RealNode(Node):
     def freeze_sender(self, standby: Node) -> None:
         senders = f"select pid from pg_stat_replication where application_name = '{standby.name}'"
         os.kill(int(self.sql(senders)), signal.SIGSTOP)
+
+    def alter_role(self, *, is_lowered: bool) -> None:
+        level = "local" if is_lowered else "default"
+        self.sql(f"alter role postgres set synchronous_commit = {level}")
+
+    def open_session(self) -> Callable[[], bool]:
+        client = self.session("")
+
+        def commit() -> bool:
+            insert = f"insert into numbers values ({next(self.site.numbers)});"
+            print(insert, file=client.stdin, flush=True)
+            event = f"select wait_event from pg_stat_activity where query = '{insert}'"
+            event += " and wait_event in ('SyncRep', 'ClientRead')"
+            return self.wait_until(lambda: self.sql(event), "the commit") == "ClientRead"
+
+        return commit

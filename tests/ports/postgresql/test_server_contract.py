@@ -86,6 +86,22 @@ def test_names_of_a_standby_apply_from_its_promotion_on(one: Node) -> None:
 
 
 @on_both
+def test_session_keeps_its_setting_after_a_reset_and_a_promotion(one: Node, two: Node) -> None:
+    start_streaming(one, two)
+    commits = [two.open_session()]
+    for is_lowered in (True, False):
+        one.alter_role(is_lowered=is_lowered)
+        two.wait_for_commit(one.commit())
+        assert bool(two.queries.observe().activity.overrides) == is_lowered
+        commits.append(two.open_session())
+    sessions = set(two.queries.observe().activity.sessions)
+    two.set_standby_names(ANY_ONE)
+    two.promote()
+    assert len(sessions.intersection(two.queries.observe().activity.sessions)) == 3
+    assert [commit() for commit in commits] == [False, True, False]
+
+
+@on_both
 def test_confirmation_of_a_diverged_standby_counts_until_a_restart(one: Node, two: Node) -> None:
     diverge(one, two)
     two.set_standby_names(ANY_ONE)

@@ -15,7 +15,9 @@ from threading import Thread
 
 from paceline.adapters.postgresql import start_obstacles
 from paceline.adapters.postgresql.instance import LIMITS, ROLE, LocalInstance, is_stopped
+from paceline.model.postgresql.own_settings import WAITING_LEVELS
 from paceline.model.postgresql.report import Slot, Standby
+from paceline.model.postgresql.sessions import Activity, Override, Session
 from paceline.model.postgresql.slots import SlotChanges
 from paceline.model.postgresql.wal import Position, Server, lsn_text, parse_history, parse_lsn
 from paceline.ports.postgresql.server import SWITCH_WAL_SQL, Observation, UnansweredError
@@ -78,11 +80,22 @@ select name, encode(pg_read_binary_file('pg_wal/' || name), 'escape')
   from concat(lpad(upper(to_hex(:timeline)), 8, '0'), '.history') as name;
 \endif
 """
+# This is a statement of its own, so that the catalog and the positions are read after it.
+_SESSIONS_SQL = """
+select to_jsonb(array(select jsonb_build_array(pid, (extract(epoch from backend_start) * 1e6)::int8,
+    usesysid::int8, datid::int8, coalesce(usename, 'a dropped role'),
+    case when state = 'active' and backend_type = 'client backend'
+      then (extract(epoch from query_start) * 1e6)::int8 else 0 end)
+  from pg_stat_activity where usesysid is not null and datid is not null
+    and backend_type <> 'parallel worker' and application_name <> 'paceline'));
+"""
 _DETAILS_SQL = f"""
 with own as (select coalesce(case when pg_is_in_recovery() then pg_last_wal_receive_lsn()
   else pg_current_wal_flush_lsn() end, '0/0') as lsn)
 select jsonb_build_object(
   'lsn', lsn - '0/0',
+  'inserted', case when pg_is_in_recovery() then 0 else pg_current_wal_insert_lsn() - '0/0' end,
+  'now', (extract(epoch from clock_timestamp()) * 1e6)::int8,
   'settings', (select jsonb_object_agg(name, setting) from pg_settings
     where name = any ('{{{",".join(_OBSERVED)}}}')),
   'pending', array(select name from pg_settings where pending_restart
@@ -99,8 +112,12 @@ select jsonb_build_object(
     greatest(round(extract(epoch from replay_lag) * 1000), 0)) from pg_stat_replication),
   'slots', array(select to_jsonb(s) from pg_replication_slots s where not temporary
     order by slot_name),
-  'overrides', array(select concat('ROLE ', coalesce(quote_ident(rolname), 'ALL'),
-      ' IN DATABASE ' || quote_ident(datname))
+  'is_server_lowered', exists (select from pg_settings where name = 'synchronous_commit'
+    and setting <> all ('{{{",".join(WAITING_LEVELS)}}}')
+    and source not in ('global', 'database', 'user', 'database user')),
+  'overrides', array(select jsonb_build_array(setrole::int8, setdatabase::int8,
+      concat('ROLE ', coalesce(quote_ident(rolname), 'ALL'),
+        ' IN DATABASE ' || quote_ident(datname)))
     from pg_db_role_setting left join pg_roles on pg_roles.oid = setrole
       left join pg_database on pg_database.oid = setdatabase, unnest(setconfig) as line
     where line ~* '^synchronous_commit=(?!(on|true|yes|1|remote_apply)$)' order by 1),
@@ -213,13 +230,14 @@ class Psql:
 
     def observe(self) -> Observation:
         """Return all that a check needs of the local server. Raises UnansweredError, HangError."""
-        text = self.run(_DETAILS_SQL + _STATE_SQL, if_slow=self._instance.responds)
-        details, _, state = text.partition("\n")
+        text = self.run(_SESSIONS_SQL + _DETAILS_SQL + _STATE_SQL, if_slow=self._instance.responds)
+        sessions, details, state = text.split("\n", 2)
         found, nodes = json.loads(details), {name.lower(): name for name in self._settings.nodes}
         rows = [row for row in found["senders"] if row[0].lower() in nodes]
         return Observation(
             server=_parse_server(self._settings.node, state),
             lsn=found["lsn"],
+            inserted_lsn=found["inserted"],
             settings=found["settings"],
             pending_restart=tuple(found["pending"]),
             is_paused=found["is_paused"],
@@ -235,7 +253,12 @@ class Psql:
             ),
             impostors=tuple(sorted({row[1] for row in rows} - {ROLE})),
             slots=tuple(map(_parse_slot, found["slots"])),
-            overrides=tuple(found["overrides"]),
+            activity=Activity(
+                is_server_lowered=found["is_server_lowered"],
+                sessions=tuple(Session(*row) for row in json.loads(sessions)),
+                overrides=tuple(Override(*row) for row in found["overrides"]),
+                now_us=found["now"],
+            ),
             unarchived=found["unarchived"] or "",
         )
 

@@ -9,6 +9,7 @@ The same code runs on real nodes and in the simulator.
     health          disks that complete no write, and crash recovery that takes too long
     checks          what a monitor does besides: `primary_check`, `standby_check`
     findings        the faults that those report
+    premises        the settings and sessions with which commits would not wait
     candidate       the election, as the node that the cluster has chosen holds it
     voter           the election, as the other nodes see it
     promotion       the promotion of the winner

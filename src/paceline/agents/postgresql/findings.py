@@ -7,7 +7,6 @@ from typing import NamedTuple
 
 from paceline.agents.postgresql.node import Node
 from paceline.agents.postgresql.voter import election_faults
-from paceline.model.postgresql.own_settings import WAITING_LEVELS
 from paceline.model.postgresql.report import (
     NEEDS_REJOIN,
     NO_REPLAY,
@@ -115,28 +114,6 @@ def _unused_slots(node: Node, seen: Observation) -> Iterator[Fault]:
                 command=psql_command(node.settings, sql),
                 is_error=False,
             )
-
-
-def broken_premises(settings: Settings, seen: Observation) -> Iterator[Fault]:
-    """Yield the ways in which a commit can be acknowledged before a standby has it."""
-    node, level = settings.node, seen.settings["synchronous_commit"]
-    for name in seen.overrides[:5]:
-        yield Fault(
-            code=f"override-{name}",
-            text=f"{name.replace('ROLE ALL IN ', '')} lowers synchronous_commit",
-            advice=f"Remove that setting. On {node}, run",
-            command=psql_command(settings, f"ALTER {name} RESET synchronous_commit"),
-        )
-    for user in seen.impostors[:5]:
-        yield Fault(
-            code=f"impostor-{user}",
-            text=f"the user {user} replicates from {node} under the name of a node",
-            advice="Give that client another application_name",
-        )
-    if level not in WAITING_LEVELS and not seen.overrides:
-        yield Fault(code="synchronous_commit", text=f"synchronous_commit is {level} on {node}")
-    if seen.settings["fsync"] != "on":
-        yield Fault(code="fsync", text=f"fsync is {seen.settings['fsync']} on {node}")
 
 
 def obstacle_fault(settings: Settings, obstacle: Obstacle) -> Fault:

@@ -56,6 +56,8 @@ class Topic(StrEnum):
     """The server replays WAL while clients have no primary."""
     PARAMETERS = "parameters"
     """A checksum of the parameters that can change while the server runs."""
+    SESSIONS = "sessions"
+    """Which sessions may have a lower `synchronous_commit`: a `Lowered`."""
     LOGIN_ERRORS = "login-errors"
     COPY_FAILED = "copy-failed"
 

@@ -3,9 +3,10 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from paceline.agents.postgresql.findings import Checked, broken_premises, psql_command, report_of
+from paceline.agents.postgresql.findings import Checked, psql_command, report_of
 from paceline.agents.postgresql.health import Health
 from paceline.agents.postgresql.node import Node
+from paceline.agents.postgresql.premises import broken_premises, track_sessions
 from paceline.model.postgresql import primary
 from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, PRIMARY_POSITION
 from paceline.model.postgresql.guarantee import Guarantee, Mode
@@ -38,17 +39,18 @@ class PrimaryCheck:
     def run(self) -> Checked:
         """Report, record what holds, and then change the server."""
         node, seen, policy = self._node, self._seen, self._node.settings.policy
+        lowered = track_sessions(node, seen.activity)
         if not self._was_elected():
             text = f"PostgreSQL on {node.name} runs as a primary"
             text += ", and the cluster has not promoted it"
             self._cluster.publish(report_of(node, seen, Fault(code="not-elected", text=text)))
             return Checked(is_primary=True, is_steady=True)
-        is_asynchronous = policy.mode is Mode.ASYNCHRONOUS
-        broken = [] if is_asynchronous else list(broken_premises(node.settings, seen))
+        broken = list(broken_premises(node.settings, seen, lowered))
+        shown = [] if policy.mode is Mode.ASYNCHRONOUS else broken
         around = self._surroundings()
         observed = self._observed(is_undermined=bool(broken))
         decision = primary.decide(observed, self._cluster.own, around)
-        faults = [*Health(node).watch_flush(seen), *broken, *self._faults(decision, around)]
+        faults = [*Health(node).watch_flush(seen), *shown, *self._faults(decision, around)]
         if decision.needs_wal_switch and self._may_act:
             faults += self._switch_wal()
         self._publish(decision, around.recorded, faults)
@@ -76,6 +78,7 @@ class PrimaryCheck:
             node=seen.server.node,
             position=seen.server.position,
             flushed_lsn=seen.lsn,
+            inserted_lsn=seen.inserted_lsn,
             segment_bytes=int(seen.settings["wal_segment_size"]),
             senders=seen.senders,
             standby_names=self._names,

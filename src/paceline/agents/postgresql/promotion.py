@@ -10,6 +10,7 @@ from dataclasses import replace
 from paceline.agents.postgresql.candidate import Mandate
 from paceline.agents.postgresql.cluster import SCORE
 from paceline.agents.postgresql.node import Job, Node, Topic
+from paceline.agents.postgresql.premises import recall_sessions
 from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, MAY_LOSE
 from paceline.model.postgresql.election import Election, keeps_guarantee, verify_voters
 from paceline.model.postgresql.guarantee import alone
@@ -51,8 +52,10 @@ class Promotion:
         timeline = max(ballot.guarantee.timeline, files.newest_timeline(), *known) + 1
         names, election = self._running_standby_names(), self._election(timeline)
         verified = verify_voters(ballot, verdict, best, timeline)
-        wanted = self._record(election, keeps=keeps_guarantee(ballot, verdict, names))
-        wanted = verified.restrict(wanted)
+        # The standby's sessions stay open, and can write from now on.
+        verified = replace(verified, is_suspect=recall_sessions(self._node).may_skip_waiting)
+        keeps = keeps_guarantee(ballot, verdict, names) and not verified.is_suspect
+        wanted = verified.restrict(self._record(election, keeps=keeps))
         if wanted != names:
             files.configure(Wiring(standby_names=wanted))
             self._ports.instance.reload()

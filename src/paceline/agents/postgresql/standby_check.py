@@ -6,9 +6,11 @@ from dataclasses import replace
 from paceline.agents.postgresql.candidate import Candidate
 from paceline.agents.postgresql.findings import Checked, obstacle_fault, report_of
 from paceline.agents.postgresql.node import Node
+from paceline.agents.postgresql.premises import outdated_sessions, track_sessions
 from paceline.agents.postgresql.rebuild import Rebuild
 from paceline.model.postgresql import standby
 from paceline.model.postgresql.attributes import MAY_REJOIN, REPLACE_DATA
+from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import Fault, Phase, Report
 from paceline.model.postgresql.slots import is_own, plan_on_standby, slot_of
 from paceline.model.postgresql.standby import Cure, Follower, Obstacle
@@ -61,7 +63,10 @@ class StandbyCheck:
     def run(self, seen: Observation) -> Checked:
         """Check a server that has answered."""
         node = self._node
-        found = self._judge(_follower(node, seen), report_of(node, seen))
+        lowered = track_sessions(node, seen.activity)
+        is_asynchronous = node.settings.policy.mode is Mode.ASYNCHRONOUS
+        faults = () if is_asynchronous else outdated_sessions(node.settings, seen, lowered)
+        found = self._judge(_follower(node, seen), report_of(node, seen, *faults))
         if not self._may_act:
             return found
         wiring = standby_wiring(node, seen.settings["primary_slot_name"])

@@ -5,6 +5,7 @@
     guarantee   where the acknowledged commits are, and the mode that the user chose
     primary     how the primary keeps that record true
     verified    the standbys whose confirmations count
+    sessions    the sessions whose commits may not wait
     standby     what a standby needs, and its promotion score
     succession  whether a primary that completes no commit should give up its role
     slots       which replication slots each node keeps

@@ -9,6 +9,8 @@ In the synchronous modes:
 If a node that is not `verified` could count, it may have confirmed a position that the primary has
 not reached. A standby streams from the start of its own WAL segment, which the primary must have.
 So that position is not beyond the primary's current segment, and L is the end of that segment.
+The same L follows any other broken premise: with `synchronous_commit = off`, a session can end
+before its acknowledged commits are flushed.
 
 The caller stores the decision's guarantee first, then its verified nodes, and only then applies its
 `standby_names`. They are weakened one check later, when the guarantee is known to have reached
@@ -34,12 +36,14 @@ class Primary:
 
     Commits begin to wait only when the checkpointer has read `synchronous_standby_names`, which it
     has once it was seen idle. `is_undermined` means that commits can be acknowledged without a
-    standby in some other way, such as a role's own `synchronous_commit`.
+    standby in some other way, such as a role's own `synchronous_commit`. The WAL up to
+    `inserted_lsn` may still be in memory.
     """
 
     node: str
     position: Position
     flushed_lsn: int
+    inserted_lsn: int = 0
     segment_bytes: int
     senders: tuple[Standby, ...]
     standby_names: str
@@ -85,7 +89,9 @@ def decide(seen: Primary, before: Report, around: Surroundings) -> Decision:
     verified = around.verified.updated(seen.position, around.positions)
     # A node that is verified only now may have been connected before it was rewound.
     if not all(each.is_enforced_by(seen.standby_names) for each in (around.verified, verified)):
-        verified, seen = replace(verified, is_suspect=True), replace(seen, is_undermined=True)
+        seen = replace(seen, is_undermined=True)
+    if seen.is_undermined:
+        verified = replace(verified, is_suspect=True)
     around = replace(around, verified=verified)
     standbys = tuple(_follow_standbys(seen, before, around))
     if around.policy.mode is not Mode.ASYNCHRONOUS:
@@ -127,7 +133,8 @@ def _find_start_of_waiting(seen: Primary, verified: Verified) -> int:
     if not seen.is_checkpointer_idle:
         return 0
     if verified.is_suspect:
-        return (seen.flushed_lsn // seen.segment_bytes + 1) * seen.segment_bytes
+        end = max(seen.flushed_lsn, seen.inserted_lsn)
+        return (end // seen.segment_bytes + 1) * seen.segment_bytes
     return seen.flushed_lsn
 
 

@@ -26,7 +26,8 @@ _RECORD = re.compile(r"timeline=(\d{1,10}) (sound|suspect) nodes=(\S+)\s*")
 class Verified:
     """The nodes whose WAL is part of a timeline's history. They include its primary.
 
-    `is_suspect` means that another node could have confirmed a position, so commits may not wait.
+    `is_suspect` means that commits beyond the flushed WAL may not wait or have waited: another node
+    could have confirmed such a position, or another premise was broken.
     """
 
     timeline: int

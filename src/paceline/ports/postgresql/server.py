@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from paceline.model.postgresql.report import Slot, Standby
+from paceline.model.postgresql.sessions import Activity
 from paceline.model.postgresql.slots import SlotChanges
 from paceline.model.postgresql.wal import Position, Server
 from paceline.ports.postgresql.settings import AgentError
@@ -44,12 +45,13 @@ class Observation:
 
     `lsn` is what a primary has flushed, or a standby has received. `is_writing_wal` means that a
     process waits for WAL to be written. `impostors` are other users that replicate under a node's
-    name. `overrides` are the roles and databases with a lower `synchronous_commit`, in the words of
-    `ALTER`. Archiving fails at the file `unarchived`.
+    name. A primary's WAL ends at `inserted_lsn`, and has all commits of the sessions that
+    `activity` no longer lists. Archiving fails at the file `unarchived`.
     """
 
     server: Server
     lsn: int
+    inserted_lsn: int
     settings: Mapping[str, str]
     pending_restart: tuple[str, ...]
     is_paused: bool
@@ -59,7 +61,7 @@ class Observation:
     senders: tuple[Standby, ...]
     impostors: tuple[str, ...]
     slots: tuple[Slot, ...]
-    overrides: tuple[str, ...]
+    activity: Activity
     unarchived: str
 
 

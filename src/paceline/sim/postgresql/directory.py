@@ -26,7 +26,8 @@ class Record:
     """A WAL record. It is compared by identity: two servers may write at the same position.
 
     The flags say whether an open transaction had too many subtransactions for a snapshot, or a lock
-    on a system catalog, when it was written.
+    on a system catalog, when it was written; and whether the application's role had a lower
+    `synchronous_commit` then.
     """
 
     timeline: int
@@ -35,6 +36,7 @@ class Record:
     kind: Kind
     is_overflowed: bool = False
     is_locked: bool = False
+    is_lowered: bool = False
 
 
 class State(Enum):

@@ -177,6 +177,7 @@ def end_all(world: World) -> None:
         if (server := host.server) is not None:
             server.is_hung = server.is_paused = False
             server.end_transactions()
+            server.sessions.clear()
             for sender in server.senders:
                 sender.is_stopped = False
     _boot(world, world.last_primary)

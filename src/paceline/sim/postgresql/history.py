@@ -289,6 +289,34 @@ class _History:
             self._kernel.wait_for(world.find_primary, 40)
         self._perhaps_accept_loss()
 
+    def pool(self) -> None:
+        """Sessions outlive their role's lower `synchronous_commit`. Then the primary is lost."""
+        world, chance, primary = self._world, self._chance, self._world.find_primary()
+        if primary is None:
+            return
+        primary.alter_role(is_lowered=True)
+        self._kernel.sleep(CALM_S)
+        pooled = chance.choice([each for each in world.network.servers() if each.is_open])
+        world.log(f"a session on {pooled.host.name} keeps a lower synchronous_commit")
+        pooled.open_session()
+        self._pause()
+        primary.alter_role(is_lowered=False)
+        self._kernel.sleep(CALM_S)
+        if pooled is not primary:
+            self._inject("switchover", primary.host)
+            self._kernel.wait_for(lambda: self._judge.primary is not primary, FAILOVER_S)
+        for host in world.standbys:
+            host.is_receiver_stalled = True
+        self._pause()
+        if chance.random() < 0.5:
+            world.log("that session ends")
+            pooled.sessions.clear()
+            self._pause()
+        self._inject(self._pick(("power-cut", "isolation")), world.last_primary)
+        for host in world.standbys:
+            host.is_receiver_stalled = False
+        self._kernel.sleep(FAILOVER_S)
+
 
 def _is_fast(host: Host) -> bool:
     return host.replay_bytes_per_s == REPLAY_BYTES_PER_S
@@ -306,5 +334,6 @@ ROUND_KINDS: Mapping[str, Callable[[_History], None]] = {
     "relapse": _History.relapse,
     "stale": _History.stale,
     "absence": _History.absence,
+    "pool": _History.pool,
 }
 _WEIGHTED_KINDS = (*ROUND_KINDS, *("failover", "storm") * 3)

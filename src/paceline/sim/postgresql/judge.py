@@ -66,7 +66,8 @@ class Judge:
 
     def _write(self) -> None:
         for server in self._network.servers():
-            server.commit()
+            for session in (None, *server.sessions):
+                server.commit(session=session)
         self._kernel.after(COMMIT_S, self._write)
 
     def _check_acknowledged(self, commit: Commit) -> None:
@@ -74,9 +75,8 @@ class Judge:
         node, hosts = commit.server.host.name, self._network.hosts.values()
         if commit.server is not self.primary:
             self.violate("two-primaries", f"{node} acknowledges a commit, and has a successor")
-        if self.mode is Mode.SYNCHRONOUS and 2 * sum(
-            commit.is_in(x.directory) for x in hosts
-        ) <= len(hosts):
+        must_wait = self.mode is Mode.SYNCHRONOUS and not commit.is_lowered
+        if must_wait and 2 * sum(commit.is_in(x.directory) for x in hosts) <= len(hosts):
             self.violate("too-few-copies", f"{node} acknowledges a commit that no majority has")
 
     def _check_new_primary(self, server: Postmaster) -> None:

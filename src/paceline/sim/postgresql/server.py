@@ -8,9 +8,10 @@ start --after a clean shutdown--> primary
 import math
 import re
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 
+from paceline.model.postgresql.sessions import Session
 from paceline.ports.postgresql.settings import AgentError
 from paceline.ports.postgresql.storage import BACKUP_LABEL, STANDBY_SIGNAL
 from paceline.sim.postgresql.directory import RECORD_BYTES, Directory, Kind, Record, State
@@ -21,6 +22,8 @@ CHECKPOINT_S = 300
 """PostgreSQL's `checkpoint_timeout`."""
 FIRST_CHECKPOINT_S = 10
 """The checkpoint that a promotion requests is spread over some time."""
+APP_ROLE, APP_DATABASE = 16384, 5
+"""The OIDs with which the application logs in."""
 _CHUNK_BYTES = 256 << 10
 """A large transaction is cut into records of this size, so that a standby can have a part of it."""
 
@@ -40,6 +43,8 @@ class Commit:
     server: "Postmaster"
     record: Record
     index: int
+    is_lowered: bool = False
+    """Its session does not wait for standbys."""
     is_acknowledged: bool = False
 
     def is_in(self, directory: Directory | None) -> bool:
@@ -133,6 +138,8 @@ class Postmaster:
         self.received_lsn, self.retry_s, self.observed_s = 0, 0.0, -math.inf
         self._checkpoint_s = host.kernel.now_s + CHECKPOINT_S
         self._waiting: list[Commit] = []
+        self.sessions: dict[Session, bool] = {}
+        """The application's sessions, and whether each has a lower `synchronous_commit`."""
         self.timeline = self.directory.wal[-1].timeline
         """The timeline that it writes, or the target of its recovery."""
         is_standby = STANDBY_SIGNAL in self.directory.files
@@ -267,20 +274,35 @@ class Postmaster:
         record = Record(
             timeline=self.timeline, start=wal[-1].end, end=wal[-1].end + size, kind=kind,
             is_overflowed=self._is_overflowed, is_locked=self._holds_lock,
+            is_lowered=wal[-1].is_lowered,
         )  # fmt: skip
         wal.append(record)
         self.replayed_count = len(wal)
 
-    def commit(self, size: int = 200) -> Commit | None:
+    def commit(self, size: int = 200, session: Session | None = None) -> Commit | None:
         """Write a transaction of so many bytes, if it can. It may be acknowledged only later."""
         if not self.can_write:
             return None
         for offset in range(0, size, _CHUNK_BYTES):
             self.write(Kind.CHANGE, min(_CHUNK_BYTES, size - offset))
-        commit = Commit(self, self.replayed, self.replayed_count - 1)
-        self._waiting.append(commit)
+        is_lowered = session is not None and self.sessions[session]
+        commit = Commit(self, self.replayed, self.replayed_count - 1, is_lowered)
+        self._waiting.insert(0 if is_lowered else len(self._waiting), commit)
         self._acknowledge()
         return commit
+
+    def alter_role(self, *, is_lowered: bool) -> None:
+        """Lower or reset `synchronous_commit` for the application's later logins."""
+        if self.can_write:
+            self.write(Kind.CHANGE)
+            self.directory.wal[-1] = replace(self.replayed, is_lowered=is_lowered)
+
+    def open_session(self) -> Session:
+        """Log in as the application, and stay connected."""
+        began_us = int(self.host.kernel.now_s * 1e6)
+        session = Session(len(self.sessions), began_us, APP_ROLE, APP_DATABASE, "app")
+        self.sessions[session] = self.replayed.is_lowered
+        return session
 
     def begin_transaction(self, *, overflows: bool = False, locks: bool = False) -> None:
         """Leave a transaction open: with over 64 subtransactions, or with a lock on a catalog."""
@@ -317,8 +339,9 @@ class Postmaster:
 
     def _acknowledge(self) -> None:
         limit = self._confirmed_lsn if self.wiring.standby_names else math.inf
-        while self._waiting and self._waiting[0].record.end <= limit:
-            commit = self._waiting.pop(0)
+        waiting = self._waiting
+        while waiting and (waiting[0].is_lowered or waiting[0].record.end <= limit):
+            commit = waiting.pop(0)
             commit.is_acknowledged = True
             for observer in self.host.on_acknowledged:
                 observer(commit)
@@ -350,5 +373,5 @@ class Postmaster:
 
     def disconnect(self) -> None:
         """End all sessions, WAL senders and the WAL receiver."""
-        self.senders, self.receiver = [], None
+        self.senders, self.receiver, self.sessions = [], None, {}
         self._waiting.clear()

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 
 from paceline.model.postgresql.report import HANGS, STREAMING, Slot, Standby
+from paceline.model.postgresql.sessions import ALL, Activity, Override
 from paceline.model.postgresql.slots import SlotChanges
 from paceline.model.postgresql.wal import Position, Server
 from paceline.ports.postgresql.server import Control, HangError, Observation, UnansweredError
@@ -11,7 +12,7 @@ from paceline.ports.postgresql.settings import AgentError
 from paceline.ports.postgresql.storage import Wiring
 from paceline.sim.postgresql.directory import SEGMENT_BYTES, Kind, State
 from paceline.sim.postgresql.network import CONNECT_S, Network, reaches
-from paceline.sim.postgresql.server import Postmaster, Role
+from paceline.sim.postgresql.server import APP_ROLE, Postmaster, Role
 
 PROGRAM_S, START_S = 0.02, 0.2
 """How long a program such as `psql` takes, and the start of a postmaster."""
@@ -19,6 +20,7 @@ SIGNAL_WAIT_S, KILL_WAIT_S, ANSWER_WAIT_S, QUERY_WAIT_S = 5, 10, 10, 20
 SENDERS_WAIT_S, RETURNING_WAIT_S = 60, 3
 """The limits of the real adapters."""
 _LIMITS = {"max_connections": 100, "max_wal_senders": 10}
+_OVERRIDE = Override(APP_ROLE, ALL, "ROLE app")
 _FIXED_SETTINGS = {
     "synchronous_commit": "on",
     "fsync": "on",
@@ -252,6 +254,7 @@ class ModelQueries(HostPort):
         seen = Observation(
             server=_state_of(server),
             lsn=lsn,
+            inserted_lsn=lsn if is_primary else 0,
             settings=_FIXED_SETTINGS | settings_of(server.wiring) | target,
             pending_restart=(),
             is_paused=server.is_paused,
@@ -272,7 +275,11 @@ class ModelQueries(HostPort):
                 Slot(name=name, restart_lsn=restart_lsn, is_active=name in active)
                 for name, restart_lsn in sorted(server.directory.slots.items())
             ),
-            overrides=(),
+            activity=Activity(
+                sessions=tuple(server.sessions),
+                overrides=(_OVERRIDE,) if server.replayed.is_lowered else (),
+                now_us=int(self._kernel.now_s * 1e6),
+            ),
             unarchived="",
         )
         self._kernel.sleep(PROGRAM_S)
