@@ -40,6 +40,7 @@ def at_rest(database: Database) -> tuple[str, list[str]]:
     """Return the primary and the standbys, once nothing is wrong."""
     primary = database.wait_until_whole()
     database.shell(primary, "pcs resource cleanup db-clone && pcs stonith history cleanup")
+    database.delete_old_data()
     wait_for("a green overview", lambda: database.is_green(primary))
     primary = database.wait_until_whole()
     return primary, [each for each in database.lab.spec.node_names if each != primary]

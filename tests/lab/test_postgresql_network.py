@@ -66,6 +66,7 @@ def at_rest(database: Database) -> str:
     one = database.lab.node(database.wait_until_whole())
     run(one, "pcs resource cleanup db-clone")
     wait_for("no marks", lambda: "paceline-avoid" not in run(one, "crm_mon -1 -A"))
+    database.delete_old_data()
     wait_for("a green overview", lambda: database.is_green(one.name))
     database.wait_for_commits()
     return database.wait_until_whole()

@@ -311,3 +311,32 @@ def test_the_guarantee_returns_only_when_a_lowered_session_has_ended(start, monk
     world.kernel.sleep(15)
     inject(world, "power-cut", "n1")
     assert next_primary(world, 30) == "n2"
+
+
+@pytest.mark.parametrize("trouble", ["", "rewind fails", "power cut"])
+def test_a_former_primary_reports_the_wal_that_a_failover_has_lost(start, monkeypatch, trouble):
+    def fail(*_):
+        raise AgentError("pg_rewind failed")
+
+    if trouble == "rewind fails":
+        monkeypatch.setattr(ModelCopier, "rewind", fail)
+    world = start(2, Mode.ASYNCHRONOUS)
+    old = world.hosts["n1"]
+    old.is_isolated = True
+    assert old.server.commit(10 << 20).is_acknowledged
+    inject(world, "power-cut", "n1")
+    assert next_primary(world, 30) == "n2"
+    world.allow_rejoin(is_allowed=True)
+    inject(world, "boot", "n1")
+    if trouble == "power cut":
+        assert world.kernel.wait_for(lambda: old.is_copy_unfinished, 60)
+        inject(world, "power-cut", "n1", then_s=20)
+        world.boot("n1")
+    world.kernel.sleep(60)
+    assert world.kernel.wait_for(world.is_healthy, 10)
+    (fault,) = faults_of(world, "n1")
+    assert "n1 had 10.0 MB of WAL that n2 lacks" in fault.text
+    assert fault.text.endswith("kept in /data.diverged")
+    old.losses.clear()
+    world.kernel.sleep(15)
+    assert not faults_of(world, "n1")

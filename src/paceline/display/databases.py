@@ -8,6 +8,8 @@ _ACTIVITIES = {
     Phase.COPYING: "being copied",
     Phase.WAITING: "waiting",
 }
+UNTIL_FENCED = "plus all that is written between the loss of contact and the fencing"
+CUT_OFF_LOSS = "The lag and all that was written since the loss of contact would then be lost."
 SIZE_UNITS = {"GB": 1 << 30, "MB": 1 << 20, "kB": 1 << 10, "B": 1}
 """As in PostgreSQL's settings."""
 
@@ -15,6 +17,14 @@ SIZE_UNITS = {"GB": 1 << 30, "MB": 1 << 20, "kB": 1 << 10, "B": 1}
 def activity_text(report: Report) -> str:
     """Return what a node does before it is a standby, such as "being copied from n1"."""
     return " ".join(filter(None, (_ACTIVITIES.get(report.phase), report.progress)))
+
+
+def loss_text(lag_bytes_max: int | None) -> str:
+    """Return what a failover can lose in asynchronous mode."""
+    lag = "any lag"
+    if lag_bytes_max is not None:
+        lag = f"the lag, at most {size_text(lag_bytes_max)} at the last monitor"
+    return f"a failover can lose {lag}, {UNTIL_FENCED}"
 
 
 def size_text(size: int) -> str:

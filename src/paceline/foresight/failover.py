@@ -16,6 +16,7 @@ from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.replica.log.interlock import Limits
+from paceline.services.databases import read_databases
 from paceline.services.failover.marks import FAILED_MARKS, marks_of
 from paceline.services.readiness import find_result
 
@@ -51,6 +52,7 @@ def foresee_failovers(
     """Return the outlook of each service that runs on exactly one node, by its name."""
     standbys = find_standbys(now, view, services)
     failing = failing_starts(standbys)
+    cut_off = {x.top: x.takeover_warning for x in read_databases(now.configuration, now.status)}
     found = {}
     for holder in sorted({each.holder for each in standbys}):
         has_quorum = now.status.is_quorate and votes.keeps_quorum((holder,))
@@ -60,7 +62,9 @@ def foresee_failovers(
         for service, unfit in ((x.service, x.unfit) for x in standbys if x.holder == holder):
             targets = [each for each in serving_nodes(then, service.resources) if each != holder]
             waiting = [x.why for x in course.outages() if x.why and x.resource == service.name]
-            if targets and waiting:
+            if warning := cut_off.get(service.resources[0]):
+                found[service.name] = Failover(UNKNOWN, why=warning)
+            elif targets and waiting:
                 found[service.name] = Failover(NO, why=waiting[0])
             elif targets:
                 is_fenced_first = _waits_for_fencing(now, service, limits)

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 
-from paceline.display.databases import activity_text, size_text
+from paceline.display.databases import CUT_OFF_LOSS, activity_text, size_text
 from paceline.display.problems import names_text
 from paceline.model.health.problem import (
     Impact,
@@ -40,6 +40,7 @@ def database_problems(known: Known) -> Iterator[Problem]:
         if database.is_observed and not database.halting_faults:
             yield from _standbys(known, database, cut_off)
             yield from _commits(database)
+            yield from _takeover(database)
             yield from _successor(database)
 
 
@@ -194,8 +195,22 @@ def _commits(database: Database) -> Iterator[Problem]:
     )
 
 
+def _takeover(database: Database) -> Iterator[Problem]:
+    if database.takeover_warning and database.policy.mode is Mode.ASYNCHRONOUS:
+        yield Problem(
+            code="primary-cut-off",
+            severity=Severity.ERROR,
+            subject=resource(database.top),
+            title=f"new commits of {database.name} on {database.primary} may be lost",
+            cause=f"{database.takeover_warning}. {CUT_OFF_LOSS}",
+            remedies=(_show(database),),
+            affected=_impact(database),
+            caused_by=tuple(each for node in sorted(database.rivals) for each in ids_of(node)),
+        )
+
+
 def _successor(database: Database) -> Iterator[Problem]:
-    if database.can_lose_primary:
+    if database.can_lose_primary or database.takeover_warning:
         return
     primary, limit = database.reports[database.primary], database.policy.lag_bytes_max
     cause = "Too few standbys are known to have its commits."

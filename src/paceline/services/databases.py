@@ -32,7 +32,7 @@ from paceline.model.postgresql.report import (
 )
 from paceline.model.resource_tree import primitives_in
 from paceline.model.serving import serving_in
-from paceline.model.status import ClusterStatus
+from paceline.model.status import ClusterStatus, NodeKind
 from paceline.services.failover.handover import Handover
 
 CONNECT_S = 20
@@ -44,7 +44,8 @@ class Database:
     """One database. `name` is its resource, and `top` the clone around that.
 
     `running` are the nodes on which the cluster has started it. A node of release 0.3.0 has no
-    report.
+    report. `rivals` are its unfenced nodes that may have quorum in another partition. They would
+    elect by the guarantee that they last received, not by this one.
     """
 
     name: str
@@ -57,6 +58,7 @@ class Database:
     running: frozenset[str]
     reports: Mapping[str, Report]
     now_s: int
+    rivals: frozenset[str] = frozenset()
 
     @property
     def standbys(self) -> tuple[str, ...]:
@@ -123,10 +125,18 @@ class Database:
 
     @property
     def can_lose_primary(self) -> bool:
-        """Whether the standbys could elect a successor."""
+        """Whether the standbys are known to be able to elect a successor."""
         reports = self.reports.values()
         busy = {x.node for x in reports if x.phase in AT_WORK or x.has_fault(DISK_STALLED)}
         return self.guarantee.is_met_by(self.running - busy - {self.primary})
+
+    @property
+    def takeover_warning(self) -> str:
+        """A clause if the primary is cut off from standbys that may replace it, or ""."""
+        if not (self.primary and self.rivals) or self.primary in self.rivals:
+            return ""
+        rivals = " and ".join(sorted(self.rivals))
+        return f"{self.primary} has lost contact with {rivals}, which may fence it and take over"
 
     def handover(self, *, cut_off: Collection[str], reaching: Collection[str]) -> Handover:
         """`cut_off` could not serve the clients, and `reaching` reach the primary's node."""
@@ -187,10 +197,18 @@ def read_databases(configuration: Configuration, status: ClusterStatus) -> list[
                 name=name, top=top, parameters=parameters, policy=policy, election=election,
                 guarantee=guarantee, primary=primary, running=places(name, is_promotion=False),
                 reports={each.node: each for each in _reports(status, name)},
-                now_s=status.now_ms // 1000,
+                now_s=status.now_ms // 1000, rivals=_find_rivals(status) & set(policy.nodes),
             )
         )  # fmt: skip
     return databases
+
+
+def _find_rivals(status: ClusterStatus) -> frozenset[str]:
+    nodes = [each for each in status.nodes if each.kind is NodeKind.MEMBER]
+    absent = [each for each in nodes if not each.is_member]
+    if status.is_quorate and 2 * len(absent) < len(nodes):
+        return frozenset()
+    return frozenset(each.name for each in absent if each.is_unclean)
 
 
 def find_database(configuration: Configuration, status: ClusterStatus, top: str) -> Database | None:

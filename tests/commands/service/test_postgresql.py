@@ -252,3 +252,15 @@ def test_nodes_are_added_and_removed_but_never_the_primary(cluster: Cluster) -> 
     cluster.run("paceline service update pg --nodes node1,node3")
     assert {x["node"]: x["role"] for x in cluster.shown()["members"]}.keys() == {"node1", "node3"}
     assert "stopped" not in {each["role"] for each in cluster.shown()["members"]}
+
+
+@pytest.mark.parametrize("command", ["overview", "service show pg", "service list"])
+def test_cut_off_primary_does_not_deny_a_takeover(cluster: Cluster, command: str) -> None:
+    cluster.run(ADD)
+    as_primary(cluster)
+    assert "between the loss of contact and the fencing" in cluster.shown()["mode_text"]
+    cluster.run("pcs property set no-quorum-policy=freeze")
+    cluster.lose("node2", "node3")
+    said = " ".join(cluster.run(f"paceline {command}").split())
+    assert "lost contact with node2 and node3, which may fence it and take over" in said
+    assert "standby could take over" not in said

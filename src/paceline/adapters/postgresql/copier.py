@@ -24,7 +24,7 @@ from paceline.adapters.postgresql.wal_folders import device_of, has_entries, nea
 from paceline.adapters.storage.durable_files import replace_file, sync_folder
 from paceline.model.postgresql.wal import Server
 from paceline.ports.postgresql.settings import ERR_INSTALLED, AgentError
-from paceline.ports.postgresql.storage import CONTROL_FILE
+from paceline.ports.postgresql.storage import CONTROL_FILE, LOSS_FILE
 
 CHECKPOINT_WAIT_S = 600
 SIZE_WAIT_S = 300
@@ -33,6 +33,8 @@ MARGIN_PERCENT = 5
 """For the files other than tables and indexes, and for growth during the copy."""
 WAL_SEGMENTS = 3
 """The least that a base backup and the first start need. A busy primary sends more."""
+LOSS_LENGTH_MAX = 400
+"""The text goes to all nodes with the report."""
 _COMPRESSING = ("zfs", "btrfs")
 """On these file systems, the size of the files does not say how much room they take."""
 _NO_FOLDER = "none"
@@ -65,6 +67,23 @@ class LocalCopier:
     def is_unfinished(self) -> bool:
         """Say whether a rewind or `discard` has begun, and has left the data unusable."""
         return self._rewinding.exists() or self._discarding.is_symlink()
+
+    def record_loss(self, kept: str, text: str) -> None:
+        """Write the `LOSS_FILE` of the old data at a path."""
+        with self._instance.as_owner():
+            replace_file(Path(kept, LOSS_FILE), f"{text}\n".encode(), mode=0o600)
+
+    def read_losses(self) -> dict[str, str]:
+        """Return the text of each `LOSS_FILE` that is still there, by the path of its data."""
+        found = {}
+        with self._instance.as_owner():
+            for kept in sorted(self._path.parent.glob(f"{self._path.name}.*-*")):
+                with (
+                    contextlib.suppress(OSError),
+                    (kept / LOSS_FILE).open(errors="replace") as file,
+                ):
+                    found[str(kept)] = file.readline(LOSS_LENGTH_MAX).strip()
+        return found
 
     # ---- pg_rewind ----
 

@@ -19,6 +19,7 @@ from paceline.model.postgresql.slots import is_own
 from paceline.model.postgresql.standby import Cure, Obstacle
 from paceline.ports.postgresql.server import Observation
 from paceline.ports.postgresql.settings import AgentError, Settings
+from paceline.ports.postgresql.storage import LOSS_FILE
 
 RETAINED_BYTES_MAX = 256 << 20
 """An unused slot that retains more WAL than this is reported."""
@@ -63,6 +64,7 @@ def report_of(node: Node, seen: Observation, *faults: Fault) -> Report:
             *filter(None, [node.ports.archive.find_fault(is_stopped=False)]),
             *_unused_slots(node, seen),
             *election_faults(node),
+            *_losses(node),
         ),
         pending_restart=seen.pending_restart,
         slots=seen.slots,
@@ -116,12 +118,23 @@ def _unused_slots(node: Node, seen: Observation) -> Iterator[Fault]:
             )
 
 
+def _losses(node: Node) -> Iterator[Fault]:
+    for kept, text in node.ports.copier.read_losses().items():
+        yield Fault(
+            code=f"lost-wal-{kept.rpartition('.')[2]}",
+            text=f"a failover may have lost commits: {node.name} had {text}. It is kept in {kept}",
+            advice=f"Recover what you need from there. To end this warning, run on {node.name}",
+            command=shlex.join(("rm", f"{kept}/{LOSS_FILE}")),
+            is_error=False,
+        )
+
+
 def obstacle_fault(settings: Settings, obstacle: Obstacle) -> Fault:
     """Return the fault of a standby that the agent does not cure by itself."""
     node = settings.node
     text = f"{node} cannot follow the primary: {obstacle.text}"
     if obstacle.needs_rebuild:
-        advice = "Rebuild it; its old data is kept"
+        advice = f"Rebuild it; its old data is kept beside {settings.pgdata}"
         return Fault(code=NEEDS_REJOIN, text=text, advice=advice, command=rejoin_command(settings))
     if obstacle.cure is Cure.RESUME:
         command = psql_command(settings, "SELECT pg_wal_replay_resume()")

@@ -18,9 +18,10 @@ from paceline.model.postgresql.attributes import (
     REPLACE_DATA,
     VOTE,
 )
+from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import Fault, Phase
 from paceline.model.postgresql.standby import NO_SCORE
-from paceline.model.postgresql.wal import Server
+from paceline.model.postgresql.wal import Server, describe_surplus
 from paceline.ports.postgresql.server import UnansweredError
 from paceline.ports.postgresql.settings import ERR_INSTALLED, AgentError
 from paceline.ports.postgresql.storage import BACKUP_LABEL
@@ -51,6 +52,7 @@ class Rebuild:
         """Change nothing yet."""
         self._node, self._cluster, self._ports = node, node.cluster, node.ports
         self._kept: list[str] = []
+        self._surplus = ""
 
     def needs_copy(self) -> bool:
         """Say whether this node needs a base backup. Raises AgentError if it holds other data."""
@@ -73,7 +75,8 @@ class Rebuild:
         """Run pg_rewind, and then `recover`. Raises AgentError; then it needs a base backup."""
         copier = self._ports.copier
         self._begin(Phase.REWINDING, "keeping a copy of the old data")
-        self._kept.append(copier.keep_copy())
+        self._measure(primary)
+        self._note_kept(copier.keep_copy())
         copier.rewind(primary, self._progress(Phase.REWINDING, primary))
         is_rewound = self._ports.files.has(BACKUP_LABEL)
         if is_rewound:
@@ -138,6 +141,7 @@ class Rebuild:
         say = self._progress(Phase.COPYING, primary)
         self._begin(Phase.COPYING, f"from {primary.node}")
         try:
+            self._measure(primary)
             if self._cluster.has(MAY_DISCARD):
                 self._make_room(primary)
             kept = self._ports.copier.clone(primary, report.wal_folder if report else "", say)
@@ -148,7 +152,8 @@ class Rebuild:
                 return self._try_clone(primary)
             self._note_failure(primary, error)
             return False
-        self._kept += filter(None, [kept])
+        if kept:
+            self._note_kept(kept)
         self._record("base backup", primary)
         # This lets the copy count. It may take no connection until a waiting commit has ended.
         self._cluster.publish(replace(self._cluster.own, timeline=primary.position.timeline))
@@ -173,15 +178,40 @@ class Rebuild:
         own = replace(cluster.own, timeline=0, lsn=0, is_final=False, pending_restart=(), slots=())
         cluster.publish(replace(own, phase=phase, progress=progress, faults=()))
 
+    def _measure(self, primary: Server) -> None:
+        """Find the WAL that the primary lacks, unless a rebuild has already changed the data."""
+        own = self._ports.wal.find_state() if self._node.has_data else None
+        if own is not None and own.system == primary.system:
+            self._surplus = describe_surplus(own.position, primary)
+            if self._surplus and own.oldest_lsn > primary.position.find_fork(own.position):
+                self._surplus += ", whose oldest files PostgreSQL has already recycled"
+
+    def _note_kept(self, path: str) -> None:
+        """Remember old data. Only the first copy is sure to be unchanged by pg_rewind.
+
+        In the synchronous modes, the commits that a failover leaves behind were not acknowledged.
+        """
+        if self._surplus and not self._kept:
+            self._ports.log(f"{path} keeps {self._surplus}")
+            if self._node.settings.policy.mode is Mode.ASYNCHRONOUS:
+                with self._node.logging_failure():
+                    self._ports.copier.record_loss(path, self._surplus)
+        self._kept.append(path)
+
     def _progress(self, phase: Phase, primary: Server) -> Callable[[str], None]:
         return lambda text: self._cluster.publish_phase(phase, f"from {primary.node}, {text}")
 
     def _record(self, method: str, primary: Server) -> None:
         text = f"{method} from {primary.node} at {self._ports.clock.local_time()}"
+        if self._surplus:
+            text += f"; it had {self._surplus}"
         if self._kept:
             text += f"; the old data is in {' and '.join(self._kept)}"
+        elif self._surplus:
+            text += "; the old data was deleted"
         self._ports.log(f"Rejoined by {text}")
         self._ports.jobs.forget(Topic.COPY_FAILED)
+        self._kept, self._surplus = [], ""
         self._cluster.refresh()
         self._cluster.store({REJOINED: text, **_USED_UP})
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from paceline.display.databases import UNTIL_FENCED
 from paceline.display.metrics.families import Family, gauge
 from paceline.model.snapshot import Snapshot
 from paceline.services.databases import read_databases
@@ -19,7 +20,7 @@ def database_families(cluster: Snapshot) -> Iterator[Family]:
     )
     yield gauge(
         "paceline_postgresql_can_fail_over",
-        "1 if the standbys could elect a new primary.",
+        "1 if the standbys are known to be able to elect a new primary.",
         (({"resource": each.name}, each.can_lose_primary) for each in databases),
     )
     yield gauge(
@@ -29,7 +30,8 @@ def database_families(cluster: Snapshot) -> Iterator[Family]:
     )
     yield gauge(
         "paceline_postgresql_lag_bytes",
-        "WAL that a connected standby has not replayed.",
+        "WAL that a connected standby has not replayed. An asynchronous failover can lose this, "
+        f"{UNTIL_FENCED}.",
         ((labels, row.lag_bytes) for labels, row in rows),
     )
     yield gauge(

@@ -117,6 +117,11 @@ class Database:
         wait_for("a fencing", lambda: any(each.is_done for each in self.lab.ledger()[known:]))
         self.lab.heal()
 
+    def delete_old_data(self) -> None:
+        """Delete what rebuilds have kept, which also ends the warnings about lost WAL."""
+        for node in self.lab.spec.node_names:
+            self.shell(node, f"rm -rf {DATA}.diverged-* {DATA}.replaced-*")
+
     def is_green(self, node: str) -> bool:
         """Say whether a node's overview has no problem."""
         return "No problems found" in self.lab.node(node).shell("paceline overview").out
@@ -220,7 +225,8 @@ class Database:
     def judge(self, lag_bytes_max: int = 0) -> list[str]:
         """Return all violations so far. Every node must be up, and the client must be writing.
 
-        The loss of a primary may cost as many commits as fit into `lag_bytes_max`.
+        The loss of a primary may cost as many commits as fit into `lag_bytes_max`. That is less
+        than the mode allows, but the client writes far less than that before a fencing.
         """
         acknowledged, now_s = self.acknowledged(), time.time()
         written = self.ask("select pg_current_wal_lsn()")

@@ -9,7 +9,7 @@ from random import SystemRandom
 
 from paceline.lab.lab import Lab, LabError
 from paceline.lab.postgresql.chores import CHORES, Scene
-from paceline.lab.postgresql.database import DATA, DISK_MIB, SERVICE, TOKEN_MS, Database, wait_for
+from paceline.lab.postgresql.database import DISK_MIB, SERVICE, TOKEN_MS, Database, wait_for
 from paceline.lab.postgresql.faults import Fault, Task, draw_steps, inject, standbys_of
 from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT
 
@@ -137,16 +137,14 @@ def _wait_until_green(database: Database) -> str:
 
     def look() -> str | None:
         primary = database.wait_until_whole()
+        database.delete_old_data()
         if database.is_green(primary):
             return primary
         tidy = "pcs resource cleanup; pcs stonith history cleanup"
         database.lab.node(primary).shell(tidy)
         return None
 
-    primary = wait_for("a green overview", look)
-    for node in database.lab.spec.node_names:
-        database.shell(node, f"rm -rf {DATA}.diverged-* {DATA}.replaced-*")
-    return primary
+    return wait_for("a green overview", look)
 
 
 def _say(line: str) -> None:

@@ -81,6 +81,7 @@ PROBLEM_KINDS = {
     "commits-wait": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "standby-not-streaming": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "no-successor": ProblemKind(Alert.FAULT, InStatus.HINTED),
+    "primary-cut-off": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "database-fault": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "pending-restart": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "resource-failed": ProblemKind(Alert.NEVER, InStatus.EVIDENT),

@@ -10,6 +10,7 @@ election needs |S| - C + 1 voters from S, so at least one voter has each of thos
   two, and an election needs two. This is the condition that Patroni's quorum mode keeps.
 - In asynchronous mode, S is the primary and the standbys within the limit on lag, and any one of
   them is enough. So is any other voter within that limit of the primary's last known position.
+  This does not limit what the primary has written since it could last update the record.
 - While a premise is broken, or adaptive mode goes on without standbys, S is the primary alone.
 
 The record rests on two premises:

@@ -33,7 +33,9 @@ MODE_VALUES = {Mode.ASYNCHRONOUS: "false", Mode.SYNCHRONOUS: "true", Mode.ADAPTI
 class Guarantee:
     """Each acknowledged commit is on at least `copies` of `nodes`, which include the primary.
 
-    Unless `is_exact`, that leaves out the latest commits, up to the limit on lag.
+    Unless `is_exact`, that leaves out the latest commits: the limit on lag, plus all that was
+    written since the last check whose result reached the other nodes. A primary that is cut off
+    from them goes on writing until it is fenced.
     """
 
     timeline: int

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import Enum
 
 from paceline.model.postgresql.report import Report
-from paceline.model.postgresql.wal import Server
+from paceline.model.postgresql.wal import Server, describe_surplus
 
 PRIMARY_SCORE, STANDBY_SCORE, SLOW_SCORE, BEHIND_SCORE = 1001, 1000, 500, 10
 NO_SCORE = -1_000_000
@@ -74,8 +74,8 @@ def find_stuck_since(seen: Follower, before: Report, now_s: int) -> int:
 def find_obstacle(seen: Follower, primary: Server | None, stuck_s: int) -> Obstacle | None:
     """Return what stops the standby, if anything. Ask the primary after the standby."""
     own = seen.server
-    if primary is not None and not primary.position.contains(own.position):
-        text = f"its WAL ({own.position}) has diverged from that of {primary.node}"
+    if primary is not None and (surplus := describe_surplus(own.position, primary)):
+        text = f"it has diverged, and its data directory holds {surplus}"
         # After pg_rewind the standby needs all of the primary's WAL since the two parted.
         can_rewind = primary.position.find_fork(own.position) >= primary.oldest_lsn
         return Obstacle(text=text, cure=Cure.REWIND if can_rewind else Cure.COPY)

@@ -82,3 +82,13 @@ class Server:
     """It accepts connections, so it can send its WAL to another node."""
     oldest_lsn: int = 0
     """Where the WAL begins that it can still send."""
+
+
+def describe_surplus(own: Position, primary: Server) -> str:
+    """Return how much WAL a node has that the primary lacks, and where that begins; or ""."""
+    if primary.position.contains(own):
+        return ""
+    fork = primary.position.find_fork(own)
+    size = own.lsn - fork
+    amount = f"{size / (1 << 20):.1f} MB" if size >= 1 << 20 else f"{size} bytes"
+    return f"{amount} of WAL that {primary.node} lacks ({lsn_text(fork)} to {own})"

@@ -11,6 +11,8 @@ from paceline.model.postgresql.report import Fault
 from paceline.model.postgresql.wal import Server
 
 CONTROL_FILE, STANDBY_SIGNAL, BACKUP_LABEL = "global/pg_control", "standby.signal", "backup_label"
+LOSS_FILE = "paceline.lost"
+"""In old data that was kept: one line about the WAL in it that a failover has lost."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -104,6 +106,12 @@ class Copier(Protocol):
 
         `wal_folder` is the primary's.
         """
+
+    def record_loss(self, kept: str, text: str) -> None:
+        """Write the `LOSS_FILE` of the old data at a path."""
+
+    def read_losses(self) -> dict[str, str]:
+        """Return the text of each `LOSS_FILE` that is still there, by the path of its data."""
 
 
 class Archive(Protocol):

@@ -81,6 +81,8 @@ class Host:
     is_on: bool = True
     has_address: bool = False
     is_copy_unfinished: bool = False
+    losses: dict[str, str] = field(default_factory=dict)
+    """The records in its old data, by path."""
     is_isolated: bool = False
     """It reaches no other machine. Clients still reach it."""
     is_frozen: bool = False

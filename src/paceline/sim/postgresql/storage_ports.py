@@ -150,6 +150,13 @@ class ModelCopier(HostPort):
         host.is_copy_unfinished = False
         return "/data.replaced" if old else ""
 
+    def record_loss(self, kept: str, text: str) -> None:
+        self._host.flush()
+        self._host.losses[kept] = text
+
+    def read_losses(self) -> dict[str, str]:
+        return dict(self._host.losses)
+
     def _copy_from(self, source: Postmaster, program: str, say: Callable[[str], None]) -> None:
         say("0% of 30 MB")
         self._kernel.sleep(COPY_S)

@@ -8,12 +8,12 @@ import { mayChange } from "../core/node.js";
 import { linkTo, redirect } from "../core/router.js";
 import { duration } from "../core/time.js";
 
-/** @typedef {{node: string, role: string, state: string, lag_bytes: number | null, lag_ms: number | null, problem: string, activity: string, pending_restart: string[]}} Member */
+/** @typedef {{node: string, role: string, state: string, lag_bytes: number | null, lag_ms: number | null, problem: string, activity: string, last_rejoin: string, pending_restart: string[]}} Member */
 /**
  * @typedef {object} Database See commands/service/builtin/postgresql/replication.py.
  * @property {string} name
  * @property {string | null} primary
- * @property {string} mode
+ * @property {string} mode_text
  * @property {Member[]} members
  * @property {string[]} warnings
  */
@@ -59,7 +59,8 @@ function removeButton(name) {
 export function replication(database) {
   if (!database.members) return []; // Its recipe gives no such details.
   return [
-    make("h2", `Replication (${database.mode})`),
+    make("h2", "Replication"),
+    make("p", `Mode: ${database.mode_text}`),
     warnings(database.warnings),
     table(
       "Replication",
@@ -72,6 +73,9 @@ export function replication(database) {
         return [node, role, facts, ...(mayChange() ? [roleButton(database, member)] : [])];
       }),
     ),
+    database.members
+      .filter((each) => each.last_rejoin)
+      .map((each) => make("p", `Last rejoin of ${each.node}: ${each.last_rejoin}`)),
   ];
 }
 

@@ -58,7 +58,7 @@ from paceline.commands.service.recipe import (
     address_resources,
     endpoint,
 )
-from paceline.display.databases import parse_size, size_text
+from paceline.display.databases import UNTIL_FENCED, parse_size, size_text
 from paceline.model.corosync.corosync_conf import read_nodes
 from paceline.model.errors import InvalidRequestError
 from paceline.model.postgresql.attributes import AGENT, FIRST_START, REPLACE_DATA
@@ -379,9 +379,11 @@ RECIPE = Recipe(
         ),
         Option(
             name="max-lag",
-            label="Limit on lost WAL",
+            label="Limit on lag",
             is_advanced=True,
-            help="How much WAL an asynchronous failover may lose: a size (1MB by default), or none",
+            help="How far an asynchronous standby may lag at the last monitor, and still be "
+            "promoted: a size (1MB by default), or none. A failover can lose the lag, "
+            f"{UNTIL_FENCED}",
         ),
         Option(
             name="rejoin",

@@ -10,7 +10,7 @@ from paceline.commands.request.waiting import wait_for_resources
 from paceline.commands.service.builtin.postgresql.timeouts import timeouts_in, timeouts_text
 from paceline.commands.service.recipe import Details, Job
 from paceline.commands.tools.contract import pairs_of_json
-from paceline.display.databases import activity_text, size_text
+from paceline.display.databases import CUT_OFF_LOSS, activity_text, loss_text
 from paceline.model.errors import refusal
 from paceline.model.postgresql.attributes import PERMANENT, PROBLEM, REJOINED, STANDBYS
 from paceline.model.postgresql.guarantee import Mode
@@ -211,6 +211,7 @@ def describe(name: str, replication: Replication) -> Details:
     record: dict[str, Json] = {
         "synchronous": is_synchronous,
         "mode": policy.mode.value,
+        "mode_text": _mode_text(database),
         "max_lag_bytes": policy.lag_bytes_max,
         "timeouts_s": dict(timeouts_in(database.parameters)),
         "primary": replication.primary or None,
@@ -238,8 +239,7 @@ def own_settings(database: Database) -> tuple[dict[str, str], tuple[str, ...]]:
 def _mode_text(database: Database) -> str:
     policy, wanted = database.policy, database.policy.synchronous(0)
     if policy.mode is Mode.ASYNCHRONOUS:
-        limit = "" if policy.lag_bytes_max is None else f", up to {size_text(policy.lag_bytes_max)}"
-        return f"asynchronous (a failover can lose the latest commits{limit})"
+        return f"asynchronous ({loss_text(policy.lag_bytes_max)})"
     needs = f"a commit needs {wanted.copies} of {len(policy.nodes)} nodes"
     needs += " while they stream" * (policy.mode is Mode.ADAPTIVE)
     return f"{policy.mode} ({needs}, an election {wanted.voters_needed})"
@@ -261,6 +261,9 @@ def _warnings(name: str, replication: Replication) -> list[str]:
             sum(map(database.is_streaming, database.standbys)),
         )
         return [f"Commits wait for standbys: {needed} needed, {streaming} at the last monitor."]
+    if database.takeover_warning:
+        loss = f" {CUT_OFF_LOSS}" if database.policy.mode is Mode.ASYNCHRONOUS else ""
+        return [f"{database.takeover_warning}.{loss}"]
     if database.primary:
         text = "No standby could take over now: too few are known to have all commits."
         return [] if database.can_lose_primary else [text]
