@@ -246,7 +246,7 @@ class Terminal(TerminalInMemory):
 
     def ask(self, prompt: str, *, is_secret: bool) -> str:
         if self._lines is None and prompt.startswith(
-            ("Keep the server running", "Move the address")
+            ("Keep the server running", "Move the address", "Replication mode")
         ):
             return ""
         if self._lines is None:
@@ -312,7 +312,7 @@ class ExampleCluster(Daemon):
             raise UnreachableError("no daemon answers")
         return self.replicas.answer(request)
 
-    def run(self, line: str, expected: int = 0) -> str:
+    def run(self, line: str, expected: int = 0, *, is_terminal: bool = True) -> str:
         """Run a command line, with `< FILE` or `> FILE`; check its status, return its output."""
         program, *words = shlex.split(line)
         redirection, path = words[-2:] if words[-2:-1] in (["<"], [">"]) else ("", "")
@@ -327,7 +327,11 @@ class ExampleCluster(Daemon):
             terminal.err(said.err)
         else:
             session = Session(
-                program=program, user="root", cwd=str(self.folder), environment={}, is_terminal=True
+                program=program,
+                user="root",
+                cwd=str(self.folder),
+                environment={},
+                is_terminal=is_terminal,
             )
             status = run_words(words, session=session, terminal=terminal, make_ports=self._ports)
         assert status == expected, f"{line}\n{terminal.screen}"

@@ -21,6 +21,12 @@ class Cluster(ExampleCluster):
         install_postgresql(self)
         self.systems = {name: self.network.nodes[name].system for name in NODES}
 
+    def run(self, line: str, expected: int = 0, *, is_terminal: bool | None = None) -> str:
+        """Add the service as a script does, unless a test asks for a terminal."""
+        if is_terminal is None:
+            is_terminal = not line.startswith(ADD) or "--from" in line
+        return super().run(line, expected, is_terminal=is_terminal)
+
     def give_database(self, node: str) -> None:
         system = self.systems[node]
         system.paths[MAIN] = PathState(kind=PathKind.DIRECTORY, owner="postgres")
@@ -264,3 +270,22 @@ def test_cut_off_primary_does_not_deny_a_takeover(cluster: Cluster, command: str
     said = " ".join(cluster.run(f"paceline {command}").split())
     assert "lost contact with node2 and node3, which may fence it and take over" in said
     assert "standby could take over" not in said
+
+
+@pytest.mark.parametrize(
+    ("options", "is_terminal", "mode"),
+    [
+        ("", True, "adaptive"),
+        ("--synchronous", True, "synchronous"),
+        ("--max-lag 1MB", True, "asynchronous"),
+        ("", False, "asynchronous"),
+    ],
+)
+def test_terminal_proposes_adaptive_and_a_script_is_told_what_it_can_lose(
+    cluster: Cluster, options: str, is_terminal: bool, mode: str
+) -> None:
+    said = cluster.run(f"{ADD} {options}", is_terminal=is_terminal)
+    assert said.count("can lose the lag, at most 1MB") == (mode == "asynchronous")
+    for again in (ADD, "paceline service update pg --rejoin auto"):
+        assert "can lose" not in cluster.run(again, is_terminal=True)
+    assert cluster.shown()["mode"] == mode

@@ -104,7 +104,7 @@ def _make_job(recipe: Recipe, request: Request, ports: Ports) -> Job:
     name = request.arguments[0] if request.arguments else ""
     answers = None
     if not name and recipe.default_name is not None:
-        answers = read_answers(request, options, nodes, {})
+        answers = read_answers(request, options, nodes, None)
         name = recipe.default_name(answers)
     name = name or recipe.kind
     if faults := check_id_form(name, "service name"):
@@ -121,7 +121,7 @@ def _make_job(recipe: Recipe, request: Request, ports: Ports) -> Job:
         service = replace(service, answers=present_answers(configuration, service))
         _check_same(recipe, request, service)
     if answers is None or service is not None:
-        answers = read_answers(request, options, nodes, service.answers if service else {})
+        answers = read_answers(request, options, nodes, service.answers if service else None)
     return make_job(request, ports, name, answers, is_configured=service is not None)
 
 

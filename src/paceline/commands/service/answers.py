@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from functools import partial
 from ipaddress import ip_interface
+from textwrap import fill
 
 from paceline.cib.options.service_meta import OPTIONS
 from paceline.commands.request.contract import Request
@@ -13,6 +14,7 @@ from paceline.model.errors import refusal
 from paceline.model.service import services
 
 PORT_MAX = 65_535
+HELP_WIDTH = 79
 NONE = "none"
 _PARSED = (OptionType.ADDRESS, OptionType.ADDRESSES, OptionType.PORT)
 """A recipe cannot plan with a malformed value of these types."""
@@ -52,15 +54,18 @@ def declaration(option: Option) -> str:
 
 
 def read_answers(
-    request: Request, options: Sequence[Option], nodes: Sequence[str], saved: Mapping[str, str]
+    request: Request,
+    options: Sequence[Option],
+    nodes: Sequence[str],
+    saved: Mapping[str, str] | None,
 ) -> dict[str, str]:
     """Return every option's value: given, `saved`, asked for or default.
 
-    Raises InvalidRequestError.
+    `saved` is None for a new service. Raises InvalidRequestError.
     """
-    answers = {}
+    answers, may_propose, saved = {}, saved is None and request.is_terminal, saved or {}
     for option in options:
-        name = option.name
+        name, check = option.name, partial(find_problem, option, nodes)
         if option.type is OptionType.FLAG and request.has(name):
             answers[name] = "yes"
         elif option.type is OptionType.SWITCH and request.has(name):
@@ -68,10 +73,15 @@ def read_answers(
         elif option.type in _LISTS and request.value(name) == NONE:
             answers[name] = ""
         elif request.has(name) or (option.is_required and name not in saved):
-            check = partial(find_problem, option, nodes)
             answers[name] = ask_value(
                 request, name, option.help, choices=option.choices, find_problem=check
             )
+        elif may_propose and option.proposed and not any(map(request.has, option.implied_by)):
+            request.progress(fill(f"{option.help}.", HELP_WIDTH))
+            answers[name] = ask_value(
+                request, name, option.label or name, default=option.proposed,
+                choices=option.choices, find_problem=check,
+            )  # fmt: skip
         else:
             answers[name] = saved.get(name, option.default)
             _check_recorded(request, option, answers[name])

@@ -71,6 +71,10 @@ class Option:
     """Most people do not need it, so a form folds it away."""
     is_saved: bool = True
     """It describes the service. Otherwise it only permits a step, as `--format` does."""
+    proposed: str = ""
+    """A terminal and a form ask for it, and propose this value. A script gets `default`."""
+    implied_by: tuple[str, ...] = ()
+    """The options with which a terminal does not ask."""
 
 
 ADDRESS = Option(

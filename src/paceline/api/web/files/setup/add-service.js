@@ -11,7 +11,7 @@ import { field } from "../edit/fields.js";
 import { commandForm, optionsOf, readOnly } from "./form.js";
 
 /** @import { Values } from "../edit/values.js" */
-/** @typedef {{name: string, label: string, help: string, type: string, is_required: boolean, is_advanced: boolean, default: string, choices: string[]}} Option */
+/** @typedef {{name: string, label: string, help: string, type: string, is_required: boolean, is_advanced: boolean, default: string, proposed: string, choices: string[]}} Option */
 /** @typedef {{kind: string, help: string, options: Option[], changeable: string[]}} Recipe See commands/service/recipe.py. */
 /** @typedef {{kind: string, problem: string}} Unusable */
 
@@ -83,7 +83,7 @@ function optionField(option, value) {
     value: isFlag(option) && value ? "true" : value,
     help: option.help,
     default: option.default,
-    isRequired: option.is_required,
+    isRequired: option.is_required || Boolean(option.proposed && value),
     isCheckbox: isFlag(option),
     choices:
       type === "node" ? members?.map((each) => each.name) : choices.length ? choices : undefined,
@@ -102,7 +102,7 @@ function recipeForm({ kind, help, options }) {
   const named = (/** @type {boolean} */ wantsFlags) =>
     options.filter((each) => isFlag(each) === wantsFlags).map((each) => each.name);
   const fieldsOf = (/** @type {(option: Option) => boolean} */ isShown) =>
-    options.filter(isShown).map((each) => optionField(each));
+    options.filter(isShown).map((each) => optionField(each, each.proposed));
   return commandForm({
     label: "Add the service",
     back: linkTo("services"),

@@ -58,7 +58,7 @@ from paceline.commands.service.recipe import (
     address_resources,
     endpoint,
 )
-from paceline.display.databases import UNTIL_FENCED, parse_size, size_text
+from paceline.display.databases import UNTIL_FENCED, loss_text, parse_size, size_text
 from paceline.model.corosync.corosync_conf import read_nodes
 from paceline.model.errors import InvalidRequestError
 from paceline.model.postgresql.attributes import AGENT, FIRST_START, REPLACE_DATA
@@ -154,7 +154,13 @@ def _check_mode(job: Job) -> None:
     if _mode(job) is Mode.SYNCHRONOUS and len(job.nodes) == 2:
         message = "with two nodes in synchronous mode, commits wait while either node is down"
         job.request.findings.warn("two-nodes", f"{message}. With --mode adaptive they do not")
-    _lag_bytes(job)
+    limit = _lag_bytes(job)
+    if not (job.is_configured or job.answers["mode"] or job.answers["synchronous"]):
+        job.request.findings.warn(
+            "default-mode",
+            f"the mode is asynchronous, so {loss_text(int(limit) if limit else None)}. "
+            "To prevent that, use --mode adaptive",
+        )
 
 
 def _check_later_options(job: Job) -> None:
@@ -364,11 +370,14 @@ RECIPE = Recipe(
         ADDRESS,
         Option(
             name="mode",
-            label="Replication",
-            help="A commit waits for no standby (asynchronous, the default), for a majority of the "
-            "nodes (synchronous), or for a majority only while it streams (adaptive)",
+            label="Replication mode",
+            help="A commit waits for a majority of the nodes (synchronous), for a majority only "
+            "while it streams (adaptive), or for no standby (asynchronous, the default in a "
+            f"script). An asynchronous failover can lose the lag, {UNTIL_FENCED}",
             type=OptionType.CHOICE,
             choices=tuple(Mode),
+            proposed=Mode.ADAPTIVE,
+            implied_by=("synchronous", "max-lag"),
         ),
         Option(
             name="synchronous",
