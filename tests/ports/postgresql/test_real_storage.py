@@ -4,10 +4,12 @@ import re
 import shutil
 
 import pytest
+from tests.ports.postgresql.nodes import WAIT_S, diverge
 from tests.ports.postgresql.real_nodes import RealNode
 
 from paceline.adapters.postgresql.archive import SKIPPED_HISTORY, LocalArchive
 from paceline.adapters.postgresql.instance import LocalInstance
+from paceline.model.postgresql.wal import describe_surplus
 from paceline.ports.postgresql.settings import AgentError
 from paceline.ports.postgresql.storage import Wiring
 
@@ -68,3 +70,25 @@ def test_directory_that_was_deleted_during_a_check_counts_as_empty(one: RealNode
     assert one.files.is_empty()
     one.files.write("notes.txt", "")
     assert not one.files.is_empty()
+
+
+@pytest.mark.parametrize("free_percent", [100, 10])
+def test_kept_copy_has_the_lost_wal_after_a_rewind(
+    one: RealNode, two: RealNode, monkeypatch: pytest.MonkeyPatch, free_percent: int
+) -> None:
+    disk = shutil.disk_usage(one.path)
+    disk = disk._replace(free=disk.total * free_percent // 100)
+    monkeypatch.setattr(shutil, "disk_usage", lambda _path: disk)
+    diverge(one, two)
+    two.queries.checkpoint(WAIT_S)
+    one.start_standby()
+    one.instance.shut_down(WAIT_S)
+    surplus = describe_surplus(one.wal.find_state().position, two.state())
+    kept = one.copier.keep_copy()
+    one.copier.record_loss(kept, surplus)
+    one.copier.rewind(two.state(), print)
+    assert ("diverged-wal" in kept) == (free_percent < 50)
+    assert one.copier.read_losses() == {kept: surplus}
+    start, end = re.findall(r"\w+/\w+", surplus)
+    records = one.instance.run("pg_waldump", "-p", kept, "-s", start, "-e", end, "-rTransaction")
+    assert records.count("COMMIT") == 2
