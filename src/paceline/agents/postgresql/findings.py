@@ -7,7 +7,6 @@ from typing import NamedTuple
 
 from paceline.agents.postgresql.node import Node
 from paceline.agents.postgresql.voter import election_faults
-from paceline.model.postgresql.own_settings import WAITING_LEVELS
 from paceline.model.postgresql.report import (
     NEEDS_REJOIN,
     NO_REPLAY,
@@ -20,6 +19,7 @@ from paceline.model.postgresql.slots import is_own
 from paceline.model.postgresql.standby import Cure, Obstacle
 from paceline.ports.postgresql.server import Observation
 from paceline.ports.postgresql.settings import AgentError, Settings
+from paceline.ports.postgresql.storage import LOSS_FILE
 
 RETAINED_BYTES_MAX = 256 << 20
 """An unused slot that retains more WAL than this is reported."""
@@ -64,6 +64,7 @@ def report_of(node: Node, seen: Observation, *faults: Fault) -> Report:
             *filter(None, [node.ports.archive.find_fault(is_stopped=False)]),
             *_unused_slots(node, seen),
             *election_faults(node),
+            *_losses(node),
         ),
         pending_restart=seen.pending_restart,
         slots=seen.slots,
@@ -117,26 +118,15 @@ def _unused_slots(node: Node, seen: Observation) -> Iterator[Fault]:
             )
 
 
-def broken_premises(settings: Settings, seen: Observation) -> Iterator[Fault]:
-    """Yield the ways in which a commit can be acknowledged before a standby has it."""
-    node, level = settings.node, seen.settings["synchronous_commit"]
-    for name in seen.overrides[:5]:
+def _losses(node: Node) -> Iterator[Fault]:
+    for kept, text in node.ports.copier.read_losses().items():
         yield Fault(
-            code=f"override-{name}",
-            text=f"{name.replace('ROLE ALL IN ', '')} lowers synchronous_commit",
-            advice=f"Remove that setting. On {node}, run",
-            command=psql_command(settings, f"ALTER {name} RESET synchronous_commit"),
+            code=f"lost-wal-{kept.rpartition('.')[2]}",
+            text=f"a failover may have lost commits: {node.name} had {text}. It is kept in {kept}",
+            advice=f"Recover what you need from there. To end this warning, run on {node.name}",
+            command=shlex.join(("rm", f"{kept}/{LOSS_FILE}")),
+            is_error=False,
         )
-    for user in seen.impostors[:5]:
-        yield Fault(
-            code=f"impostor-{user}",
-            text=f"the user {user} replicates from {node} under the name of a node",
-            advice="Give that client another application_name",
-        )
-    if level not in WAITING_LEVELS and not seen.overrides:
-        yield Fault(code="synchronous_commit", text=f"synchronous_commit is {level} on {node}")
-    if seen.settings["fsync"] != "on":
-        yield Fault(code="fsync", text=f"fsync is {seen.settings['fsync']} on {node}")
 
 
 def obstacle_fault(settings: Settings, obstacle: Obstacle) -> Fault:
@@ -144,7 +134,7 @@ def obstacle_fault(settings: Settings, obstacle: Obstacle) -> Fault:
     node = settings.node
     text = f"{node} cannot follow the primary: {obstacle.text}"
     if obstacle.needs_rebuild:
-        advice = "Rebuild it; its old data is kept"
+        advice = f"Rebuild it; its old data is kept beside {settings.pgdata}"
         return Fault(code=NEEDS_REJOIN, text=text, advice=advice, command=rejoin_command(settings))
     if obstacle.cure is Cure.RESUME:
         command = psql_command(settings, "SELECT pg_wal_replay_resume()")
