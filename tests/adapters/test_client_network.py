@@ -1,10 +1,15 @@
 """The test of carrier and gateway before a fence race, with the real kernel in namespaces."""
 
+import asyncio
+
 import pytest
 from tests.adapters.test_address_probes import net
+from tests.daemon.test_driver import FakeClock
 
-from paceline.adapters.host.client_network import ClientNetworks
+from paceline.adapters.host.client_network import ClientNetworks, is_unreachable
+from paceline.daemon.stateless import StatelessAddresses
 from paceline.model.client_network import Connection, VirtualAddress
+from paceline.replica.effects import ProbeNetwork
 
 __all__ = ["net"]
 pytestmark = pytest.mark.lab
@@ -53,3 +58,30 @@ def test_other_network_counts_only_if_it_has_a_virtual_ip(net):
     first, second = VirtualAddress(ip=net.address), VirtualAddress(ip="203.0.113.9")
     assert watch(net, first)() is Connection.CONNECTED
     assert watch(net, first, second)() is Connection.NO_GATEWAY
+
+
+def test_device_is_unreachable_only_if_it_is_local_and_silent(net):
+    def unreachable():
+        with net.node.entered():
+            hosts = (net.gateway, net.address, "203.0.113.9", "localhost")
+            return [each for each in hosts if is_unreachable(each, ())]
+
+    net.give(net.node, net.address)
+    assert unreachable() == [net.gateway]
+    net.give(net.other, net.gateway)
+    assert unreachable() == []
+
+
+@pytest.mark.smoke
+@pytest.mark.parametrize("net", [("198.51.100.", 24)], indirect=True, ids=["IPv4"])
+def test_daemon_tells_the_replica_what_it_has_found(net):
+    async def ask():
+        events = asyncio.Queue()
+        probe = ProbeNetwork(operation_id="1", addresses=(), target="n", devices=(net.address,))
+        with net.node.entered():
+            StatelessAddresses(events.put_nowait, FakeClock()).carry_out(probe)
+        return await asyncio.wait_for(events.get(), 60)
+
+    net.node.run(f"ip route add default via {net.gateway}")
+    found = asyncio.run(ask())
+    assert (found.connection, found.is_device_unreachable) == (Connection.NO_GATEWAY, True)

@@ -28,6 +28,7 @@ from paceline.replica.effects import (
     ExecuteFence,
     FeedWatchdog,
     HangUp,
+    HoldDeviceChecks,
     KeepCib,
     KeepPlanInput,
     KeepStanding,
@@ -73,7 +74,7 @@ ON_LINES = (
     HangUp(line=1),
 )
 ON_ADDRESSES = (
-    ProbeNetwork(operation_id="1", addresses=()),
+    ProbeNetwork(operation_id="1", addresses=(), target=N1, devices=()),
     ProbeAddress(probe=AddressProbe(number=1, address="192.0.2.1", has_rival=True)),
     ClaimAddress(address="192.0.2.1", lasts_ms=5),
     AnnounceAddress(address="192.0.2.1"),
@@ -92,6 +93,7 @@ EXPECTED: tuple[tuple[Effect, str, tuple[object, ...]], ...] = (
     (CancelRecurring(resource=ResourceId("R"), task="monitor", interval_ms=5),
      "cancel_recurring", ("R", "monitor", 5)),
     (WaitFenceDelay(operation_id="f", delay_ms=7), "wait_fence_delay", ("f", 7)),
+    (HoldDeviceChecks(lasts_ms=7), "hold_device_checks", (7,)),
     (ExecuteFence(operation=FENCE), "fence", (FENCE,)),
     (PLAN, "compute", (PLAN,)),
     (ALERT, "on_alert", (ALERT,)),

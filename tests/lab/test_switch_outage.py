@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.expects("node loss"
 NODES = ("worker1", "worker2")
 BMCS = BmcSpec(delay_ms=2000, shares_network=True, shares_power=True)
 NOTICED_S = 12
-"""An outage that ends before the nodes have missed their gateway can cost worker2 a reboot."""
+"""An outage that ends before the nodes have tested their network can cost worker2 a reboot."""
 
 
 @pytest.fixture
@@ -62,7 +62,7 @@ def test_outage_leaves_a_survivor(lab, seconds, has_gateway):
     wait_until(lambda: is_calm(lab), "a calm cluster")
     rebooted = switched_off(lab, since)
     print(f"outage of {seconds} s: rebooted {', '.join(rebooted) or 'nobody'}")
-    assert rebooted in ([[]] if has_gateway and seconds >= NOTICED_S else [[], ["worker2"]])
+    assert rebooted in ([[]] if seconds >= NOTICED_S else [[], ["worker2"]])
 
 
 def test_favoured_node_survives_if_only_the_bmcs_come_back(lab):

@@ -23,6 +23,7 @@ from paceline.replica.effects import (
     Execute,
     ExecuteFence,
     FeedWatchdog,
+    HoldDeviceChecks,
     KeepCib,
     KeepPlanInput,
     KeepStanding,
@@ -121,6 +122,7 @@ class Node:
         """Each `status` and `monitor` of a fencing; `fences` has all other operations."""
         self.fence_runs: list[FenceOperation] = []
         """Both kinds, in their order."""
+        self.checks_held_until_ms = 0
         self.fence_waits: list[WaitFenceDelay] = []
         self.notes: list[Note] = []
         self.alerts: list[RaiseAlert] = []
@@ -359,6 +361,8 @@ class Bus:
                         effect.interval_ms,
                     ):
                         del node.running[key]
+            case HoldDeviceChecks():
+                node.checks_held_until_ms = self.now_ms + effect.lasts_ms
             case WaitFenceDelay():
                 node.fence_waits.append(effect)
                 if self.do_waits_last:

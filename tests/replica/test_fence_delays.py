@@ -70,10 +70,20 @@ def test_leader_that_alone_has_noticed_an_outage_gives_way():
     assert command_ms(FIRST, 10_000) == 10_000 + SECOND.usual_ms + LEAD_MS
 
 
-def unanswered_ms(delays, *, was_cut_off=False):
+def test_node_that_is_only_cut_off_adds_the_time_of_one_call():
+    times = {"age_ms": 40_000, "asking_ms": 25_000, "call_ms": 25_000}
+    facts = {"has_device_outage": False, "was_cut_off": True, "is_cut_off": True}
+    assert [x.after_answer_ms(**times, **facts) for x in (FIRST, SECOND)] == [25_000, 31_000]
+
+
+def unanswered_ms(delays, *, has_failed_test=False):
     """Return the ages at which a node may send a command without an answer."""
     ages_ms = range(0, 900_000, 500)
-    return [x for x in ages_ms if delays.next_turn_ms(x, used_ms=0, was_cut_off=was_cut_off) <= x]
+    return [
+        x
+        for x in ages_ms
+        if delays.next_turn_ms(x, used_ms=0, has_failed_test=has_failed_test) <= x
+    ]
 
 
 @pytest.mark.parametrize("pair", PAIRS)
@@ -83,7 +93,10 @@ def test_unanswered_commands_of_two_nodes_never_overlap(pair):
 
 
 def test_node_that_has_lost_its_network_sends_no_unanswered_command_for_ten_minutes():
-    assert (unanswered_ms(FIRST)[0], unanswered_ms(FIRST, was_cut_off=True)[0]) == (70_000, 630_000)
+    assert (unanswered_ms(FIRST)[0], unanswered_ms(FIRST, has_failed_test=True)[0]) == (
+        70_000,
+        630_000,
+    )
 
 
 def test_leader_with_an_answer_waits_for_an_unanswered_command_of_the_other_to_arrive():

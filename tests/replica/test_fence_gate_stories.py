@@ -143,6 +143,27 @@ def test_answer_after_a_failure_gives_the_target_time_to_rejoin():
     assert asked(bus) == ["power reboot"]
 
 
+def test_monitors_of_the_devices_wait_during_the_delay_of_a_race():
+    bus = losing(device(pcmk_delay_base="15s"), names=NAMES[:2])
+    assert bus["worker1"].checks_held_until_ms > bus.now_ms
+    answer(bus, 0)
+    assert bus["worker1"].checks_held_until_ms == bus.now_ms + 15_000
+
+
+def test_node_without_a_carrier_tries_no_command_on_a_device_that_refuses():
+    bus = fencing(names=NAMES[:2])
+    bus.test_network, bus.answer_question = lambda _: Connection.NO_CARRIER, lambda _: 1
+    bus.lose("worker2")
+    bus.plan(fence(1, "worker2"))
+    bus.tick(30_000)
+    assert (asked(bus), states(bus)) == ([], ["failed"])
+
+
+def test_leader_asks_no_question_although_it_has_another_level():
+    bus = losing(device("bmc", priority="1"), device("pdu"), names=NAMES[:2])
+    assert (bus["worker1"].questions, asked(bus)) == ([], ["bmc reboot"])
+
+
 def test_network_is_tested_where_the_lost_node_had_its_addresses():
     bus, tested = fencing(names=NAMES[:2]), []
     bus.test_network = lambda probe: tested.extend(probe.addresses) or Connection.CONNECTED

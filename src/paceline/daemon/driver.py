@@ -42,6 +42,7 @@ from paceline.replica.effects import (
     ExecuteFence,
     FeedWatchdog,
     HangUp,
+    HoldDeviceChecks,
     KeepCib,
     KeepPlanInput,
     KeepStanding,
@@ -252,6 +253,8 @@ class Driver:
                 ProbeNetwork() | ProbeAddress() | ClaimAddress() | AnnounceAddress() | WatchLinks()
             ):
                 self.on_address(effect)
+            case HoldDeviceChecks():
+                self._executor.hold_device_checks(effect.lasts_ms)
             case WaitFenceDelay():
                 self._executor.wait_fence_delay(effect.operation_id, effect.delay_ms)
             case ExecuteFence():

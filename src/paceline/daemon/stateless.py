@@ -8,7 +8,7 @@ from typing import assert_never
 
 from paceline.adapters.corosync.link_silence import LinkSilence
 from paceline.adapters.host.address_probes import AddressProbes
-from paceline.adapters.host.client_network import ClientNetworks
+from paceline.adapters.host.client_network import ClientNetworks, is_unreachable
 from paceline.model.client_network import Connection
 from paceline.ports.clock import Clock
 from paceline.replica.effects import (
@@ -54,8 +54,15 @@ class StatelessAddresses:
                 assert_never(effect)
 
     def _probe_network(self, probe: ProbeNetwork) -> None:
-        connection = Connection.CONNECTED
+        connection, is_silent = Connection.CONNECTED, False
         try:
             connection = self._networks.test(probe.addresses)
+            is_silent = any(is_unreachable(each, probe.addresses) for each in probe.devices)
         finally:  # A fencing waits for the answer.
-            self._from_thread(NetworkProbed(operation_id=probe.operation_id, connection=connection))
+            self._from_thread(
+                NetworkProbed(
+                    operation_id=probe.operation_id,
+                    connection=connection,
+                    is_device_unreachable=is_silent,
+                )
+            )

@@ -47,6 +47,10 @@ class Executor(Protocol):
         """End every recurring operation (a daemon that leaves)."""
         ...
 
+    def hold_device_checks(self, lasts_ms: int) -> None:
+        """Let the starts, monitors and checks of fence devices wait for so long."""
+        ...
+
     def wait_fence_delay(self, operation_id: str, delay_ms: int) -> None:
         """Say `FenceDelayOver` after the delay."""
         ...

@@ -120,6 +120,12 @@ class WaitFenceDelay(Struct, frozen=True, gc=False, kw_only=True):
     delay_ms: int
 
 
+class HoldDeviceChecks(Struct, frozen=True, gc=False, kw_only=True):
+    """Let the starts and monitors of fence devices wait for so long, as during a fence agent."""
+
+    lasts_ms: int
+
+
 class ExecuteFence(Struct, frozen=True, gc=False, kw_only=True):
     """Run a fence agent; `FenceFinished` follows."""
 
@@ -127,10 +133,15 @@ class ExecuteFence(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class ProbeNetwork(Struct, frozen=True, gc=False, kw_only=True):
-    """Test the carrier and the gateway on the clients' networks; `NetworkProbed` follows."""
+    """Test the carrier and the gateway on the clients' networks; `NetworkProbed` follows.
+
+    `devices` are the addresses of the fence devices for `target`, to be asked by ARP or NDP.
+    """
 
     operation_id: str
     addresses: tuple[VirtualAddress, ...]
+    target: NodeName
+    devices: tuple[str, ...]
 
 
 class ProbeAddress(Struct, frozen=True, gc=False, kw_only=True):
@@ -253,6 +264,7 @@ Effect = (
     | Say
     | HangUp
     | WaitFenceDelay
+    | HoldDeviceChecks
     | ExecuteFence
     | AddressEffect
     | ComputePlan

@@ -142,6 +142,7 @@ class NetworkProbed(Struct, frozen=True, gc=False, kw_only=True):
 
     operation_id: str
     connection: Connection
+    is_device_unreachable: bool = False
 
 
 FenceEvent = FenceDelayOver | FenceFinished | NetworkProbed

@@ -17,8 +17,8 @@ from paceline.sim.clock import MS, Act, Clock
 from paceline.sim.services import Copy, Services
 
 GATEWAY = NodeName("gateway")
-GATEWAY_WAIT_MS = 1200
-"""How long the real test waits for a gateway that does not answer."""
+SILENCE_MS = 1200
+"""How long the real test waits for a host that does not answer."""
 
 
 class Host(Protocol):
@@ -46,6 +46,8 @@ class ClientNetwork:
         """False is an injected bug: probes hear nothing but the gateway."""
         self.has_gateway = True
         """Without one, a test of the network notices no outage: the carrier always stays."""
+        self.reaches_device_of: Callable[[NodeName], bool] = lambda node: True
+        """Whether the fence device of a node answers ARP. Only one with an address is asked."""
         self._outages: Counter[NodeName] = Counter()
         self._repaired_us: dict[NodeName, int] = {}
         self._claims_us: dict[tuple[NodeName, str], int] = {}
@@ -95,13 +97,17 @@ class ClientNetwork:
         after: Callable[[int, Act], None],
         answer: Callable[[NetworkProbed], None],
     ) -> None:
-        """Ask for the gateway; `after` is the asking daemon's timer."""
+        """Ask for the gateway and the fence devices; `after` is the asking daemon's timer."""
         if not self.has_gateway or (self.is_connected(name) and self.is_connected(GATEWAY)):
             connection = Connection.CONNECTED
         else:
             connection = Connection.NO_GATEWAY
-        event = NetworkProbed(operation_id=probe.operation_id, connection=connection)
-        after((GATEWAY_WAIT_MS if connection.is_lost else 1) * MS, partial(answer, event))
+        is_silent = bool(probe.devices) and not self.reaches_device_of(probe.target)
+        event = NetworkProbed(
+            operation_id=probe.operation_id, connection=connection, is_device_unreachable=is_silent
+        )
+        silences = [connection.is_lost, is_silent].count(True)
+        after((1 + silences * SILENCE_MS) * MS, partial(answer, event))
 
     def probe(
         self,

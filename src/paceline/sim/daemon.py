@@ -31,6 +31,7 @@ from paceline.replica.effects import (
     ExecuteFence,
     FeedWatchdog,
     HangUp,
+    HoldDeviceChecks,
     KeepCib,
     KeepPlanInput,
     KeepStanding,
@@ -494,6 +495,8 @@ class Daemon:
                 ProbeNetwork() | ProbeAddress() | ClaimAddress() | AnnounceAddress() | WatchLinks()
             ):
                 self._stateless.carry_out(effect)
+            case HoldDeviceChecks():
+                pass  # The simulated monitors take no session of a device.
             case WaitFenceDelay():
                 over = FenceDelayOver(operation_id=effect.operation_id)
                 self._after(effect.delay_ms * MS, lambda: self._post_local(over))

@@ -91,7 +91,7 @@ class FenceDevices:
         self.has_one_session = False
         """While one agent is logged in, all others are refused."""
         self.hanging: tuple[str, ...] = ()
-        """The actions that are never answered."""
+        """The actions that are never answered, and the devices that answer nothing."""
         self._is_in_session: Callable[[], bool] = lambda: False
         self.outage_ends_us = 0
         """Until then the network switch is down."""
@@ -144,7 +144,11 @@ class FenceDevices:
     def _is_reachable(self, entry: LedgerEntry) -> bool:
         if entry.task == "metadata" or self.runs_sbd is not None:
             return True
-        return self._clock.now_us >= self.outage_ends_us and entry.target not in self.unplugged
+        return self.is_connected(entry.target)
+
+    def is_connected(self, target: NodeName) -> bool:
+        """Say whether the device of a node is on the network."""
+        return self._clock.now_us >= self.outage_ends_us and target not in self.unplugged
 
     def _log_in(
         self, entry: LedgerEntry, is_alive: Callable[[], bool], end: Callable[[str], None]
@@ -170,7 +174,8 @@ class FenceDevices:
 
     def _receive(self, entry: LedgerEntry, end: Callable[[str], None]) -> None:
         """The device has the request: it acts on it, whatever becomes of the agent."""
-        trouble = "dead" if entry.task in self.hanging else self.trouble
+        is_hanging = entry.task in self.hanging or entry.device in self.hanging
+        trouble = "dead" if is_hanging else self.trouble
         is_question = entry.task in QUESTIONS
         entry.was_troubled = bool(trouble)
         if trouble == "dead":

@@ -235,6 +235,7 @@ class World:
         self._powers: dict[NodeName, Power] = {m.name: m for m in self.machines}
         self._powers.update({name: RemotePower(each) for name, each in self.remotes.items()})
         self.devices = FenceDevices(self.clock, Chance(seed, "devices"), self._powers)
+        self.network.reaches_device_of = self.devices.is_connected
         if options.devices == "sbd":
             self.devices.runs_sbd = lambda name: (
                 name in self._by_name and self._by_name[name].runs_sbd

@@ -37,3 +37,14 @@ def test_a_check_waits_for_a_second_after_the_last_fencing() -> None:
     assert begun == ["first", "second"]
     clock.go_to(1.5)
     assert begun == ["first", "second", "check"]
+
+
+def test_a_check_waits_for_a_hold_and_a_fencing_does_not() -> None:
+    clock, begun = Clock(), []
+    turns = DeviceTurns(clock)
+    turns.hold_checks(5)
+    turns.ask_to_check(lambda: begun.append("check"))
+    turns.ask(BOARD, 1, lambda: begun.append("fencing"))
+    turns.done(BOARD)
+    clock.go_to(5)
+    assert begun == ["fencing", "check"]

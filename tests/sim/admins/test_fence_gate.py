@@ -169,3 +169,25 @@ def test_node_that_boots_faster_than_its_device_acts_is_not_rebooted_for_ever():
         cluster.machine("node2").power_on()
         cluster.wait(300)
         assert (cluster.fenced(), len(cluster.nodes_of("R"))) == (["node2"], 1)
+
+
+@pytest.mark.parametrize("hung", ["node1", "node2"])
+@pytest.mark.parametrize("dead", ["bmc", "pdu"])
+def test_dead_level_does_not_take_all_turns_from_one_whose_questions_hang(dead, hung):
+    with cluster_with("levels") as cluster:
+        cluster.world.devices.hanging = (dead, "status", "monitor")
+        cluster.machine(hung).freeze()
+        assert seconds_until_fenced(cluster) <= OVERHEAD_S + 420
+
+
+@pytest.mark.parametrize("setup", ["local", "base"])
+def test_confirmation_waits_only_for_a_command_that_may_still_arrive(setup):
+    with cluster_with(setup) as cluster:
+        cluster.change("pcs constraint location R prefers node2=10")
+        cluster.unplug("node2")
+        cluster.wait(8)
+        cluster.do("pcs stonith confirm node2 --force")
+        cluster.wait(3)
+        is_explained = "confirmed off, but" in cluster.run("paceline overview").out
+        expected = (["node1"], False) if setup == "local" else ([], True)
+        assert (cluster.nodes_of("R"), is_explained) == expected

@@ -10,6 +10,7 @@ from paceline.sim.faults import RETRY_GAPS_MS, Fault
 DEVICE = "pcs stonith create {} fence_ipmilan pcmk_host_list='node1 node2 node3' {} --force"
 SETUPS = {
     "base": [DEVICE.format("bmc", "pcmk_delay_base=node1:6s")],
+    "local": [DEVICE.format("bmc", "pcmk_delay_base=node1:6s ip=192.0.2.9")],
     "default": [DEVICE.format("bmc", "")],
     "max": [DEVICE.format("bmc", "pcmk_delay_max=5s")],
     "agent": [
@@ -74,10 +75,12 @@ def lengths(*short):
 
 @pytest.mark.parametrize("agent", RETRY_GAPS_MS)
 @pytest.mark.parametrize("outages", lengths(2, 18, 61), ids=str)
-def test_switch_that_restarts_reboots_nobody(outages, agent):
+@pytest.mark.parametrize("setup", ["base", "local"])
+def test_switch_that_restarts_reboots_nobody(setup, outages, agent):
+    """The nodes miss either their gateway, or the BMCs in their local network."""
     for seconds in outages:  # A second outage of the same cluster would not be forgiven.
         with calm_cluster(seconds, nodes=2, is_empty=True) as cluster:
-            set_up(cluster, "base")
+            set_up(cluster, setup, has_gateway=setup == "base")
             events = cluster.events("R")
             outage(cluster, seconds, agent)
             cluster.wait(45)
@@ -149,6 +152,14 @@ def test_second_outage_leaves_a_survivor(gaps):
             cluster.wait(gap_s)
             partition_after_outage(cluster, 25, "ipmitool")
             assert cluster.fenced() == [*before, "node2"], gap_s
+
+
+@pytest.mark.parametrize("seconds", [8.5, 12.5, 17.5])
+def test_survivor_is_left_if_the_bmcs_return_between_the_retries_of_two_agents(seconds):
+    with calm_cluster(nodes=2, is_empty=True) as cluster:
+        set_up(cluster, "local", has_gateway=False)
+        cluster.world.devices.late_ms["node2"] = 1800
+        assert partition_after_outage(cluster, seconds, "ipmitool") == ["node2"]
 
 
 def test_three_nodes_that_return_one_by_one_are_not_fenced():

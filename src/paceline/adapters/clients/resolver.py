@@ -7,7 +7,7 @@ import threading
 RESOLVE_MS_MAX = 4_000
 
 
-def resolve_all(name: str) -> tuple[str, ...]:
+def resolve_all(name: str, wait_ms_max: int = RESOLVE_MS_MAX) -> tuple[str, ...]:
     """Return the addresses of a name in the resolver's order, each once; empty if it has none.
 
     A resolver that hangs is left behind after the time limit.
@@ -16,7 +16,7 @@ def resolve_all(name: str) -> tuple[str, ...]:
     thread = threading.Thread(target=lambda: answers.put(_look_up(name)), daemon=True)
     thread.start()
     try:
-        return answers.get(timeout=RESOLVE_MS_MAX / 1000)
+        return answers.get(timeout=wait_ms_max / 1000)
     except queue.Empty:
         return ()
 

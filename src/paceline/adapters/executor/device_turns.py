@@ -41,6 +41,11 @@ class DeviceTurns:
         else:
             begin()
 
+    def hold_checks(self, seconds: float) -> None:
+        """Let the checks wait for so long, although no run is under way."""
+        self._before_checks += 1
+        self._loop.call_later(seconds, self._make_way)
+
     def done(self, device: ResourceId) -> None:
         """A run ended: who has waited longest takes its place."""
         self._loop.call_later(CHECKS_WAIT_SECONDS, self._make_way)

@@ -110,6 +110,10 @@ class AgentExecutor:
         for key in tuple(self._recurring):
             self.cancel_recurring(*key)
 
+    def hold_device_checks(self, lasts_ms: int) -> None:
+        """Let the starts, monitors and checks of fence devices wait for so long."""
+        self._devices.hold_checks(lasts_ms / 1000)
+
     def wait_fence_delay(self, operation_id: str, delay_ms: int) -> None:
         """Say `FenceDelayOver` after the delay."""
         event = FenceDelayOver(operation_id=operation_id)

@@ -1,14 +1,18 @@
-"""Test whether this machine has a carrier and hears the gateway on its clients' networks."""
+"""Test the network before a fence race: the clients' carrier and gateway, and the fence devices."""
 
 import socket
 from collections.abc import Iterator, Sequence, Set
 from contextlib import suppress
 from ipaddress import ip_address
 
+from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.host import network_tables as tables
 from paceline.adapters.host.neighbors import find_answer, find_gateways, find_place
 from paceline.adapters.host.network_tables import Address
 from paceline.model.client_network import Connection, VirtualAddress
+
+RESOLVE_MS_MAX = 300
+"""A fencing waits for the lookup, and the name server may have been on the lost node."""
 
 Network = tuple[int, Address]
 """An interface's index, and any address of a network on it."""
@@ -35,6 +39,22 @@ class ClientNetworks:
                 if connection.is_lost:
                     return connection
         return Connection.CONNECTED
+
+
+def is_unreachable(host: str, addresses: Sequence[VirtualAddress]) -> bool:
+    """Say whether a host in a local network does not answer ARP or NDP; False for any other."""
+    virtual = {address for _, address in _find_networks(addresses)}
+    with suppress(OSError, ValueError):
+        found = [ip_address(each) for each in resolve_all(host, RESOLVE_MS_MAX)]
+        return bool(found) and all(_is_silent(each, virtual) for each in found)
+    return False
+
+
+def _is_silent(address: Address, virtual: Set[Address]) -> bool:
+    place = find_place(address, virtual)
+    if place is None or address in place.local:
+        return False
+    return find_answer(place, (address,)) is None
 
 
 def _read_defaults() -> list[Network]:

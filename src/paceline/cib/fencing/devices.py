@@ -90,6 +90,12 @@ class FenceDevice(Struct, frozen=True, gc=False, kw_only=True):
         return next((value for key, value in self.special if key == name), None)
 
     @property
+    def address(self) -> str:
+        """The IP address or host name at which the agent contacts the device; "" if it has none."""
+        parameters = dict(self.parameters)
+        return parameters.get("ip") or parameters.get("ipaddr", "")
+
+    @property
     def host_map(self) -> dict[str, str]:
         """The plugs of nodes, by node name (`node1:1,2;node2:3`)."""
         return _read_map(self.find_special("pcmk_host_map") or "")

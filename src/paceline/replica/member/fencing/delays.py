@@ -10,7 +10,7 @@ device needs to act. Each node computes the other's delays from the configuratio
    The leader begins without a question, so its lead grows with the slowness of the devices.
 2. A node without the clients' network gives way: it lets the other's delay and the lead pass.
 3. A node gives way after an outage too, because the other may not have noticed that, or may rejoin.
-   An outage is a failed test of the network, or a question that fails after the delays are over.
+   An outage is a failed test of the network, or questions that fail for longer than the delays.
 4. If both have noticed it, their agents can get through a whole gap between two retries apart.
    So the node that is to lose adds that gap.
 5. A device that answers no question still gets the command. The nodes take turns at that, and a
@@ -48,7 +48,7 @@ TURN_START_MS = 7000
 TURN_MARGIN_MS = 10_000
 """A turn is this much longer than a command, which may start late and take a moment to act."""
 SWITCH_RESTART_MS = 600_000
-"""For so long, a lost network explains why a device is silent, and its turns are not used."""
+"""For so long, a failed test of the network explains a device's silence, and it gets no turn."""
 BACKOFF_MS = 1000
 BACKOFF_MS_MAX = 60_000
 
@@ -134,32 +134,36 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
             return self.usual_ms
         if self.race is None:
             return max(self.usual_ms, self.rejoin_ms)
+        if is_cut_off and not has_device_outage:
+            return self.usual_ms + call_ms  # It gave way before it asked, but not for a slow call.
         # An agent that doubles its waits has no gap of more than half its timeout.
         gap_ms = self.timeout_ms // 2 + OUTAGE_PAUSE_MS
-        wait_ms = self.usual_ms + self.place * (min(gap_ms, 2 * asking_ms) + call_ms)
-        if not is_cut_off:
-            wait_ms += self.give_way_ms
-        elif has_device_outage:
+        wait_ms = self.usual_ms + self.give_way_ms
+        wait_ms += self.place * (min(gap_ms, 2 * asking_ms) + call_ms)
+        if is_cut_off:
             # The other node may be in the last place, get its answer late, and have a slow call.
             last_place = 1 + (PRIORITY_PLACES if self.race.priority_ms else 0)
-            wait_ms += 2 * self.give_way_ms + (last_place + 2) * gap_ms
-        else:
-            wait_ms += call_ms  # It gave way before it asked, but not for a slow device.
-        if age_ms + wait_ms >= 2 * self._turn_ms - TURN_MARGIN_MS:
+            wait_ms += self.give_way_ms + (last_place + 2) * gap_ms
+        if age_ms + wait_ms >= self.round_ms - TURN_MARGIN_MS:
             wait_ms += gap_ms
         return wait_ms
 
-    def next_turn_ms(self, age_ms: int, *, used_ms: int, was_cut_off: bool) -> int:
+    def next_turn_ms(self, age_ms: int, *, used_ms: int, has_failed_test: bool) -> int:
         """Return the age from which a device may get the command without having answered.
 
         That is the start of this node's next turn after `used_ms`. It may just have passed.
         """
         start_ms = self._turn_ms if self.race is None else TURN_START_MS
-        barred_ms = max(used_ms, self.usual_ms, SWITCH_RESTART_MS if was_cut_off else 0)
+        barred_ms = max(used_ms, self.usual_ms, SWITCH_RESTART_MS if has_failed_test else 0)
         turn = max(age_ms - start_ms, barred_ms) // self._turn_ms + 1
         if self.race is not None and self.race.is_second != (turn % 2 == 0):
             turn += 1
         return turn * self._turn_ms
+
+    @property
+    def round_ms(self) -> int:
+        """The time in which each of two nodes has one turn."""
+        return 2 * self._turn_ms
 
     @property
     def _turn_ms(self) -> int:

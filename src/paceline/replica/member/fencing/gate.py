@@ -9,8 +9,9 @@
 - The command needs no answer if this node leads a race, in a silent level's turn,
   and once for an agent that refuses all questions.
 
-Only one of two nodes tests the network. Until "go", no device has received anything that could
-switch the target, so the fencing can still be cancelled.
+The network is tested only in a race: the clients' carrier and gateway, and the devices' addresses.
+Until "go", no device has received anything that could switch the target, so the fencing can still
+be cancelled.
 """
 
 from collections.abc import Callable
@@ -20,13 +21,17 @@ from msgspec.structs import replace
 
 from paceline.cib.fencing.devices import FenceDevice
 from paceline.model.client_network import Connection
-from paceline.model.identifiers import OperationId
+from paceline.model.identifiers import NodeName, OperationId
 from paceline.model.operation import FenceOperation
-from paceline.replica.effects import Effect, Note, ProbeNetwork, WaitFenceDelay
+from paceline.replica.effects import Effect, HoldDeviceChecks, Note, ProbeNetwork, WaitFenceDelay
 from paceline.replica.events import FenceEvent, FenceFinished, NetworkProbed
 from paceline.replica.member.fencing.delays import BUSY_PAUSE_MS, OUTAGE_PAUSE_MS, Delays
 from paceline.replica.member.fencing.incident import Incident, Silence
 from paceline.replica.member.fencing.question import Question, Response
+
+HOLD_MS_MIN, HOLD_MS_MAX = 1000, 30_000
+"""How long the devices' own monitors wait in a race: from a test of the network until the agent has
+started, and during a delay. The hold outlasts a cancelled fencing, so it has a limit."""
 
 Effects = tuple[Effect, ...]
 Step = Callable[[], Effects]
@@ -50,6 +55,7 @@ class Gate:
         delays: Delays,
         incident: Incident,
         *,
+        target: NodeName,
         is_last: bool,
         make_question: Callable[[FenceDevice, str], FenceOperation],
         next_id: Callable[[], OperationId],
@@ -57,14 +63,16 @@ class Gate:
     ) -> None:
         """Prepare; `advance` takes the first step. `is_last`: no other level follows."""
         self.verdict = Verdict.WAIT
-        self._level, self._is_last = level, is_last
+        self._level, self._target = level, target
         self._devices = [each for each in level if each.switches_power]
         self._delays, self._incident = delays, incident
         self._make_question, self._next_id, self._now_ms = make_question, next_id, now_ms
         self._patient_until_ms = self._age_ms() + (delays.patience_ms if is_last else 0)
         self._connection = Connection.CONNECTED
+        self._has_passed_test = True
+        """The last test of the network has found neither clients nor devices unreachable."""
         self._question = Question(self._operation)
-        self._asked_ms = 0
+        self._asked_ms = self._age_ms()
         self._awaited = ""
         self._next_step: Step = self._begin
         if level in incident.silences:
@@ -82,7 +90,7 @@ class Gate:
         if event.operation_id != self._awaited:
             return None
         self._awaited = ""
-        return self._take_connection(event.connection) if isinstance(event, NetworkProbed) else ()
+        return self._take_test(event) if isinstance(event, NetworkProbed) else ()
 
     def advance(self) -> Effects:
         """Take the next step if it is due. That may decide the `verdict`."""
@@ -100,7 +108,7 @@ class Gate:
 
     def _give_way(self) -> Effects:
         rest_ms = self._delays.give_way_ms - self._age_ms() if self._connection.is_lost else 0
-        return self._pause(rest_ms, then=self._ask)
+        return self._delay(rest_ms, then=self._ask)
 
     def _ask(self) -> Effects:
         self._asked_ms = self._age_ms()
@@ -117,13 +125,13 @@ class Gate:
         if response is Response.REPORTS_OFF:
             return self._go()
         if response is Response.ANSWERS:
-            return self._test_network(then=self._wait) if self._connection.is_lost else self._wait()
-        is_untried = self._note_silence().commanded_ms is None and not self._incident.was_cut_off
+            return self._wait() if self._has_passed_test else self._test_network(then=self._wait)
+        is_untried = self._note_silence().commanded_ms is None and not self._has_failed_test()
         if response is Response.REFUSES and is_untried and self._age_ms() >= self._delays.trial_ms:
             return self._go_unanswered()
         if self._next_turn_ms() <= self._age_ms():
             return self._begin()
-        if self._age_ms() >= self._patient_until_ms:
+        if self._age_ms() >= self._patient_until_ms and not self._is_owed_a_turn():
             self.verdict = Verdict.SKIP
             return ()
         is_outage = self._has_device_outage()
@@ -139,12 +147,12 @@ class Gate:
             was_cut_off=self._incident.was_cut_off,
             is_cut_off=self._connection.is_lost,
         )
-        if not wait_ms or self._connection.is_lost:
-            return self._pause(wait_ms, then=self._go)
-        return self._pause(wait_ms, then=lambda: self._test_network(then=self._go_if_connected))
+        if not wait_ms or not self._has_passed_test:
+            return self._delay(wait_ms, then=self._go)
+        return self._delay(wait_ms, then=lambda: self._test_network(then=self._go_if_connected))
 
     def _go_if_connected(self) -> Effects:
-        return self._give_way() if self._connection.is_lost else self._go()
+        return self._go() if self._has_passed_test else self._give_way()
 
     def _go(self) -> Effects:
         self._incident.silences.pop(self._level, None)
@@ -165,14 +173,27 @@ class Gate:
         return not self._awaited and not self._question.is_open
 
     def _is_leading(self) -> bool:
-        """Say whether this node is to win a race without a delay, and has no other level."""
+        """Say whether this node is to win a race without a delay, and nothing has failed so far."""
         has_wait = self._delays.place or self._delays.usual_ms
-        has_trouble = self._incident.failures or self._incident.was_cut_off
-        return self._delays.race is not None and self._is_last and not has_wait and not has_trouble
+        has_trouble = self._incident.failures or self._has_failed_test()
+        return self._delays.race is not None and not has_wait and not has_trouble
 
     def _has_device_outage(self) -> bool:
         silence = self._incident.silences.get(self._level)
-        return silence is not None and silence.failed_ms >= self._delays.longest_ms
+        if silence is None:
+            return False
+        lasted_ms = silence.failed_ms - silence.began_ms
+        return silence.was_unreachable or lasted_ms >= self._delays.longest_ms
+
+    def _has_failed_test(self) -> bool:
+        silence = self._incident.silences.get(self._level)
+        return self._incident.was_cut_off or (silence is not None and silence.was_unreachable)
+
+    def _is_owed_a_turn(self) -> bool:
+        """Say whether to stay for the next turn, because other levels have used up the last one."""
+        silence, round_ms = self._incident.silences[self._level], self._delays.round_ms
+        is_overdue = self._age_ms() >= (silence.commanded_ms or 0) + round_ms
+        return is_overdue and self._next_turn_ms() <= self._age_ms() + round_ms
 
     def _note_silence(self) -> Silence:
         fresh = Silence(began_ms=self._asked_ms, failed_ms=0)
@@ -184,7 +205,7 @@ class Gate:
         return self._delays.next_turn_ms(
             self._age_ms(),
             used_ms=self._incident.silences[self._level].commanded_ms or 0,
-            was_cut_off=self._incident.was_cut_off,
+            has_failed_test=self._has_failed_test(),
         )
 
     def _operation(self, device: FenceDevice, task: str) -> FenceOperation:
@@ -201,14 +222,30 @@ class Gate:
         self._awaited, self._next_step = self._next_id(), then
         return (WaitFenceDelay(operation_id=self._awaited, delay_ms=pause_ms),)
 
+    def _delay(self, delay_ms: int, *, then: Step) -> Effects:
+        """Pause, and leave the devices to the other node meanwhile."""
+        effects = self._pause(delay_ms, then=then)
+        if delay_ms <= 0 or self._delays.race is None:
+            return effects
+        return (HoldDeviceChecks(lasts_ms=min(delay_ms, HOLD_MS_MAX)), *effects)
+
     def _test_network(self, *, then: Step) -> Effects:
         if self._delays.race is None:
             return then()
         self._awaited, self._next_step = self._next_id(), then
-        return (ProbeNetwork(operation_id=self._awaited, addresses=self._delays.race.addresses),)
+        probe = ProbeNetwork(
+            operation_id=self._awaited,
+            addresses=self._delays.race.addresses,
+            target=self._target,
+            devices=tuple(each.address for each in self._devices if each.address),
+        )
+        return HoldDeviceChecks(lasts_ms=HOLD_MS_MIN), probe
 
-    def _take_connection(self, connection: Connection) -> Effects:
-        self._connection = connection
+    def _take_test(self, event: NetworkProbed) -> Effects:
+        self._connection = connection = event.connection
+        self._has_passed_test = not connection.is_lost and not event.is_device_unreachable
+        if event.is_device_unreachable:
+            self._note_silence().was_unreachable = True
         if not connection.is_lost or self._incident.was_cut_off:
             return ()
         self._incident.was_cut_off = True

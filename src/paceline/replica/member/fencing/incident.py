@@ -21,6 +21,8 @@ class Silence:
     """When they were first tried in vain."""
     failed_ms: int
     """When that last happened."""
+    was_unreachable: bool = False
+    """One of them has not even answered the test of the network."""
     commanded_ms: int | None = None
     """When they last got the command anyway."""
 

@@ -275,6 +275,7 @@ class FenceRun:
             level,
             replace(delays, usual_ms=delays.usual_ms + own_ms),
             self.incident,
+            target=self.target,
             is_last=len(self._levels) == 1,
             make_question=self._question,
             next_id=self._next_id,

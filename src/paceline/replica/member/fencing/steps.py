@@ -74,7 +74,7 @@ def together(steps: Sequence[Step], target: str) -> Sequence[Step]:
     offs = [step for step in steps if step.task == "off"]
     devices = [step.device for step in offs]
     words = [dict(device.parameters) for device in devices]
-    addresses = {each.get("ip") or each.get("ipaddr") for each in words} - {None}
+    addresses = {device.address for device in devices} - {""}
     are_ready = all(
         device.host_check is HostCheck.STATIC
         and find_name(target, device.hosts)
