@@ -150,6 +150,17 @@ def test_monitors_of_the_devices_wait_during_the_delay_of_a_race():
     assert bus["worker1"].checks_held_until_ms == bus.now_ms + 15_000
 
 
+def test_delayed_node_that_was_refused_leaves_the_device_alone_for_its_delay():
+    bus = losing(device(pcmk_delay_base="worker2:10s"), names=NAMES[:2])
+    assert [answer(bus, 1), answer(bus, 1)] == ["status", "monitor"]
+    bus.plan(fence(1, "worker2"))
+    counts = []
+    for step_ms in (9000, 1000):
+        bus.tick(step_ms)
+        counts.append(len(bus["worker1"].questions))
+    assert counts == [2, 3]
+
+
 def test_node_without_a_carrier_tries_no_command_on_a_device_that_refuses():
     bus = fencing(names=NAMES[:2])
     bus.test_network, bus.answer_question = lambda _: Connection.NO_CARRIER, lambda _: 1

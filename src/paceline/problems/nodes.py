@@ -279,7 +279,7 @@ def _unclean(known: Known, state: NodeState) -> Problem:
             what += f" after a failed {failed['task']} of {base_name(failed['resource'])}"
     elif name in known.view.lost or state.is_expected or state.kind != "member":
         code, what = "node-lost", "stopped responding"
-    elif (last := _last_fencing(known, name)) and last.state == "done" and last.action != "on":
+    elif any(each.name == name and each.is_fenced for each in known.snapshot.status.nodes):
         cause = "Its resources are recovered when the fence agent has ended. Do not boot it before."
         what = "is confirmed off, but a command to fence it is still running"
         return _about(state, "node-lost", what, Severity.ERROR, cause)

@@ -107,8 +107,11 @@ class Gate:
         return self._test_network(then=self._give_way)
 
     def _give_way(self) -> Effects:
-        rest_ms = self._delays.give_way_ms - self._age_ms() if self._connection.is_lost else 0
-        return self._delay(rest_ms, then=self._ask)
+        delays = self._delays
+        until_ms = delays.give_way_ms if self._connection.is_lost else 0
+        if delays.race is not None and self._incident.failures:
+            until_ms = max(until_ms, delays.usual_ms)  # The leader may need the only session.
+        return self._delay(until_ms - self._age_ms(), then=self._ask)
 
     def _ask(self) -> Effects:
         self._asked_ms = self._age_ms()
