@@ -340,3 +340,42 @@ def test_a_former_primary_reports_the_wal_that_a_failover_has_lost(start, monkey
     old.losses.clear()
     world.kernel.sleep(15)
     assert not faults_of(world, "n1")
+
+
+def test_a_damaged_note_on_sessions_does_not_prevent_a_failover(start, monkeypatch):
+    world, note = start(2, Mode.ADAPTIVE), ModelJobs.note
+
+    def damage(jobs, name, text=""):
+        note(jobs, name, "{" if name is Topic.SESSIONS else text)
+
+    with monkeypatch.context() as patched:
+        patched.setattr(ModelJobs, "note", damage)
+        world.hosts["n2"].server.open_session()
+        world.kernel.sleep(15)
+    inject(world, "power-cut", "n1")
+    assert next_primary(world, 30) == "n2"
+    world.kernel.sleep(15)
+    assert [each.code for each in faults_of(world, "n2")] == ["old-sessions"]
+
+
+def test_the_guarantee_is_withheld_although_no_note_can_be_written(start, monkeypatch):
+    def fail(*_):
+        raise OSError("No space left on device")
+
+    def is_alone_later():
+        world.kernel.sleep(30)
+        attributes = world.membership.find_working().configuration.attributes
+        return "copies=1" in attributes["n1", "db-guarantee"]
+
+    world = start(2, Mode.ADAPTIVE)
+    primary = world.find_primary()
+    primary.open_session()
+    assert not is_alone_later()
+    monkeypatch.setattr(ModelJobs, "note", fail)
+    primary.alter_role(is_lowered=True)
+    assert is_alone_later()
+    lowered = primary.open_session()
+    primary.alter_role(is_lowered=False)
+    assert is_alone_later()
+    del primary.sessions[lowered]
+    assert not is_alone_later()

@@ -1,6 +1,7 @@
 """The ways in which a commit can be acknowledged before a standby has it."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from paceline.agents.postgresql.findings import psql_command
 from paceline.agents.postgresql.node import Node, Topic
@@ -11,28 +12,33 @@ from paceline.ports.postgresql.settings import Settings
 
 NAMED_MAX = 5
 """A report goes to all nodes, so it names only so many roles."""
-_OVERRIDE = "override-"
+_OVERRIDE, _OUTDATED = "override-", "old-sessions"
 _TERMINATE = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE"
 
 
 def recall_sessions(node: Node) -> Lowered:
-    """Return what the last check has found. Releases up to 0.5.0 leave only their report."""
-    if note := node.ports.jobs.find_note(Topic.SESSIONS):
-        return parse_lowered(note.text)
-    had_override = any(each.code.startswith(_OVERRIDE) for each in node.cluster.own.faults)
-    return UNKNOWN_OVERRIDE if had_override else Lowered()
+    """Return what the last check has found. If its note is damaged, any session may be lowered.
+
+    A check of release 0.5.0 or older, or one with a full `/run`, leaves only its report.
+    """
+    try:
+        note = node.ports.jobs.find_note(Topic.SESSIONS)
+        noted = parse_lowered(note.text) if note else Lowered()
+    except (ValueError, KeyError, TypeError):
+        return UNKNOWN_OVERRIDE
+    is_reported = any(x.code.startswith((_OVERRIDE, _OUTDATED)) for x in node.cluster.own.faults)
+    if is_reported and not noted.may_skip_waiting:
+        return replace(noted, overrides=UNKNOWN_OVERRIDE.overrides)
+    return noted
 
 
 def track_sessions(node: Node, seen: Activity) -> Lowered:
     """Judge the new sessions, and note the result. Unlike a report, a note outlasts the daemon."""
     before = recall_sessions(node)
     lowered = before.updated(seen)
-    try:
-        if lowered != before:
+    if lowered != before:
+        with node.logging_failure():  # The check must go on, and weaken the guarantee.
             node.ports.jobs.note(Topic.SESSIONS, str(lowered))
-    except OSError:
-        if lowered.may_skip_waiting:  # Otherwise the next check can do without the note.
-            raise
     return lowered
 
 
@@ -83,7 +89,7 @@ def outdated_sessions(settings: Settings, seen: Observation, lowered: Lowered) -
             f"(usesysid, datid) IN ({owners}) AND extract(epoch FROM backend_start)"
             f" BETWEEN {_seconds(min(starts))} AND {_seconds(max(starts))}"
         )
-        yield fault("old-sessions", f"open sessions of {names}", condition)
+        yield fault(_OUTDATED, f"open sessions of {names}", condition)
     if lowered.statements and not lowered.is_server_lowered:
         pids = sorted(x.pid for x in seen.activity.sessions if x.key in lowered.statements)
         condition = (

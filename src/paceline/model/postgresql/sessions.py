@@ -125,7 +125,7 @@ UNKNOWN_OVERRIDE = Lowered(overrides=(Override(ALL, ALL, ""),))
 
 
 def parse_lowered(text: str) -> Lowered:
-    """Return the value of which this is the text. Raises ValueError or KeyError."""
+    """Return the value of which this is the text. Raises ValueError, KeyError or TypeError."""
     found = json.loads(text)
     return Lowered(
         is_server_lowered=found["is_server_lowered"],
