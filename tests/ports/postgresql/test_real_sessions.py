@@ -108,3 +108,16 @@ def test_commit_of_an_ended_session_may_be_only_in_memory(one: RealNode) -> None
         return seen.lsn < parse_lsn(end)
 
     one.wait_until(is_unflushed, "a commit that is not flushed")
+
+
+@pytest.mark.parametrize("scope", ["role postgres", "database postgres"])
+def test_monitors_own_setting_does_not_hide_that_of_the_server(
+    one: RealNode, checks: Checks, scope: str
+) -> None:
+    one.sql(f"alter {scope} set synchronous_commit = on")
+    assert not checks.faults()
+    one.add_settings("synchronous_commit = off")
+    one.instance.reload()
+    client = "user=app dbname=template1"
+    one.wait_until(lambda: level_in(one.session("", client)) == "off", "the reload")
+    assert [each.text for each in checks.faults()] == ["synchronous_commit is off on one"]

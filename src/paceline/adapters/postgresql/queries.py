@@ -21,6 +21,7 @@ from paceline.model.postgresql.sessions import Activity, Override, Session
 from paceline.model.postgresql.slots import SlotChanges
 from paceline.model.postgresql.wal import Position, Server, lsn_text, parse_history, parse_lsn
 from paceline.ports.postgresql.server import SWITCH_WAL_SQL, Observation, UnansweredError
+from paceline.ports.postgresql.settings import AgentError
 
 QUERY_TIMEOUT_S = 20
 ASK_TIMEOUT_S = 6
@@ -112,9 +113,8 @@ select jsonb_build_object(
     greatest(round(extract(epoch from replay_lag) * 1000), 0)) from pg_stat_replication),
   'slots', array(select to_jsonb(s) from pg_replication_slots s where not temporary
     order by slot_name),
-  'is_server_lowered', exists (select from pg_settings where name = 'synchronous_commit'
-    and setting <> all ('{{{",".join(WAITING_LEVELS)}}}')
-    and source not in ('global', 'database', 'user', 'database user')),
+  'is_level_overridden', exists (select from pg_settings where name = 'synchronous_commit'
+    and source in ('global', 'database', 'user', 'database user')),
   'overrides', array(select jsonb_build_array(setrole::int8, setdatabase::int8,
       concat('ROLE ', coalesce(quote_ident(rolname), 'ALL'),
         ' IN DATABASE ' || quote_ident(datname)))
@@ -234,11 +234,15 @@ class Psql:
         sessions, details, state = text.split("\n", 2)
         found, nodes = json.loads(details), {name.lower(): name for name in self._settings.nodes}
         rows = [row for row in found["senders"] if row[0].lower() in nodes]
+        settings = found["settings"]
+        if found["is_level_overridden"]:  # Our own role or database hides the server's value.
+            with contextlib.suppress(AgentError, OSError):
+                settings["synchronous_commit"] = self._instance.read_setting("synchronous_commit")
         return Observation(
             server=_parse_server(self._settings.node, state),
             lsn=found["lsn"],
             inserted_lsn=found["inserted"],
-            settings=found["settings"],
+            settings=settings,
             pending_restart=tuple(found["pending"]),
             is_paused=found["is_paused"],
             is_checkpointer_idle=found["is_checkpointer_idle"],
@@ -254,7 +258,7 @@ class Psql:
             impostors=tuple(sorted({row[1] for row in rows} - {ROLE})),
             slots=tuple(map(_parse_slot, found["slots"])),
             activity=Activity(
-                is_server_lowered=found["is_server_lowered"],
+                is_server_lowered=settings["synchronous_commit"] not in WAITING_LEVELS,
                 sessions=tuple(Session(*row) for row in json.loads(sessions)),
                 overrides=tuple(Override(*row) for row in found["overrides"]),
                 now_us=found["now"],
