@@ -46,3 +46,14 @@ def test_servers_old_value_lasts_until_the_next_statement():
     first, second = (listing(APP._replace(statement_us=x)) for x in (160, 170))
     assert may_skip_waiting(Activity(is_server_lowered=True), first, first)
     assert not may_skip_waiting(Activity(is_server_lowered=True), first, second)
+
+
+def test_override_for_a_database_spares_the_sessions_of_others():
+    in_database = Activity(overrides=(Override(ALL, APP.database, ""),))
+    assert may_skip_waiting(in_database, listing(APP))
+    assert not may_skip_waiting(in_database, listing(APP._replace(database=6)))
+
+
+def test_lower_setting_counts_before_any_session_has_it():
+    assert may_skip_waiting(SET)
+    assert may_skip_waiting(Activity(is_server_lowered=True))

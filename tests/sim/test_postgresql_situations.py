@@ -9,13 +9,14 @@ import pytest
 from paceline.agents.postgresql.node import Topic
 from paceline.model.postgresql.attributes import VOTE
 from paceline.model.postgresql.guarantee import Mode
+from paceline.model.postgresql.sessions import Activity, Session
 from paceline.model.postgresql.votes import Vote
 from paceline.model.postgresql.wal import Server
 from paceline.ports.postgresql.settings import AgentError
 from paceline.ports.postgresql.storage import STANDBY_SIGNAL
 from paceline.sim.postgresql.faults import FAULTS, end_all
 from paceline.sim.postgresql.node_ports import ModelJobs, ModelLink
-from paceline.sim.postgresql.server_ports import ModelInstance
+from paceline.sim.postgresql.server_ports import ModelInstance, ModelQueries
 from paceline.sim.postgresql.storage_ports import ModelCopier, ModelFiles
 from paceline.sim.postgresql.world import World
 
@@ -379,3 +380,42 @@ def test_the_guarantee_is_withheld_although_no_note_can_be_written(start, monkey
     assert is_alone_later()
     del primary.sessions[lowered]
     assert not is_alone_later()
+
+
+def test_the_guarantee_waits_for_a_statement_with_the_servers_old_value(start, monkeypatch):
+    world, observe = start(2, Mode.ADAPTIVE), ModelQueries.observe
+
+    def faults_with(activity):
+        monkeypatch.setattr(
+            ModelQueries, "observe", lambda x: replace(observe(x), activity=activity)
+        )
+        world.kernel.sleep(15)
+        return [each.code for each in faults_of(world, "n1")]
+
+    running = Session(pid=1, began_us=1, role=10, database=5, user="app", statement_us=2)
+    assert faults_with(Activity(is_server_lowered=True)) == ["synchronous_commit"]
+    assert faults_with(Activity(sessions=(running,))) == ["old-statements"]
+    assert not faults_with(Activity())
+
+
+def test_a_lowered_role_is_no_fault_in_asynchronous_mode(start):
+    world = start(2, Mode.ASYNCHRONOUS)
+    for is_lowered in (True, False):
+        world.find_primary().alter_role(is_lowered=is_lowered)
+        world.kernel.sleep(15)
+        for node, host in world.hosts.items():
+            assert not faults_of(world, node)
+            host.server.open_session()
+
+
+def test_commits_that_still_waited_are_not_reported_as_lost(start):
+    world = start(2, Mode.ADAPTIVE)
+    old = world.hosts["n1"]
+    old.is_isolated = True
+    assert not old.server.commit(10 << 20).is_acknowledged
+    inject(world, "power-cut", "n1")
+    assert next_primary(world, 30) == "n2"
+    world.allow_rejoin(is_allowed=True)
+    inject(world, "boot", "n1", then_s=60)
+    assert world.kernel.wait_for(world.is_healthy, 10)
+    assert not faults_of(world, "n1")
