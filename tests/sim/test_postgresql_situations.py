@@ -9,13 +9,14 @@ import pytest
 from paceline.agents.postgresql.node import Topic
 from paceline.model.postgresql.attributes import VOTE
 from paceline.model.postgresql.guarantee import Mode
+from paceline.model.postgresql.sessions import Activity, Session
 from paceline.model.postgresql.votes import Vote
 from paceline.model.postgresql.wal import Server
 from paceline.ports.postgresql.settings import AgentError
 from paceline.ports.postgresql.storage import STANDBY_SIGNAL
 from paceline.sim.postgresql.faults import FAULTS, end_all
 from paceline.sim.postgresql.node_ports import ModelJobs, ModelLink
-from paceline.sim.postgresql.server_ports import ModelInstance
+from paceline.sim.postgresql.server_ports import ModelInstance, ModelQueries
 from paceline.sim.postgresql.storage_ports import ModelCopier, ModelFiles
 from paceline.sim.postgresql.world import World
 
@@ -339,4 +340,82 @@ def test_a_former_primary_reports_the_wal_that_a_failover_has_lost(start, monkey
     assert fault.text.endswith("kept in /data.diverged")
     old.losses.clear()
     world.kernel.sleep(15)
+    assert not faults_of(world, "n1")
+
+
+def test_a_damaged_note_on_sessions_does_not_prevent_a_failover(start, monkeypatch):
+    world, note = start(2, Mode.ADAPTIVE), ModelJobs.note
+
+    def damage(jobs, name, text=""):
+        note(jobs, name, "{" if name is Topic.SESSIONS else text)
+
+    with monkeypatch.context() as patched:
+        patched.setattr(ModelJobs, "note", damage)
+        world.hosts["n2"].server.open_session()
+        world.kernel.sleep(15)
+    inject(world, "power-cut", "n1")
+    assert next_primary(world, 30) == "n2"
+    world.kernel.sleep(15)
+    assert [each.code for each in faults_of(world, "n2")] == ["old-sessions"]
+
+
+def test_the_guarantee_is_withheld_although_no_note_can_be_written(start, monkeypatch):
+    def fail(*_):
+        raise OSError("No space left on device")
+
+    def is_alone_later():
+        world.kernel.sleep(30)
+        attributes = world.membership.find_working().configuration.attributes
+        return "copies=1" in attributes["n1", "db-guarantee"]
+
+    world = start(2, Mode.ADAPTIVE)
+    primary = world.find_primary()
+    primary.open_session()
+    assert not is_alone_later()
+    monkeypatch.setattr(ModelJobs, "note", fail)
+    primary.alter_role(is_lowered=True)
+    assert is_alone_later()
+    lowered = primary.open_session()
+    primary.alter_role(is_lowered=False)
+    assert is_alone_later()
+    del primary.sessions[lowered]
+    assert not is_alone_later()
+
+
+def test_the_guarantee_waits_for_a_statement_with_the_servers_old_value(start, monkeypatch):
+    world, observe = start(2, Mode.ADAPTIVE), ModelQueries.observe
+
+    def faults_with(activity):
+        monkeypatch.setattr(
+            ModelQueries, "observe", lambda x: replace(observe(x), activity=activity)
+        )
+        world.kernel.sleep(15)
+        return [each.code for each in faults_of(world, "n1")]
+
+    running = Session(pid=1, began_us=1, role=10, database=5, user="app", statement_us=2)
+    assert faults_with(Activity(is_server_lowered=True)) == ["synchronous_commit"]
+    assert faults_with(Activity(sessions=(running,))) == ["old-statements"]
+    assert not faults_with(Activity())
+
+
+def test_a_lowered_role_is_no_fault_in_asynchronous_mode(start):
+    world = start(2, Mode.ASYNCHRONOUS)
+    for is_lowered in (True, False):
+        world.find_primary().alter_role(is_lowered=is_lowered)
+        world.kernel.sleep(15)
+        for node, host in world.hosts.items():
+            assert not faults_of(world, node)
+            host.server.open_session()
+
+
+def test_commits_that_still_waited_are_not_reported_as_lost(start):
+    world = start(2, Mode.ADAPTIVE)
+    old = world.hosts["n1"]
+    old.is_isolated = True
+    assert not old.server.commit(10 << 20).is_acknowledged
+    inject(world, "power-cut", "n1")
+    assert next_primary(world, 30) == "n2"
+    world.allow_rejoin(is_allowed=True)
+    inject(world, "boot", "n1", then_s=60)
+    assert world.kernel.wait_for(world.is_healthy, 10)
     assert not faults_of(world, "n1")
