@@ -19,7 +19,7 @@ from pathlib import Path
 
 from paceline.adapters.postgresql import wal_folders
 from paceline.adapters.postgresql.instance import LocalInstance
-from paceline.adapters.postgresql.queries import Psql
+from paceline.adapters.postgresql.queries import SESSION_OPTIONS, Psql
 from paceline.adapters.postgresql.wal_folders import device_of, has_entries, nearest_existing
 from paceline.adapters.storage.durable_files import replace_file, sync_folder
 from paceline.model.postgresql.wal import Server
@@ -243,7 +243,8 @@ class LocalCopier:
             shutil.rmtree(folder, ignore_errors=True)  # A mount point can only be emptied.
 
     def _source(self, primary: Server) -> str:
-        return self._queries.conninfo(self._instance.settings.nodes[primary.node])
+        host = self._instance.settings.nodes[primary.node]
+        return f"{self._queries.conninfo(host)} {SESSION_OPTIONS}"
 
     def _aside(self, kind: str) -> Path:
         while (path := self._instance.beside(f"{kind}-{wal_folders.stamp()}")).exists():

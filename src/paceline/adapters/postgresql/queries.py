@@ -33,6 +33,14 @@ _TCP = (
     " tcp_user_timeout=15000"
 )
 """A node that loses power closes no connection."""
+SESSION_OPTIONS = (
+    r"options='-cdefault_transaction_isolation=read\\ committed -crole=none"
+    " -cstatement_timeout=0 -clock_timeout=0 -cidle_session_timeout=0"
+    " -cidle_in_transaction_session_timeout=0 -csearch_path=pg_catalog"
+    " -cclient_min_messages=error -cjit=off -cmax_parallel_workers_per_gather=0'"
+)
+"""They override the user's defaults for the server, a role or a database. None may be `_OBSERVED`,
+and every supported version must know them."""
 _LOGIN_FAILED = 2
 """The exit status of `psql`."""
 _OBSERVED = (
@@ -143,7 +151,7 @@ class Psql:
         kind = "database" if is_replication else "false"
         target = f"{server} dbname=postgres replication={kind} application_name=paceline"
         variables = ("-v", "ON_ERROR_STOP=1", "-v", f"is_replication={is_replication}")
-        return self._instance.spawn("psql", "-qAtXw", *variables, target)
+        return self._instance.spawn("psql", "-qAtXw", *variables, f"{target} {SESSION_OPTIONS}")
 
     def _as_postgres(self) -> str:
         return f"host={self._instance.local_host()} port={self._settings.port} connect_timeout=5"
