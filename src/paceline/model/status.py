@@ -295,6 +295,8 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     """Nodes are fenced by their own watchdogs: what the scheduler counts as a way to fence."""
     is_losing_quorum: bool = False
     """There is quorum only until the members that are shutting down have left."""
+    is_quorum_exclusive: bool = False
+    """Corosync is known to give quorum to one partition at most, which `two_node` does not."""
     dc_version: str = ""
     feature_set: str = ""
     awaited: tuple[NodeName, ...] = ()

@@ -202,7 +202,8 @@ def _takeover(database: Database) -> Iterator[Problem]:
             severity=Severity.ERROR,
             subject=resource(database.top),
             title=f"new commits of {database.name} on {database.primary} may be lost",
-            cause=f"{database.takeover_warning}. {CUT_OFF_LOSS}",
+            cause=f"{database.takeover_warning}. {CUT_OFF_LOSS} A node that is down does not "
+            "take over, but only its fencing can show that it is.",
             remedies=(_show(database),),
             affected=_impact(database),
             caused_by=tuple(each for node in sorted(database.rivals) for each in ids_of(node)),
