@@ -125,4 +125,4 @@ def test_wal_of_a_cut_off_primary_is_reported_and_kept(database: Database, rejoi
         browser.check_view("service-postgresql")
     follow_advice(database, old, r"rm /\S+paceline.lost")
     wait_for("its end", lambda: "lost commits" not in overview(database, new))
-    database.shell(old, "rm -f /var/lib/paceline/cib.superseded/*")  # It has the unsent guarantee.
+    assert "set aside" not in overview(database, new)

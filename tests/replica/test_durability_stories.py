@@ -8,6 +8,7 @@ from replica_bus import Bus, Node, Scheduler, no_plan
 from replica_plans import OneResource
 from replica_stories import configure, options, started
 
+from paceline.daemon.stored_attributes import with_stored
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.replica.events import Departure, JournalWritten, NodesConfigured
 from paceline.replica.identity import CibCopy
@@ -119,6 +120,27 @@ def test_both_halves_of_two_nodes_change_and_the_loser_is_kept_when_they_merge()
     assert b"left" in kept.configuration or b"right" in kept.configuration
     shown = bus.replica(loser.name).internals()["superseded-copies"]
     assert kept.version in shown and "replaces this node's" in shown
+
+
+@pytest.mark.parametrize(("attribute", "copies"), [("db-guarantee", 0), ("rack", 1)])
+def test_copy_is_not_set_aside_if_only_agents_wrote(attribute: str, copies: int) -> None:
+    bus = started(Bus("worker1", "worker2", is_two_node=True), "worker1", "worker2")
+    bus.regroup(["worker1"], ["worker2"])
+    bus.settle()
+    for name in bus.nodes:
+        stored = with_stored(bus.replica(name).configuration, name, {attribute: "timeline=1"})
+        bus.ask(name, msgspec.structs.replace(configure(bus, name), configuration=stored))
+    bus.settle()
+    bus.regroup(["worker1", "worker2"])
+    bus.settle()
+    assert sum(len(bus[name].kept) for name in bus.nodes) == copies
+    assert sum(bus[name].codes().count("copy-superseded") for name in bus.nodes) == copies
+
+
+@pytest.mark.parametrize("is_two_node", [False, True])
+def test_status_says_whether_another_partition_can_have_quorum(*, is_two_node: bool) -> None:
+    bus = started(Bus("worker1", "worker2", is_two_node=is_two_node), "worker1", "worker2")
+    assert bus.replica("worker1").status().is_quorum_exclusive != is_two_node
 
 
 def test_acknowledged_change_survives_when_all_nodes_lose_power() -> None:
