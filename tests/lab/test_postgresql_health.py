@@ -43,7 +43,7 @@ def frozen(folder: Path) -> Iterator[None]:
 
 
 @pytest.mark.expects("node loss")
-def test_disk_that_stays_frozen_is_an_outage_and_gets_the_primary_fenced(volume: Path) -> None:
+def test_frozen_disk_gets_the_primary_fenced_unless_commits_need_its_node(volume: Path) -> None:
     need_programs(*paf_guide.PROGRAMS)
     with CheckedLab("pgh", nodes=2, disk_mib=DISK_MIB) as lab:
         database, device, home = Database(lab), volume.stat().st_dev, "/var/lib/postgresql"
@@ -53,13 +53,16 @@ def test_disk_that_stays_frozen_is_an_outage_and_gets_the_primary_fenced(volume:
             f"mknod /dev/volume b {os.major(device)} {os.minor(device)} && mkdir -p {home}"
             f" && mount /dev/volume {home} && chown postgres: {home}",
         )
-        database.add("--mode=adaptive", "--rejoin=auto", "--disk-timeout=30s")
+        database.add("--mode=synchronous", "--rejoin=auto", "--disk-timeout=30s")
         with database.clients():
             at_rest(database)
             before = database.postmasters()
             with frozen(volume):
                 time.sleep(8)
                 assert "no write" not in overview(database, "worker2")
+                reason = "a successor's commits would wait for this node"
+                wait_for("the reason", lambda: reason in overview(database, "worker2"))
+                time.sleep(45)
             database.wait_for_commits()
             assert database.postmasters() == before
 
@@ -67,6 +70,7 @@ def test_disk_that_stays_frozen_is_an_outage_and_gets_the_primary_fenced(volume:
                 with timed("from the freeze to the report"):
                     wait_for("the outage", lambda: "no write" in overview(database, "worker2"))
                 assert "db-clone is DOWN" in overview(database, "worker2")
+                database.shell("worker2", "paceline service update db --mode adaptive")
                 # A lab's power switch cannot end the processes that wait for the disk.
                 status = lab.node("worker2").shell
                 wait_for("a failed stop", lambda: "UNCLEAN" in status("pcs status").out)

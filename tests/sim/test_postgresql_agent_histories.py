@@ -6,7 +6,16 @@ from typing import NamedTuple
 
 import pytest
 
-from paceline.agents.postgresql import agent, candidate, health, node, premises, promotion
+from paceline.agents.postgresql import (
+    agent,
+    candidate,
+    closed_primary,
+    health,
+    node,
+    premises,
+    promotion,
+    replay,
+)
 from paceline.agents.postgresql.cluster import Cluster
 from paceline.cib.edit import live_records
 from paceline.model.postgresql import election, primary
@@ -107,6 +116,18 @@ def forget_a_standbys_sessions(patch):
     patch(promotion, "recall_sessions", lambda _node: Lowered())
 
 
+def spare_all_queries(patch):
+    patch(replay, "do_commits_wait", lambda _node: False)
+
+
+def spare_no_query(patch):
+    patch(replay, "do_commits_wait", lambda _node: True)
+
+
+def drop_standbys_only_by_sql(patch):
+    patch(closed_primary, "_lacks_standbys", lambda _node: False)
+
+
 class Bug(NamedTuple):
     inject: Callable
     rule: str
@@ -122,7 +143,10 @@ BUGS = (
     Bug(restore_old_records, "lost-commit", 2, ADAPTIVE, "stale", "power-cut"),
     Bug(vote_only_by_sql, "no-primary", 3, SYNC, "failover", "overflow blackout"),
     Bug(restart_after_a_refusal, "needless-restart", 2, ASYNC, "stale", "power-cut"),
-    Bug(ignore_a_frozen_disk, "no-failover", 2, SYNC, "failover", "long-freeze"),
+    Bug(ignore_a_frozen_disk, "no-failover", 3, SYNC, "failover", "long-freeze"),
+    Bug(spare_all_queries, "no-commits", 3, SYNC, "failover", "blocked-replay power-cut"),
+    Bug(spare_no_query, "needless-cancel", 2, SYNC, "calm", "blocked-replay"),
+    Bug(drop_standbys_only_by_sql, "no-commits", 2, ADAPTIVE, "desertion", "catalog-lock"),
     Bug(ignore_the_primarys_position, "no-failover", 3, ASYNC, "failover", "short-lag power-cut"),
     Bug(wait_for_the_slowest_standby, "no-failover", 3, ASYNC, "failover", "slow-replay power-cut"),
     Bug(take_half_for_a_majority, "lost-commit", 2, ASYNC, "absence"),

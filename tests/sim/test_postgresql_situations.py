@@ -50,9 +50,12 @@ def next_primary(world, limit_s):
     return world.last_primary.name
 
 
-def test_a_paused_standby_takes_over_from_a_frozen_primary(start):
-    world = start(2, Mode.SYNCHRONOUS)
-    inject(world, "paused-replay", "n2", then_s=10)
+@pytest.mark.parametrize("condition", ["paused-replay", "blocked-replay"])
+def test_a_standby_that_stands_still_takes_over_from_a_frozen_primary(start, condition):
+    world = start(2, Mode.ADAPTIVE)
+    inject(world, condition, "n2")
+    world.find_primary().commit(5 << 20)
+    world.kernel.sleep(10)
     inject(world, "long-freeze", "n1")
     assert next_primary(world, 150) == "n2"
 
@@ -156,6 +159,7 @@ def test_a_primary_that_started_alone_goes_on_when_the_other_node_shows_its_data
         (3, Mode.ASYNCHRONOUS, "power-cut", "long-freeze"),
         (2, Mode.ADAPTIVE, "slow-replay", "long-freeze"),
         (2, Mode.SYNCHRONOUS, "boot", "long-recovery"),
+        (2, Mode.SYNCHRONOUS, "boot", "long-freeze"),
     ],
 )
 def test_a_primary_stays_if_a_failover_would_not_help(start, nodes, mode, before, blow):
@@ -419,3 +423,116 @@ def test_commits_that_still_waited_are_not_reported_as_lost(start):
     inject(world, "boot", "n1", then_s=60)
     assert world.kernel.wait_for(world.is_healthy, 10)
     assert not faults_of(world, "n1")
+
+
+def commits_within(world, limit_s):
+    since_s = world.kernel.now_s + 1
+    return world.kernel.wait_for(lambda: world.judge.has_served_since(since_s), limit_s)
+
+
+def test_a_report_that_keeps_returning_does_not_delay_a_promotion(start):
+    world = start(2, Mode.ADAPTIVE)
+    for _ in range(20):
+        inject(world, "blocked-replay", "n2", then_s=3)
+    assert [each.code for each in faults_of(world, "n2")] == ["replay-blocked"]
+    assert not world.hosts["n2"].ended_queries
+    inject(world, "power-cut", "n1")
+    assert commits_within(world, 20)
+
+
+def test_a_report_outlives_a_failover_that_does_not_need_its_standby(start):
+    world = start(3, Mode.ASYNCHRONOUS)
+    inject(world, "blocked-replay", "n2", then_s=13)
+    inject(world, "power-cut", "n1", then_s=40)
+    assert next_primary(world, 1) == "n3"
+    assert not world.hosts["n2"].ended_queries
+    assert [each.code for each in faults_of(world, "n2")] == ["replay-blocked"]
+
+
+@pytest.mark.parametrize("condition", ["paused-replay", "blocked-replay"])
+def test_a_standby_that_stands_still_connects_again_if_commits_wait(start, condition):
+    world = start(2, Mode.SYNCHRONOUS)
+    inject(world, condition, "n2", then_s=10)
+    world.hosts["n2"].server.receiver = None
+    assert commits_within(world, 20)
+
+
+def test_a_locked_primary_releases_commits_only_after_the_fencing(start):
+    world = start(2, Mode.ADAPTIVE)
+    world.fence_choices_s = (120,)  # It takes at least half of that.
+    inject(world, "catalog-lock", "n1")
+    inject(world, "power-cut", "n2")
+    assert not commits_within(world, 55)
+    assert commits_within(world, 90)
+
+
+@pytest.mark.parametrize("mode", [Mode.ADAPTIVE, Mode.SYNCHRONOUS])
+def test_a_locked_primary_drops_a_standby_that_confirms_nothing_if_it_may(start, mode):
+    world = start(2, mode)
+    inject(world, "catalog-lock", "n1")
+    inject(world, "stall", "n2")
+    assert commits_within(world, 30) == (mode is Mode.ADAPTIVE)
+    inject(world, "power-cut", "n1", then_s=40)
+
+
+def test_a_primary_that_cannot_fork_fails_over_only_if_that_lasts(start):
+    world = start(2, Mode.ADAPTIVE)
+    server = world.find_primary()
+    for cannot_fork in (True, False, True):
+        server.host.cannot_fork = cannot_fork
+        world.kernel.sleep(45)
+        assert world.find_primary() is server
+    world.kernel.sleep(30)
+    assert next_primary(world, 60) == "n2"
+
+
+def test_a_standby_without_the_clients_network_confirms_synchronous_commits(start):
+    world = start(2, Mode.SYNCHRONOUS)
+    host = world.hosts["n2"]
+    host.lacks_client_network = True
+    assert commits_within(world, 45)
+    stream = host.server.receiver
+    world.kernel.sleep(20)
+    assert host.server.receiver is stream
+    host.lacks_client_network = False
+    world.kernel.sleep(10)
+    assert host.server.receiver.uses_address
+
+
+def test_a_synchronous_pair_commits_again_after_a_hang_without_a_rebuild(start):
+    world = start(2, Mode.SYNCHRONOUS)
+    world.allow_rejoin(is_allowed=False)
+    old = world.hosts["n1"]
+    old.replay_bytes_per_s = 1 << 20
+    old.server.commit(40 << 20)
+    inject(world, "hang", "n1")
+    assert commits_within(world, 120)
+
+
+def test_a_hang_that_a_frozen_disk_causes_is_left_to_the_disks_timeout(start, monkeypatch):
+    world, observe = start(2, Mode.SYNCHRONOUS), ModelQueries.observe
+    server = world.find_primary()
+
+    def freeze_first(queries):
+        if world.kernel.current.node == "n1":
+            server.is_hung = server.host.is_frozen = True
+        return observe(queries)
+
+    monkeypatch.setattr(ModelQueries, "observe", freeze_first)
+    world.kernel.sleep(120)
+    assert server.host.server is server
+
+
+def test_a_parked_primary_whose_promotion_failed_is_tried_again(start, monkeypatch):
+    world, prepare = start(2, Mode.ADAPTIVE), ModelFiles.prepare_start
+
+    def fail_once(*_):
+        monkeypatch.setattr(ModelFiles, "prepare_start", prepare)
+        raise OSError("No space left on device")
+
+    inject(world, "node-standby", "n2", then_s=20)
+    inject(world, "node-standby", "n1", then_s=20)
+    monkeypatch.setattr(ModelFiles, "prepare_start", fail_once)
+    world.placement.banned.remove("n1")
+    assert next_primary(world, 50) == "n1"
+    assert ModelFiles.prepare_start is prepare

@@ -25,6 +25,7 @@ from paceline.model.postgresql.report import (
     DISK_STALLED,
     FAILOVER_REASONS,
     NO_REPLAY,
+    REPLAY_BLOCKED,
     STREAMING,
     Fault,
     Report,
@@ -91,7 +92,8 @@ class Database:
 
     def is_following(self, node: str) -> bool:
         """Say whether a standby streams, and replays what it receives."""
-        is_stuck = node in self.reports and self.reports[node].has_fault(NO_REPLAY, DISK_STALLED)
+        codes = (NO_REPLAY, REPLAY_BLOCKED, DISK_STALLED)
+        is_stuck = node in self.reports and self.reports[node].has_fault(*codes)
         return self.is_streaming(node) and not is_stuck
 
     @property
@@ -206,7 +208,7 @@ def read_databases(configuration: Configuration, status: ClusterStatus) -> list[
 def _find_rivals(status: ClusterStatus) -> frozenset[str]:
     nodes = [each for each in status.nodes if each.kind is NodeKind.MEMBER]
     absent = [each for each in nodes if not each.is_member]
-    if status.is_quorate and 2 * len(absent) < len(nodes):
+    if status.is_quorate and (status.is_quorum_exclusive or 2 * len(absent) < len(nodes)):
         return frozenset()
     return frozenset(each.name for each in absent if each.is_unclean)
 

@@ -50,6 +50,13 @@ class ModelNode(Node):
     def pause_replay(self) -> None:
         self._host.server.is_paused = True
 
+    def block_replay(self, primary: Node) -> None:
+        self._host.runs_reports = self._host.server.has_query = True
+        primary._host.server.alter_table()
+
+    def fail_forks(self) -> None:
+        self._host.cannot_fork = True
+
     def overflow_snapshot(self) -> None:
         self._host.server.begin_transaction(overflows=True)
 

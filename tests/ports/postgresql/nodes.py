@@ -50,6 +50,14 @@ class Node(ABC):
         """Call `pg_wal_replay_pause`."""
 
     @abstractmethod
+    def block_replay(self, primary: "Node") -> None:
+        """Keep a transaction open on this standby, and alter the table that it has read."""
+
+    @abstractmethod
+    def fail_forks(self) -> None:
+        """Keep the postmaster from starting further processes."""
+
+    @abstractmethod
     def overflow_snapshot(self) -> None:
         """Keep a transaction with over 64 subtransactions open."""
 

@@ -39,6 +39,8 @@ shared_buffers = 4MB
 max_connections = 20
 dynamic_shared_memory_type = mmap
 autovacuum = off
+max_standby_streaming_delay = -1
+max_standby_archive_delay = -1
 logging_collector = off
 wal_retrieve_retry_interval = 200ms
 """
@@ -224,6 +226,14 @@ class RealNode(Node):
         self.sql("select pg_wal_replay_pause()")
         state = "select pg_get_wal_replay_pause_state()"
         self.wait_until(lambda: self.sql(state) == "paused", "the pause")
+
+    def block_replay(self, primary: Node) -> None:
+        self.session("begin; lock numbers in access share mode")
+        primary.sql("alter table numbers add remark text")
+
+    def fail_forks(self) -> None:
+        pid = self.files.read("postmaster.pid").split()[0]
+        self.instance.run("/usr/bin/prlimit", f"--pid={pid}", "--nproc=1:")
 
     def overflow_snapshot(self) -> None:
         self.session("begin" + "; savepoint s; insert into numbers values (0)" * 70)

@@ -3,7 +3,7 @@
 import signal
 
 import pytest
-from tests.ports.postgresql.nodes import WAIT_S, start_streaming
+from tests.ports.postgresql.nodes import WAIT_S, diverge, start_streaming
 from tests.ports.postgresql.real_nodes import RealNode
 
 pytestmark = [pytest.mark.lab, pytest.mark.large]
@@ -48,3 +48,65 @@ def test_server_answers_after_connect_is_revoked_from_public(one: RealNode, two:
     one.sql("revoke connect on database postgres from public")
     asked, errors = two.queries.ask(["one"])
     assert ([each.node for each in asked], errors) == (["one"], {})
+
+
+READ = "select count(*) from numbers \\gset\n"
+CONFLICTS = {
+    "snapshot": (f"begin isolation level repeatable read; {READ}", "delete from numbers; vacuum"),
+    "lock below a savepoint": (f"begin; {READ} savepoint s", "truncate numbers"),
+    "pinned buffer": ("begin; declare c cursor for table numbers; move c", "vacuum numbers"),
+    "lock on logins": ("begin; lock pg_authid in access share mode", "vacuum full pg_authid"),
+}
+
+
+@pytest.mark.parametrize("conflict", CONFLICTS)
+def test_conflict_is_ended_and_idle_sessions_stay(
+    one: RealNode, two: RealNode, conflict: str
+) -> None:
+    query, change = CONFLICTS[conflict]
+    start_streaming(one, two)
+    one.sql("begin; insert into numbers values (0); rollback")
+    two.wait_for_commit(one.commit())
+    idle = two.session("")
+    two.session(query)
+    one.sql(change)
+    commit = one.commit()
+    two.wait_until(two.instance.is_replay_blocked, "the conflict")
+    two.instance.end_standby_transactions()
+    two.wait_until(lambda: not two.instance.is_replay_blocked(), "its end")
+    two.wait_for_commit(commit)
+    assert idle.communicate("select 1")[0] == "1\n"
+
+
+DEFAULTS = (
+    "default_transaction_isolation = serializable",
+    "default_transaction_deferrable = on",
+    "default_transaction_read_only = on",
+    "statement_timeout = 1",
+    "lock_timeout = 1",
+    "idle_session_timeout = 1",
+    "search_path = public, pg_catalog",
+    "standard_conforming_strings = off",
+    "datestyle = german",
+    "jit_above_cost = 0",
+    "role = pg_signal_backend",
+)
+
+
+def test_defaults_of_the_user_do_not_reach_the_agents_sessions(
+    one: RealNode, two: RealNode
+) -> None:
+    diverge(one, two)
+    two.sql("create table public.pg_settings (); create role app")
+    two.sql("alter role app set synchronous_commit = off")
+    two.sql("".join(f"alter database postgres set {each};" for each in DEFAULTS))
+    two.queries.checkpoint(WAIT_S)
+    two.queries.switch_wal()
+    one.copier.rewind(two.state(), print)
+    one.copier.finish_rewind()
+    one.start_standby(two)
+    two.wait_for_confirmation(one)
+    one.vote_by_sql()
+    for node in (one, two):
+        assert [x.name for x in node.queries.observe().activity.overrides] == ["ROLE app"]
+        assert not node.queries.ask(["one", "two"])[1]

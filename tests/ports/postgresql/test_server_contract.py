@@ -457,3 +457,68 @@ def test_standby_that_reconnects_to_an_idle_server_is_streaming(one: Node, two: 
     assert not two.instance.is_streaming()
     two.follow(one)
     two.wait_until(lambda: two.state().is_streaming and two.instance.is_streaming(), "the stream")
+
+
+# ---- progress ----
+
+
+@on_both
+def test_blocked_standby_confirms_commits_but_follows_no_new_primary(
+    one: Node, two: Node, three: Node
+) -> None:
+    start_streaming(one, two, three)
+    assert not three.instance.is_replay_blocked()
+    three.block_replay(one)
+    three.wait_until(three.instance.is_replay_blocked, "the conflict")
+    two.wait_for_commit(one.commit())
+    confirmed = one.wait_for_confirmation(three)
+    one.instance.kill()
+    assert not three.state().has_replayed_all
+    assert three.wal.find_state().position.lsn >= confirmed
+    two.promote()
+    three.follow(two)
+    two.clock.sleep(1)
+    assert two.find_sender(three) is None
+    three.instance.end_standby_transactions()
+    three.wait_for_commit(two.commit())
+
+
+@on_both
+def test_promotion_waits_for_a_query(one: Node, two: Node) -> None:
+    start_streaming(one, two)
+    two.block_replay(one)
+    two.wait_until(two.instance.is_replay_blocked, "the conflict")
+    one.instance.kill()
+    two.instance.promote()
+    two.clock.sleep(1)
+    assert two.instance.is_in_recovery()
+    two.instance.end_standby_transactions()
+    two.wait_until(lambda: not two.instance.is_in_recovery(), "the promotion")
+
+
+@on_both
+def test_server_that_cannot_fork_shows_and_releases_waiting_commits(one: Node) -> None:
+    one.start_primary(ANY_ONE)
+    assert not one.instance.waiting_commits()
+    commit = one.commit()
+    one.fail_forks()
+    assert one.find_state() is None
+    assert not one.instance.responds()
+    assert len(one.instance.waiting_commits()) == 1
+    one.instance.end_standby_transactions()
+    one.files.configure(Wiring(standby_names=""))
+    one.instance.reload()
+    one.wait_until(commit.is_acknowledged, "the acknowledgement")
+    assert not one.instance.waiting_commits()
+
+
+@on_both
+def test_detour_leads_only_to_a_primary(one: Node, two: Node) -> None:
+    one.start_standby()
+    two.start_standby()
+    two.files.configure(Wiring(standby_names="", source=one.address, is_detour=True))
+    two.instance.reload()
+    two.clock.sleep(1)
+    assert not two.state().is_streaming
+    one.promote()
+    two.wait_for_commit(one.commit())

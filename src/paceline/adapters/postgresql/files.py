@@ -35,6 +35,8 @@ SENDER_TIMEOUT_MS = 30_000
 """For the primary's end of the stream. A WAL sender whose slot is invalidated first writes to its
 standby, without `wal_sender_timeout`, and every checkpoint waits for it."""
 _ROLE_SQL = """\
+set statement_timeout = 0
+set default_transaction_read_only = off
 set synchronous_commit = local
 set password_encryption = 'scram-sha-256'
 set log_statement = none
@@ -208,7 +210,7 @@ class DataDirectory:
     def _own_settings(self, wiring: Wiring) -> dict[str, str]:
         settings, passfile = self._settings, self._instance.passfile
         upstream = self._queries.conninfo(wiring.source or settings.address)
-        upstream += " target_session_attrs=primary" * (not wiring.source)
+        upstream += " target_session_attrs=primary" * wiring.needs_primary
         upstream += f" dbname=postgres passfile={passfile} application_name={settings.node}"
         upstream += f" options=-ctcp_user_timeout={SENDER_TIMEOUT_MS}"
         own = dict(settings.own_settings)

@@ -40,6 +40,8 @@ _CLIENT = r"(\[local\]|\(\d+\))"
 """In a process title: where a session comes from."""
 _STARTUP = f"startup(?!.*{_CLIENT})"
 """The title of the startup process, and not of a session whose user has that name."""
+_HARMLESS = rf"{_CLIENT} (idle|authentication|startup) *(\0|$)|: walsender (?!.* waiting(?! for))"
+"""The titles of sessions that do not hold up replay. The agent's own are WAL senders."""
 _NO_RESPONSE = 2
 """The exit status of `pg_isready`. A refused login is a response."""
 _LIMITS = {
@@ -266,6 +268,25 @@ class LocalInstance:
 
     def _blocked_sessions(self) -> set[int]:
         return set(self.titles(rf".*{_CLIENT} [\w ]+ waiting(?! for)"))
+
+    def waiting_commits(self) -> frozenset[int]:
+        """Return the LSNs of the commits that wait for standbys."""
+        titles = "\n".join(self.titles(".* waiting for").values())
+        return frozenset(map(parse_lsn, re.findall(r" waiting for ([0-9A-F]+/[0-9A-F]+)", titles)))
+
+    def is_replay_blocked(self) -> bool:
+        """Say whether the startup process waits for a session, and not "for" a WAL file."""
+        return bool(self.titles(f"{_STARTUP}.* waiting(?! for)"))
+
+    def end_standby_transactions(self) -> None:
+        """End the sessions of a standby that are in a transaction. Do nothing on a primary.
+
+        Cancelling would not end a transaction that is idle, or has a savepoint.
+        """
+        sessions = self.titles(rf".*{_CLIENT} \w+")
+        busy = [pid for pid, title in sessions.items() if not re.search(_HARMLESS, title)]
+        if busy and self.is_in_recovery():
+            self.end(busy)
 
     def titles(self, kind: str) -> dict[int, str]:
         """Return the titles of the server's processes of one kind, by pid."""

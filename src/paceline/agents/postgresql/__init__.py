@@ -8,6 +8,8 @@ The same code runs on real nodes and in the simulator.
     notifications   what makes a change of the primary quicker
     health          disks that complete no write, and crash recovery that takes too long
     checks          what a monitor does besides: `primary_check`, `standby_check`
+    closed_primary  the check of a primary that the agent cannot log in to
+    replay          queries that hold up a standby for which others wait
     findings        the faults that those report
     premises        the settings and sessions with which commits would not wait
     candidate       the election, as the node that the cluster has chosen holds it

@@ -168,7 +168,7 @@ class Agent:
 
     def _end_jobs(self) -> None:
         self._jobs.forget(Topic.PARKED)
-        for job in (Job.BRING_UP, Job.ARCHIVE, Job.CHECK, Job.LISTEN, Job.VOTE):
+        for job in (Job.BRING_UP, Job.ARCHIVE, Job.CHECK, Job.LISTEN, Job.VOTE, Job.UNBLOCK):
             self._jobs.kill(job)
 
     def _kill_if_stuck(self) -> bool:

@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from paceline.agents.postgresql.node import Node
+from paceline.agents.postgresql.replay import unblock_replay
 from paceline.model.postgresql.attributes import CALL, MAY_LOSE, VOTE
 from paceline.model.postgresql.election import (
     Ballot,
@@ -92,6 +93,7 @@ class Candidate:
                     cannot_follow(mandate.best) if mandate else self._explain(verdict.reason)
                 )
             self._cluster.post(CALL, call)
+            unblock_replay(self._node)
             clock.sleep(pause_s)
             pause_s = min(2 * pause_s, PAUSE_S_MAX)
             self._cluster.refresh()

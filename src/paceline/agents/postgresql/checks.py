@@ -1,8 +1,10 @@
 """What a monitor does besides finding the role: observe the server, decide, act and report."""
 
+from paceline.agents.postgresql.closed_primary import check_closed_primary
 from paceline.agents.postgresql.findings import Checked, unobserved_fault
 from paceline.agents.postgresql.node import Job, Node
-from paceline.agents.postgresql.primary_check import PrimaryCheck, verify_without_sql
+from paceline.agents.postgresql.primary_check import PrimaryCheck
+from paceline.agents.postgresql.replay import unblock_replay
 from paceline.agents.postgresql.standby_check import StandbyCheck
 from paceline.agents.postgresql.voter import follow_election
 from paceline.ports.postgresql.server import UnansweredError
@@ -28,15 +30,17 @@ def check(node: Node, *, may_act: bool) -> Checked:
 
 def _check_once(node: Node, *, may_act: bool) -> Checked:
     node.cluster.refresh()
+    if may_act and node.is_standby:
+        unblock_replay(node)
     try:
         seen = node.ports.queries.observe()
-    except UnansweredError as error:
+    except (UnansweredError, OSError) as error:
         if node.ports.instance.is_running() and (server := node.read_standby()):
             standby = StandbyCheck(node, may_act=may_act and node.cluster.view.is_managed)
             return standby.run_without_sql(server, unobserved_fault(node, error))
         if may_act:
             with node.logging_failure():
-                verify_without_sql(node)
+                check_closed_primary(node)
         raise
     may_act = may_act and node.cluster.view.is_managed
     if seen.server.is_primary:

@@ -53,6 +53,12 @@ class Cluster:
         settings = self._settings
         return [x for x in settings.nodes if x != settings.node and x in self.view.online]
 
+    @property
+    def present(self) -> frozenset[str]:
+        """The nodes that may be running a server."""
+        reports = self.view.reports.values()
+        return self.view.online - {each.node for each in reports if each.phase is Phase.STOPPED}
+
     def _name(self, attribute: str) -> str:
         resource = self._settings.resource
         return f"{SCORE}-{resource}" if attribute == SCORE else f"{resource}-{attribute}"

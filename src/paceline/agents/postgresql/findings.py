@@ -10,6 +10,7 @@ from paceline.agents.postgresql.voter import election_faults
 from paceline.model.postgresql.report import (
     NEEDS_REJOIN,
     NO_REPLAY,
+    REPLAY_BLOCKED,
     UNOBSERVED,
     Fault,
     Phase,
@@ -136,6 +137,15 @@ def obstacle_fault(settings: Settings, obstacle: Obstacle) -> Fault:
     if obstacle.needs_rebuild:
         advice = f"Rebuild it; its old data is kept beside {settings.pgdata}"
         return Fault(code=NEEDS_REJOIN, text=text, advice=advice, command=rejoin_command(settings))
+    if obstacle.cure is Cure.END_QUERIES:
+        sql = "SELECT pid, usename, xact_start, query FROM pg_stat_activity ORDER BY xact_start"
+        return Fault(
+            code=REPLAY_BLOCKED,
+            text=text,
+            advice="The cluster ends them if a promotion or commits wait for this standby. "
+            f"To find them, run on {node}",
+            command=psql_command(settings, sql),
+        )
     if obstacle.cure is Cure.RESUME:
         command = psql_command(settings, "SELECT pg_wal_replay_resume()")
         return Fault(code=NO_REPLAY, text=text, advice=f"On {node}, resume it", command=command)

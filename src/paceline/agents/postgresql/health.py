@@ -12,6 +12,7 @@ from paceline.model.postgresql.report import (
     CRASH_RECOVERY,
     DISK_STALLED,
     DISK_STALLS,
+    HANGS,
     RECOVERS_TOO_LONG,
     Fault,
     Phase,
@@ -20,9 +21,12 @@ from paceline.model.postgresql.report import (
 from paceline.model.postgresql.standby import BEHIND_SCORE, NO_SCORE
 from paceline.model.postgresql.succession import Succession, find_reason_to_stay
 from paceline.ports.postgresql.server import HangError, Observation
+from paceline.ports.postgresql.settings import AgentError
 
 STALL_S = 15
 """A slow disk, or one that is frozen for a snapshot, completes a write within this time."""
+REFUSING_S_MAX = 60
+"""A server that cannot fork drops new connections, and still serves the sessions that it has."""
 _GIVEN_UP = "given up"
 """In the note `RECOVERING`: the time was over before the server was restarted."""
 
@@ -88,6 +92,20 @@ class Health:
             advice=f"{advice}. {self._outlook(is_recovering=False)}" if is_primary else advice,
         )
 
+    # ---- connections ----
+
+    def check_connections(self, *, is_answered: bool) -> None:
+        """Raise AgentError if the server is gone, hangs, or has long dropped new connections."""
+        instance = self._node.ports.instance
+        if is_answered or instance.responds():
+            self._jobs.forget(Topic.REFUSING)
+        elif not instance.is_running():
+            raise AgentError("PostgreSQL has exited")
+        elif self._jobs.find_note(Topic.REFUSING) is None:
+            self._jobs.note(Topic.REFUSING)
+        elif self._age_s(Topic.REFUSING) >= REFUSING_S_MAX:
+            raise AgentError(HANGS)
+
     # ---- recovery ----
 
     def report_crash_recovery(self) -> None:
@@ -120,6 +138,7 @@ class Health:
     def restart(self) -> None:
         """Give a new server its full time, unless it repeats a recovery that took too long."""
         self._jobs.forget(Topic.UNFLUSHED)
+        self._jobs.forget(Topic.REFUSING)
         if not self._has_given_up():
             self.end_recovery()
 

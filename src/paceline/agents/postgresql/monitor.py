@@ -1,6 +1,6 @@
 """The action `monitor`, and the probe.
 
-It fails if the server is gone or gives no answer at all to a new connection, and if a primary has
+It fails if the server is gone or hangs, if it has long dropped new connections, or if a primary has
 completed no commit for too long (`health`). If our own checks cannot run, that is reported, and the
 server goes on serving its clients. A monitor never kills a server that hangs, because it may be
 unmanaged. The next demotion or stop does.
@@ -73,7 +73,13 @@ class Monitor:
             return self._monitor_stopped()
         if instance.is_stopping():
             raise AgentError("PostgreSQL is shutting down, and accepts no connections")
-        return self._monitor_running()
+        try:
+            return self._monitor_running()
+        except HangError as error:
+            # The disk may have frozen since our write. Its own timeout then decides.
+            if str(error) != HANGS or health.completes_write(health.stall_s):
+                raise
+        return self._monitor_stalled()
 
     def _monitor_running(self) -> int:
         node, instance = self._node, self._instance
@@ -94,8 +100,7 @@ class Monitor:
                     bring_up(node)
                 try_logins(node)
         with contextlib.suppress(OSError):  # The programs may be missing during an upgrade.
-            if not is_answered and not instance.responds():
-                raise AgentError(HANGS if instance.is_running() else "PostgreSQL has exited")
+            self._health.check_connections(is_answered=is_answered)
         return RUNNING_PROMOTED if is_primary else SUCCESS
 
     def _monitor_stalled(self) -> int:

@@ -36,6 +36,7 @@ class Job(StrEnum):
     TRY_LOGINS = "try-logins"
     LISTEN = "listen"
     VOTE = "vote"
+    UNBLOCK = "unblock"
 
 
 class Topic(StrEnum):
@@ -47,6 +48,8 @@ class Topic(StrEnum):
     """The server was asked to become the primary, and may still be a standby."""
     HANG = "hang"
     """A monitor has found that the server must be killed."""
+    REFUSING = "refusing"
+    """The server runs, and has dropped the connections of every monitor since."""
     WRITE_BEGUN = "write-begun"
     UNFLUSHED = "unflushed"
     """The position at which processes of the primary wait for their WAL to be written."""

@@ -10,15 +10,10 @@ from paceline.agents.postgresql.premises import broken_premises, track_sessions
 from paceline.model.postgresql import primary
 from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, PRIMARY_POSITION
 from paceline.model.postgresql.guarantee import Guarantee, Mode
-from paceline.model.postgresql.report import STALLED, STREAMING, Fault, Phase
+from paceline.model.postgresql.report import STALLED, STREAMING, Fault
 from paceline.model.postgresql.slots import is_own, plan_on_primary
 from paceline.model.postgresql.standby import PRIMARY_SCORE
-from paceline.model.postgresql.verified import (
-    Verified,
-    is_excluded,
-    reported_positions,
-    unrestricted,
-)
+from paceline.model.postgresql.verified import Verified, is_excluded, reported_positions
 from paceline.model.postgresql.wal import Position, format_ends
 from paceline.ports.postgresql.server import SWITCH_WAL_SQL, Observation, UnansweredError
 from paceline.ports.postgresql.storage import Wiring
@@ -88,12 +83,11 @@ class PrimaryCheck:
 
     def _surroundings(self) -> primary.Surroundings:
         view = self._cluster.view
-        stopped = {each.node for each in view.reports.values() if each.phase is Phase.STOPPED}
         verified = self._node.verified(self._seen.server.position.timeline)
         return primary.Surroundings(
             policy=self._node.settings.policy,
             recorded=self._cluster.guarantee(),
-            present=view.online - stopped,
+            present=self._cluster.present,
             is_settled=view.is_settled,
             verified=verified,
             positions=self._positions(verified),
@@ -192,19 +186,3 @@ class PrimaryCheck:
                 if self._cluster.view.is_managed
                 else f"Let the cluster manage {settings.resource} again",
             )
-
-
-def verify_without_sql(node: Node) -> None:
-    """Let more standbys count. A commit that waits for them may hold a lock that blocks us."""
-    view, last, ports = node.cluster.view, node.cluster.last_election(), node.ports
-    if last is None or last.node != node.name or node.is_standby or not view.is_managed:
-        return
-    before = node.verified(last.timeline)
-    verified = before.extended(reported_positions(view.reports.values()))
-    if verified == before:
-        return
-    names = ports.instance.read_setting("synchronous_standby_names")
-    if before.is_enforced_by(names):
-        ports.files.configure(Wiring(standby_names=verified.restrict(unrestricted(names))))
-        ports.instance.reload()
-        node.store_verified(verified)

@@ -11,6 +11,7 @@ from paceline.agents.postgresql.candidate import Mandate
 from paceline.agents.postgresql.cluster import SCORE
 from paceline.agents.postgresql.node import Job, Node, Topic
 from paceline.agents.postgresql.premises import recall_sessions
+from paceline.agents.postgresql.replay import unblock_replay
 from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, MAY_LOSE
 from paceline.model.postgresql.election import Election, keeps_guarantee, verify_voters
 from paceline.model.postgresql.guarantee import alone
@@ -82,6 +83,7 @@ class Promotion:
         while instance.is_in_recovery():
             clock.sleep(LOOK_S)
             if clock.now_s() - asked_s >= HANG_TEST_S:
+                unblock_replay(self._node)
                 instance.responds()
                 asked_s = clock.now_s()
         if self._node.is_standby or not instance.is_running():

@@ -8,6 +8,7 @@ from paceline.agents.postgresql.findings import Checked, obstacle_fault, report_
 from paceline.agents.postgresql.node import Node
 from paceline.agents.postgresql.premises import outdated_sessions, track_sessions
 from paceline.agents.postgresql.rebuild import Rebuild
+from paceline.agents.postgresql.replay import do_commits_wait
 from paceline.model.postgresql import standby
 from paceline.model.postgresql.attributes import MAY_REJOIN, REPLACE_DATA
 from paceline.model.postgresql.guarantee import Mode
@@ -17,6 +18,9 @@ from paceline.model.postgresql.standby import Cure, Follower, Obstacle
 from paceline.model.postgresql.wal import Server
 from paceline.ports.postgresql.server import Observation, UnansweredError
 from paceline.ports.postgresql.storage import Wiring
+
+ADDRESS_WAIT_S = 1
+"""For a connection to the virtual IP. A wrong "no" only costs the standby a new connection."""
 
 
 def standby_wiring(node: Node, running_slot: str = "", *, successor: str = "") -> Wiring:
@@ -33,9 +37,9 @@ def standby_wiring(node: Node, running_slot: str = "", *, successor: str = "") -
 
 
 def resume_replay(node: Node, seen: Observation) -> None:
-    """End a pause that the user made: a standby is promoted only when it has replayed all."""
+    """End a pause that the user made: a standby must replay all to be promoted, or to connect."""
     if seen.is_paused and not _follower(node, seen).has_low_limits:
-        node.ports.log("Resuming the replay of WAL, because there is no primary.")
+        node.ports.log("Resuming the replay of WAL, because an election or commits wait for it.")
         with contextlib.suppress(UnansweredError):
             node.ports.queries.resume_replay()
 
@@ -70,6 +74,8 @@ class StandbyCheck:
         if not self._may_act:
             return found
         wiring = standby_wiring(node, seen.settings["primary_slot_name"])
+        if host := self._find_detour(seen):
+            wiring = replace(wiring, source=host, is_detour=True)
         has_changed = node.ports.files.enforce(wiring, seen.settings)
         report = self._cluster.view.reports.get(self._primary)
         if self._is_following(seen.server) and report is not None and report.lsn:
@@ -79,7 +85,7 @@ class StandbyCheck:
             )  # fmt: skip
             has_changed |= node.change_slots(changes)
             node.store_slots(each.name for each in report.slots if not is_own(each))
-        if not self._primary:
+        if not self._primary or (seen.is_paused and do_commits_wait(node)):
             resume_replay(node, seen)
         return found._replace(has_changed=has_changed)
 
@@ -96,6 +102,19 @@ class StandbyCheck:
             node.ports.files.enforce(standby_wiring(node), {})
         return found._replace(is_answered=False, is_steady=not self._primary)
 
+    def _find_detour(self, seen: Observation) -> str:
+        """Return the primary's own address if commits need us and we cannot reach the virtual IP.
+
+        That happens to a former primary that was moved because it had lost the clients' network.
+        """
+        node, host = self._node, self._node.settings.nodes.get(self._primary, "")
+        if not host or node.settings.policy.mode is not Mode.SYNCHRONOUS:
+            return ""
+        is_needed = f"host={host}" in seen.settings["primary_conninfo"].split()
+        is_needed = is_needed or (not seen.server.is_streaming and do_commits_wait(node))
+        is_cut_off = is_needed and not node.ports.queries.is_address_served(ADDRESS_WAIT_S)
+        return host if is_cut_off else ""
+
     def _is_following(self, own: Server) -> bool:
         last = self._cluster.last_election()
         return own.is_streaming and last is not None and last.timeline == own.position.timeline
@@ -107,6 +126,8 @@ class StandbyCheck:
         since_s = standby.find_stuck_since(follower, before, now_s)
         stuck_s = abs(now_s - since_s) if since_s else 0
         primary, error = (None, "") if is_following else node.ask_primary()
+        if stuck_s and node.ports.instance.is_replay_blocked():
+            follower = replace(follower, is_blocked=True)
         obstacle = standby.find_obstacle(follower, primary, stuck_s)
         curable, faults = self._sort_out(obstacle)
         if error and not own.is_streaming and stuck_s > standby.BEHIND_S:

@@ -289,7 +289,25 @@ def _find_objection(
     if not ballot.is_informed and not needs_no_record:
         missing = _either(node for node in policy.nodes if node not in votes)
         return f"{missing} may have gone on while {ballot.candidate} was down"
-    return "" if guarantee.needs_waiting else _find_newer_data(ballot, best, ends)
+    if guarantee.needs_waiting:
+        return _find_needed_former(ballot, votes)
+    return _find_newer_data(ballot, best, ends)
+
+
+def _find_needed_former(ballot: Ballot, votes: Mapping[str, Position]) -> str:
+    """Object to leaving WAL behind on a returning primary that must confirm the next commits.
+
+    It would diverge, and commits would wait until it is rebuilt.
+    """
+    former, policy = ballot.former, ballot.policy
+    is_needed = policy.mode is Mode.SYNCHRONOUS and len(votes) <= policy.standbys_per_commit
+    returns = any(
+        x.node == former and x.phase is Phase.RECOVERING and not x.has_fault(DISK_STALLED)
+        for x in ballot.reports
+    )
+    if is_needed and returns and former not in votes:
+        return f"commits would wait for {former}, which was the primary and is still recovering"
+    return ""
 
 
 def _has_heard_every_writer(ballot: Ballot, votes: Mapping[str, Position]) -> bool:

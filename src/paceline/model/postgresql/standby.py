@@ -3,10 +3,11 @@
 A score only says which node is tried first. The election decides whether it may be promoted.
 """
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import Enum
 
-from paceline.model.postgresql.report import Report
+from paceline.model.postgresql.report import REPLAY_BLOCKED, STREAMING, Report
 from paceline.model.postgresql.wal import Server, describe_surplus
 
 PRIMARY_SCORE, STANDBY_SCORE, SLOW_SCORE, BEHIND_SCORE = 1001, 1000, 500, 10
@@ -29,11 +30,13 @@ class Follower:
 
     `has_low_limits`: a limit such as `max_connections` is below the primary's, which stops replay.
     `is_pinned`: it was started on its own timeline, and cannot follow a later one.
+    `is_blocked`: its replay has not moved since the last check, and waits for queries.
     """
 
     server: Server
     received_lsn: int = 0
     is_paused: bool = False
+    is_blocked: bool = False
     has_low_limits: bool = False
     is_pinned: bool = False
     has_restore_command: bool = False
@@ -43,6 +46,7 @@ class Cure(Enum):
     """What a standby needs."""
 
     RESUME = "resume"
+    END_QUERIES = "end-queries"
     RESTART = "restart"
     REWIND = "rewind"
     COPY = "copy"
@@ -85,6 +89,8 @@ def find_obstacle(seen: Follower, primary: Server | None, stuck_s: int) -> Obsta
         return Obstacle(text="its replay is paused", cure=Cure.RESUME)
     if primary is not None and seen.is_pinned:
         return Obstacle(text="it was started on its own timeline", cure=Cure.RESTART)
+    if seen.is_blocked and (stuck_s >= REPLAY_WAIT_S or not own.is_streaming):
+        return Obstacle(text="queries on it hold up its replay", cure=Cure.END_QUERIES)
     is_waiting = own.has_replayed_all and not own.is_streaming
     is_waiting &= not seen.has_restore_command or stuck_s >= ARCHIVE_WAIT_S
     if primary is not None and is_waiting and own.position.lsn < primary.oldest_lsn:
@@ -98,7 +104,24 @@ def is_slow(seen: Follower, before: Report) -> bool:
     """Say whether it would take this standby seconds to replay what it has received."""
     replayed = seen.server.position.lsn
     is_old = replayed < before.received_lsn
-    return seen.received_lsn - replayed > (BACKLOG_BYTES_MIN if is_old else BACKLOG_BYTES_MAX)
+    limit = BACKLOG_BYTES_MIN if is_old else BACKLOG_BYTES_MAX
+    return seen.is_blocked or seen.received_lsn - replayed > limit
+
+
+def is_awaited(
+    own: Report, primary: Report, peers: Iterable[Report], *, is_streaming: bool, must_apply: bool
+) -> bool:
+    """Say whether commits wait for a standby whose replay stands still.
+
+    It goes on confirming WAL over the connection that it has, which is enough unless it
+    `must_apply` each commit. But it opens no new connection, and follows no new timeline.
+    """
+    streaming = {each.node for each in primary.standbys if each.state == STREAMING}
+    is_connected = is_streaming and (own.node in streaming or own.timeline == primary.timeline)
+    if is_connected and not must_apply:
+        return False
+    able = {x.node for x in peers if not (must_apply and x.has_fault(REPLAY_BLOCKED))}
+    return len(streaming & able) < primary.standbys_per_commit
 
 
 def score_beside_primary(

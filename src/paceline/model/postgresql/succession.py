@@ -4,7 +4,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, replace
 
 from paceline.model.postgresql.guarantee import Guarantee, Mode, Policy, is_covered
-from paceline.model.postgresql.report import Report
+from paceline.model.postgresql.report import REPLAY_BLOCKED, Report
 from paceline.model.postgresql.standby import BACKLOG_BYTES_MIN
 from paceline.model.postgresql.wal import Position
 
@@ -36,10 +36,16 @@ def find_reason_to_stay(known: Succession, *, is_recovering: bool) -> str:
     allowed = [each for each in fit if each.node not in known.barred]
     if not (allowed and is_covered(known.guarantee, policy, ends, known.written)):
         return "no standby could take over"
-    if not any(x.is_paused or x.received_lsn - x.lsn <= BACKLOG_BYTES_MIN for x in allowed):
+    if all(map(_is_replaying, allowed)):
         return "the standbys are still replaying its WAL"
-    if is_recovering and policy.mode is Mode.SYNCHRONOUS and len(fit) <= policy.standbys_per_commit:
+    if policy.mode is Mode.SYNCHRONOUS and len(fit) <= policy.standbys_per_commit:
         return "a successor's commits would wait for this node"
     if not is_recovering and known.is_vote_needed:
         return "the cluster would lose quorum if its node were fenced"
     return ""
+
+
+def _is_replaying(standby: Report) -> bool:
+    """Say whether it works through a backlog. One that stands still goes on only in an election."""
+    stands_still = standby.is_paused or standby.has_fault(REPLAY_BLOCKED)
+    return not stands_still and standby.received_lsn - standby.lsn > BACKLOG_BYTES_MIN

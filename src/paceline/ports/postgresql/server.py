@@ -101,11 +101,21 @@ class Instance(Protocol):
     def responds(self) -> bool:
         """Say whether a new connection gets any answer: a refused login, or a wait for a lock, too.
 
-        Raises HangError if the connection is neither answered nor refused for 10 seconds.
+        Raises HangError if the connection is neither answered nor refused for 10 seconds. A server
+        that cannot fork drops the connection, which is no answer.
         """
 
     def has_blocked_sessions(self) -> bool:
         """Say whether sessions wait for a lock. One on a system catalog blocks every login."""
+
+    def waiting_commits(self) -> frozenset[int]:
+        """Return the LSNs of the commits that wait for standbys."""
+
+    def is_replay_blocked(self) -> bool:
+        """Say whether replay waits for a session's snapshot, lock or pinned buffer."""
+
+    def end_standby_transactions(self) -> None:
+        """End the sessions of a standby that are in a transaction. Do nothing on a primary."""
 
     def start(
         self, options: Iterable[str] = (), is_enough: Callable[[], bool] | None = None

@@ -23,6 +23,13 @@ class Wiring:
     slot: str = ""
     syncs_slots: bool = False
     source: str = ""
+    is_detour: bool = False
+    """The `source` is only another way to the primary."""
+
+    @property
+    def needs_primary(self) -> bool:
+        """Whether to refuse a standby's WAL. That of a former primary could make us diverge."""
+        return self.is_detour or not self.source
 
 
 class Files(Protocol):

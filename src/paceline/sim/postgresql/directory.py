@@ -27,7 +27,7 @@ class Record:
 
     The flags say whether an open transaction had too many subtransactions for a snapshot, or a lock
     on a system catalog, when it was written; and whether the application's role had a lower
-    `synchronous_commit` then.
+    `synchronous_commit` then. Replay of one that `is_conflicting` waits for a standby's query.
     """
 
     timeline: int
@@ -37,6 +37,7 @@ class Record:
     is_overflowed: bool = False
     is_locked: bool = False
     is_lowered: bool = False
+    is_conflicting: bool = False
 
 
 class State(Enum):

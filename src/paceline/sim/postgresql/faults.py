@@ -34,6 +34,22 @@ def _pause_replay(_world: World, host: Host) -> None:
         host.server.is_paused = True
 
 
+def _block_replay(world: World, host: Host) -> None:
+    """Run reports on a standby, and write WAL that conflicts with them."""
+    host.runs_reports = True
+    world.kernel.sleep(1)
+    if primary := world.find_primary():
+        primary.alter_table()
+        primary.commit(MB // 2)
+
+
+def _fail_forks(world: World, _host: Host) -> None:
+    host = world.last_primary
+    host.cannot_fork = True
+    world.kernel.sleep(world.chance.uniform(6, 30))
+    host.cannot_fork = False
+
+
 def _overflow(world: World, _host: Host) -> None:
     if primary := world.find_primary():
         primary.begin_transaction(overflows=True)
@@ -87,6 +103,10 @@ def _stop_sender(_world: World, host: Host) -> None:
     """Send SIGSTOP to the WAL sender of a standby."""
     if host.server is not None and host.server.receiver is not None:
         host.server.receiver.is_stopped = True
+
+
+def _cut_client_network(_world: World, host: Host) -> None:
+    host.lacks_client_network = True
 
 
 def _change_mode(world: World, _host: Host) -> None:
@@ -172,7 +192,8 @@ def end_all(world: World) -> None:
     world.placement.banned.clear()
     for host in world.hosts.values():
         host.thaw()
-        host.is_receiver_stalled = host.refuses_logins = False
+        host.is_receiver_stalled = host.refuses_logins = host.runs_reports = False
+        host.lacks_client_network = False
         host.flush_s, host.replay_bytes_per_s = FLUSH_S, REPLAY_BYTES_PER_S
         if (server := host.server) is not None:
             server.is_hung = server.is_paused = False
@@ -186,6 +207,8 @@ def end_all(world: World) -> None:
 HARMLESS: Mapping[str, Fault] = {
     "slow-replay": _slow_replay,
     "paused-replay": _pause_replay,
+    "blocked-replay": _block_replay,
+    "failed-forks": _fail_forks,
     "overflow": _overflow,
     "catalog-lock": _lock_catalog,
     "refused-logins": _refuse_logins,
@@ -211,6 +234,7 @@ FAULTS: Mapping[str, Fault] = {
     **BLOWS,
     "stall": _stall,
     "stopped-sender": _stop_sender,
+    "no-client-network": _cut_client_network,
     "mode-change": _change_mode,
     "restore": _restore,
     "boot": _boot,

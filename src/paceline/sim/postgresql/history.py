@@ -169,6 +169,7 @@ class _History:
     def calm(self) -> None:
         """Conditions that must cause no failover. Commits go on despite a stopped WAL sender."""
         world, primary = self._world, self._judge.primary
+        ended = [each.ended_queries for each in world.hosts.values()]
         if not self._add_conditions():
             self._inject("stopped-sender", self._chance.choice(world.standbys))
             self._kernel.sleep(CALM_S)
@@ -176,6 +177,8 @@ class _History:
         self._kernel.sleep(DEFAULTS_S["disk_timeout"] + CALM_S)
         if world.find_primary() is not primary:
             self._judge.violate("needless-failover", "a primary that worked was stopped")
+        if ended != [each.ended_queries for each in world.hosts.values()]:
+            self._judge.violate("needless-cancel", "a query was ended, and nothing waited for it")
 
     def failover(self) -> None:
         """One blow to the primary, which is not repaired. A standby with all WAL must take over."""
@@ -193,15 +196,33 @@ class _History:
         # Adaptive mode may have gone on alone, and then no standby can know what it lacks.
         may_be_alone = judge.mode is Mode.ADAPTIVE and "short-lag" in conditions
         may_be_slow = blow == "switchover" and "slow-replay" in conditions
-        # A successor's commits would wait for the same recovery.
+        # A successor's commits would wait for the same recovery, or the same disk.
         is_pair = judge.mode is Mode.SYNCHRONOUS and len(world.hosts) == 2
-        should_stay = is_pair and blow in ("long-recovery", "backend-crash")
+        should_stay = is_pair and blow in ("long-recovery", "backend-crash", "long-freeze")
+        if is_pair and blow == "long-freeze" and has_moved:
+            judge.violate("needless-failover", "the successor's commits wait for the fenced node")
         if not (has_moved or may_be_alone or may_be_slow or should_stay) and self._has_heir(old):
             judge.violate("no-failover", f"for {limit_s} s after {', '.join([*conditions, blow])}")
+        if has_moved and not is_pair and "slow-replay" not in conditions:
+            self._expect_commits(f"after {', '.join([*conditions, blow])}")
         if blow in ("switchover", "node-standby") and judge.lost_commits > lost:
             judge.violate("lost-commit", f"a {blow} has lost commits")
         self._perhaps_accept_loss()
         self._pause()
+
+    def _expect_commits(self, when: str) -> None:
+        since_s = self._kernel.now_s + 1
+        self._expect(lambda: self._judge.has_served_since(since_s), FAILOVER_S, "no-commits", when)
+
+    def desertion(self) -> None:
+        """A standby is lost. Commits go on, unless the mode needs that very node."""
+        world, conditions = self._world, self._add_conditions()
+        self._inject("power-cut", self._chance.choice(world.standbys))
+        if self._judge.mode is not Mode.SYNCHRONOUS or len(world.hosts) > 2:
+            self._expect_commits(f"after {', '.join([*conditions, 'the loss of a standby'])}")
+        if self._chance.random() < 0.5:
+            self._inject(self._pick(BLOWS), world.last_primary)
+            self._pause()
 
     def _has_heir(self, old: Host) -> bool:
         """Say whether a fast standby has every acknowledged commit, and all that any other has."""
@@ -334,6 +355,7 @@ ROUND_KINDS: Mapping[str, Callable[[_History], None]] = {
     "relapse": _History.relapse,
     "stale": _History.stale,
     "absence": _History.absence,
+    "desertion": _History.desertion,
     "pool": _History.pool,
 }
 _WEIGHTED_KINDS = (*ROUND_KINDS, *("failover", "storm") * 3)

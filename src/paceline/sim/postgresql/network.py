@@ -31,6 +31,8 @@ class Network:
 
     def find_host(self, origin: Host, address: str) -> Host | None:
         """Return the machine that answers at an address, or for "" at the virtual IP."""
+        if origin.lacks_client_network and not address:
+            return None
         found = (
             x for x in self.hosts.values() if (x.name == address if address else x.has_address)
         )
@@ -94,7 +96,8 @@ class Network:
 def _accepts(upstream: Postmaster, standby: Postmaster) -> bool:
     return (
         upstream.is_open
-        and (upstream.role is Role.PRIMARY or bool(standby.wiring.source))
+        and not upstream.host.cannot_fork
+        and (upstream.role is Role.PRIMARY or not standby.wiring.needs_primary)
         and upstream.directory.system == standby.directory.system
         and upstream.replayed.timeline >= standby.replayed.timeline
     )
@@ -123,7 +126,8 @@ def _can_receive(standby: Postmaster) -> bool:
 
 def _carries(stream: Stream) -> bool:
     host = stream.upstream.host
-    return (host.has_address or not stream.uses_address) and reaches(host, stream.standby.host)
+    has_path = host.has_address and not stream.standby.host.lacks_client_network
+    return (has_path or not stream.uses_address) and reaches(host, stream.standby.host)
 
 
 def _keeps_sender(stream: Stream, now_s: float) -> bool:

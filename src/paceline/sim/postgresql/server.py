@@ -91,6 +91,13 @@ class Host:
     is_receiver_stalled: bool = False
     refuses_logins: bool = False
     """SQL from other nodes is refused. Physical replication logs in to no database, and works."""
+    cannot_fork: bool = False
+    """Its server drops new connections, and serves those that it has."""
+    lacks_client_network: bool = False
+    """It reaches the other machines only at their own addresses."""
+    runs_reports: bool = False
+    """A client keeps a query open on its standby, and comes back at once if that is ended."""
+    ended_queries: int = 0
     flush_s: float = FLUSH_S
     replay_bytes_per_s: float = REPLAY_BYTES_PER_S
     on_writable: list[Callable[["Postmaster"], None]] = field(default_factory=list)
@@ -136,7 +143,7 @@ class Postmaster:
         self.senders: list[Stream] = []
         self.receiver: Stream | None = None
         self.is_hung = self.is_paused = self.is_promoting = self.is_stopping = False
-        self.was_stopped_by_agent = False
+        self.was_stopped_by_agent = self.has_query = False
         self.received_lsn, self.retry_s, self.observed_s = 0, 0.0, -math.inf
         self._checkpoint_s = host.kernel.now_s + CHECKPOINT_S
         self._waiting: list[Commit] = []
@@ -203,6 +210,14 @@ class Postmaster:
         """Whether logins to a database wait for a lock on a catalog."""
         return self.is_open and self.replayed.is_locked
 
+    @property
+    def is_replay_blocked(self) -> bool:
+        """Whether replay waits for a query, as with `max_standby_streaming_delay = -1`."""
+        is_paused = self.is_paused and not self.is_promoting
+        if not self.has_query or self.has_replayed_all or is_paused:
+            return False
+        return self.directory.wal[self.replayed_count].is_conflicting
+
     def advance(self, passed_s: float, now_s: float) -> None:
         """Do the work of the startup process and the checkpointer."""
         if self.is_hung or self.host.is_frozen or self.is_stopping:
@@ -213,6 +228,7 @@ class Postmaster:
             return
         if not self.has_replayed_all:
             self._replay(passed_s)
+        self.has_query = self.host.runs_reports and self.is_open
         if self.directory.is_in_backup and self.is_consistent:
             self.directory.is_in_backup = False
         if (self.is_promoting or self.role is Role.CRASH_RECOVERY) and self.has_replayed_all:
@@ -220,7 +236,7 @@ class Postmaster:
 
     def _replay(self, passed_s: float) -> None:
         self._replay_bytes += passed_s * self.host.replay_bytes_per_s
-        while not self.has_replayed_all:
+        while not (self.has_replayed_all or self.is_replay_blocked):
             record = self.directory.wal[self.replayed_count]
             cost = min(record.end - record.start, _CHUNK_BYTES)
             if cost > self._replay_bytes:
@@ -292,6 +308,17 @@ class Postmaster:
         self._waiting.insert(0 if is_lowered else len(self._waiting), commit)
         self._acknowledge()
         return commit
+
+    @property
+    def waiting_lsns(self) -> frozenset[int]:
+        """The ends of the commits that wait for standbys."""
+        return frozenset(each.record.end for each in self._waiting)
+
+    def alter_table(self) -> None:
+        """Change the table that queries on the standbys read."""
+        if self.can_write:
+            self.write(Kind.CHANGE)
+            self.directory.wal[-1] = replace(self.replayed, is_conflicting=True)
 
     def alter_role(self, *, is_lowered: bool) -> None:
         """Lower or reset `synchronous_commit` for the application's later logins."""
@@ -376,4 +403,5 @@ class Postmaster:
     def disconnect(self) -> None:
         """End all sessions, WAL senders and the WAL receiver."""
         self.senders, self.receiver, self.sessions = [], None, {}
+        self.has_query = False
         self._waiting.clear()

@@ -60,6 +60,8 @@ class HostPort:
             raise UnansweredError("timeout expired")
         if host.server is None:
             raise UnansweredError("Connection refused")
+        if host.cannot_fork:
+            raise UnansweredError("could not fork new process for connection")
         if not host.server.is_open:
             raise UnansweredError("FATAL: the database system is not accepting connections")
         if host.refuses_logins and host is not self._host:
@@ -130,10 +132,22 @@ class ModelInstance(HostPort):
     def responds(self) -> bool:
         self._kernel.sleep(PROGRAM_S)
         self._check_no_hang()
-        return self.is_running()
+        return self.is_running() and not self._host.cannot_fork
 
     def has_blocked_sessions(self) -> bool:
         return self._host.server is not None and self._host.server.is_locked
+
+    def waiting_commits(self) -> frozenset[int]:
+        return frozenset() if self._host.server is None else self._host.server.waiting_lsns
+
+    def is_replay_blocked(self) -> bool:
+        return self._host.server is not None and self._host.server.is_replay_blocked
+
+    def end_standby_transactions(self) -> None:
+        server = self._host.server
+        if server is not None and server.role is Role.STANDBY and server.has_query:
+            server.has_query = False
+            self._host.ended_queries += 1
 
     def start(
         self, options: Iterable[str] = (), is_enough: Callable[[], bool] | None = None
@@ -349,7 +363,7 @@ def _waits_for_wal(server: Postmaster) -> bool:
 def _seems_to_wait(server: Postmaster) -> bool:
     """Without SQL, a startup process that sleeps in the last segment looks as if it had ended."""
     last_segment = server.directory.wal[-1].end // SEGMENT_BYTES
-    may_sleep = server.is_paused or server.receiver is not None
+    may_sleep = server.is_paused or server.is_replay_blocked or server.receiver is not None
     return _waits_for_wal(server) or (
         may_sleep and server.replayed.end // SEGMENT_BYTES == last_segment
     )
