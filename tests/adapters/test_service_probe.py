@@ -94,6 +94,18 @@ def test_answer_has_its_outcome(scheme, answer, outcome, text):
         assert ask(port, scheme) == (outcome, text)
 
 
+def test_postgresql_that_cannot_fork_is_unavailable_although_it_resets_the_connection():
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+
+        def refuse():
+            with listener.accept()[0] as link:
+                link.recv(1)
+                link.sendall(b"Ecould not fork new process for connection\n\0")
+
+        threading.Thread(target=refuse, daemon=True).start()
+        assert ask(listener.getsockname()[1], "postgresql")[0] == "unavailable"
+
+
 def test_silent_server_and_closed_port_fail(closed_port):
     with server() as (port, _):
         assert ask(port, timeout_ms=100) == ("no-answer", "no answer within 0.1 s")

@@ -152,7 +152,8 @@ class _Visit:
         if answer[:1] == b"R":
             return _SERVED
         size = min(1 + int.from_bytes(answer[1:5]), ANSWER_BYTES_MAX)
-        answer += self._receive(link, size - len(answer))
+        with suppress(ConnectionResetError):  # After a failed fork, our request is left unread.
+            answer += self._receive(link, size - len(answer))
         code = next((field[1:] for field in answer[5:].split(b"\0") if field[:1] == b"C"), b"")
         if not code:  # The server could not even start a process for the connection.
             return Answer(outcome=Outcome.UNAVAILABLE, text=f"{DATABASE_SAYS} refuses connections")
