@@ -53,9 +53,10 @@ def test_frozen_disk_gets_the_primary_fenced_unless_commits_need_its_node(volume
             f"mknod /dev/volume b {os.major(device)} {os.minor(device)} && mkdir -p {home}"
             f" && mount /dev/volume {home} && chown postgres: {home}",
         )
-        database.add("--mode=synchronous", "--rejoin=auto", "--disk-timeout=30s")
+        database.add("--mode=adaptive", "--rejoin=auto", "--disk-timeout=30s")
         with database.clients():
             at_rest(database)
+            database.shell("worker2", "paceline service update db --mode synchronous")
             before = database.postmasters()
             with frozen(volume):
                 time.sleep(8)

@@ -85,8 +85,8 @@ def test_primary_that_cannot_fork_for_a_while_keeps_its_sessions(pair: Database)
 
 @pytest.mark.parametrize("mode", ["adaptive", "synchronous"])
 def test_fenced_standby_is_dropped_behind_a_catalog_lock(pair: Database, mode: str) -> None:
-    pair.shell("worker1", f"paceline service update db --mode {mode}")
     primary, (standby,) = at_rest(pair)
+    pair.shell(primary, f"paceline service update db --mode {mode}")
     pair.lab.crash(standby)
     pair.shell(primary, f"setsid -f {LOCAL_PSQL} -c 'vacuum full pg_authid' >/dev/null 2>&1")
     waits = "pgrep -f 'VACUUM [w]aiting for'"
@@ -104,8 +104,8 @@ def test_fenced_standby_is_dropped_behind_a_catalog_lock(pair: Database, mode: s
 
 
 def test_former_primary_confirms_commits_without_the_clients_network(pair: Database) -> None:
-    pair.shell("worker1", "paceline service update db --mode synchronous")
     old, (new,) = at_rest(pair)
+    pair.shell(old, "paceline service update db --mode synchronous")
     pair.shell(old, f"ip link set {layout.PUBLIC.device} down")
     with timed("from the lost link to a commit"):
         wait_for("a commit", pair.acknowledges_commit)

@@ -501,12 +501,12 @@ def test_a_standby_without_the_clients_network_confirms_synchronous_commits(star
 
 def test_a_synchronous_pair_commits_again_after_a_hang_without_a_rebuild(start):
     world = start(2, Mode.SYNCHRONOUS)
-    world.allow_rejoin(is_allowed=False)
     old = world.hosts["n1"]
     old.replay_bytes_per_s = 1 << 20
-    old.server.commit(40 << 20)
+    unsent = old.server.commit(40 << 20)
     inject(world, "hang", "n1")
     assert commits_within(world, 120)
+    assert unsent.is_in(world.last_primary.directory)
 
 
 def test_a_hang_that_a_frozen_disk_causes_is_left_to_the_disks_timeout(start, monkeypatch):

@@ -88,6 +88,7 @@ DEFAULTS = (
     "search_path = public, pg_catalog",
     "standard_conforming_strings = off",
     "datestyle = german",
+    "client_encoding = latin1",
     "jit_above_cost = 0",
     "role = pg_signal_backend",
 )
@@ -97,8 +98,8 @@ def test_defaults_of_the_user_do_not_reach_the_agents_sessions(
     one: RealNode, two: RealNode
 ) -> None:
     diverge(one, two)
-    two.sql("create table public.pg_settings (); create role app")
-    two.sql("alter role app set synchronous_commit = off")
+    two.sql("create table public.pg_settings (); create role 应用")
+    two.sql("alter role 应用 set synchronous_commit = off")
     two.sql("".join(f"alter database postgres set {each};" for each in DEFAULTS))
     two.queries.checkpoint(WAIT_S)
     two.queries.switch_wal()
@@ -108,5 +109,5 @@ def test_defaults_of_the_user_do_not_reach_the_agents_sessions(
     two.wait_for_confirmation(one)
     one.vote_by_sql()
     for node in (one, two):
-        assert [x.name for x in node.queries.observe().activity.overrides] == ["ROLE app"]
+        assert [x.name for x in node.queries.observe().activity.overrides] == ['ROLE "应用"']
         assert not node.queries.ask(["one", "two"])[1]

@@ -37,6 +37,7 @@ SESSION_OPTIONS = (
     r"options='-cdefault_transaction_isolation=read\\ committed -crole=none"
     " -cstatement_timeout=0 -clock_timeout=0 -cidle_session_timeout=0"
     " -cidle_in_transaction_session_timeout=0 -csearch_path=pg_catalog"
+    " -cclient_encoding=SQL_ASCII"  # No conversion, which could fail.
     " -cclient_min_messages=error -cjit=off -cmax_parallel_workers_per_gather=0'"
 )
 """They override the user's defaults for the server, a role or a database. None may be `_OBSERVED`,
