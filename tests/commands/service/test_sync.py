@@ -152,6 +152,14 @@ def test_stale_source_overwrites_nothing_even_if_forced(cluster: FolderCluster) 
     assert a.tree()[PAGE] == "newer"
 
 
+def test_one_path_overwrites_the_file_that_its_folder_has_replaced(cluster: FolderCluster) -> None:
+    source = cluster.nodes["a"]
+    (source.root / PAGE).unlink()
+    source.write(f"{PAGE}/inner", "2")
+    cluster.sync("a", f"/{PAGE}/inner", overwrites=True)
+    assert texts(cluster, f"{PAGE}/inner") == ["2", "2", "2"]
+
+
 def test_only_one_of_two_syncs_at_once_wins(cluster: FolderCluster) -> None:
     cluster.nodes["a"].write(MAIN, "2")
     site, prepared = cluster.site(), cluster.prepare("a")
