@@ -47,7 +47,8 @@ class Checked:
         self.in_use.append(self)
 
     def end_checks(self) -> None:
-        self.copy_logs()
+        if not self.is_over:
+            self.copy_logs()
         self.is_over = True
 
     def copy_logs(self) -> None:

@@ -27,6 +27,7 @@ def two_nodes(
     ):
         one.connect(two)
         yield one, two
+        one.end_checks()  # The other node is switched off first, and that is no incident.
 
 
 def run(node: SystemdNode, line: str) -> str:
