@@ -35,6 +35,7 @@ INTERRUPTED = (2, -signal.SIGINT)
 """The exit status of pytest after Ctrl-C; the second if it was exiting already."""
 LABS_MAX = 2
 SAMPLE_S = 1.0
+PROGRESS_EVERY_S = 20.0
 LAB_START_GAP_S = 3.0
 """A lab needs most of its processor time while it boots, so labs do not start together."""
 STOP_TIMEOUT_S = 60.0
@@ -78,6 +79,10 @@ class Run:
         self.meter.add(time.time(), tree_cpu_s(self.process.pid))
         return self.process.poll() is not None
 
+    def count_ended(self) -> int:
+        """Return how many of its tests have ended so far."""
+        return self._reports.read_text().count('"phase": "teardown"')
+
     def results(self) -> list[Result]:
         """Return a result for each test of the job, also for those that it did not reach."""
         phases: dict[str, list[dict]] = {test: [] for test in self.job.tests}
@@ -103,7 +108,11 @@ def main() -> int:
     began = time.time()
     shutil.rmtree(arguments.logs / "jobs", ignore_errors=True)
     (arguments.logs / "jobs").mkdir(parents=True)
+    print("Collecting the tests ...", flush=True)
     selected, problems = collect(arguments.markers, arguments.paths, arguments.logs / "cases.jsonl")
+    recorded = parse_durations(DURATIONS.read_text()) if DURATIONS.exists() else {}
+    if arguments.quick:
+        selected = [case for case in selected if case.id not in recorded]
     if not selected:
         print(f"{problems}No test was collected.")
         return 1
@@ -113,7 +122,6 @@ def main() -> int:
     cases = progress.remaining(selected) if progress else selected
     if earlier := len(selected) - len(cases):
         print(f"{earlier} tests have passed on this source before; --afresh runs them again")
-    recorded = parse_durations(DURATIONS.read_text()) if DURATIONS.exists() else {}
     jobs = make_jobs(cases, recorded)
     print(f"{len(cases)} tests in {len(jobs)} jobs; logs in {arguments.logs}/jobs", flush=True)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
@@ -157,6 +165,9 @@ def _parse_arguments() -> argparse.Namespace:
     )
     parser.add_argument("--afresh", action="store_true", help="run those tests too")
     parser.add_argument(
+        "--quick", action="store_true", help=f"leave out the slow tests: those in {DURATIONS}"
+    )
+    parser.add_argument(
         "--labs",
         type=int,
         default=LABS_MAX,
@@ -199,9 +210,9 @@ def collect(markers: str, paths: Sequence[str], listing: Path) -> tuple[list[Cas
 def run_jobs(
     jobs: Sequence[Job], logs: Path, *, labs_max: int, progress: Progress | None
 ) -> list[Run]:
-    """Run the jobs and print a line as each ends. After Ctrl-C, return those that were started."""
+    """Run the jobs and print their progress. After Ctrl-C, return those that were started."""
     waiting, runs, running = list(jobs), [], []
-    began = time.time()
+    began = counted = time.time()
     try:
         while waiting or running:
             is_booting = any(
@@ -219,6 +230,9 @@ def run_jobs(
                 running.append(runs[-1])
                 continue
             time.sleep(SAMPLE_S)
+            if time.time() - counted >= PROGRESS_EVERY_S:
+                counted = time.time()
+                print(f"{_clock(counted - began):>6} {_count_tests(runs, jobs)}", flush=True)
             for run in [run for run in running if run.has_ended()]:
                 running.remove(run)
                 _remember(run, progress)
@@ -234,6 +248,11 @@ def run_jobs(
         for run in running:
             _remember(run, progress)
     return runs
+
+
+def _count_tests(runs: Sequence[Run], jobs: Sequence[Job]) -> str:
+    ended = sum(run.count_ended() for run in runs)
+    return f"{ended} of {sum(len(job.tests) for job in jobs)} tests done"
 
 
 def _remember(run: Run, progress: Progress | None) -> None:

@@ -183,6 +183,16 @@ def test_machines_come_last_and_share_two_processors_with_no_other_lab():
     assert find_next([lab], [machines], processors=4, labs_max=6) == lab
 
 
+@pytest.mark.long
+def test_quick_run_leaves_out_the_tests_with_a_recorded_duration(tmp_path):
+    (tmp_path / "tests").mkdir()
+    slow = {"tests/test_some.py::test_slow": Duration(wall_s=2.0, cpu_s=2.0)}
+    (tmp_path / "tests/durations.tsv").write_text(format_durations(slow))
+    done = run_suite(tmp_path, "def test_quick(): pass\ndef test_slow(): pass", "--quick")
+    assert "\n1 passed in" in done.stdout
+
+
+@pytest.mark.long
 def test_named_tests_run_although_the_whole_suite_leaves_them_out(tmp_path):
     tests = "def test_quick(): pass\n@pytest.mark.long\ndef test_slow(): pass"
     assert "\n1 passed in" in run_suite(tmp_path, tests, "--without-paths=not long").stdout
@@ -203,6 +213,7 @@ def test_on_nodes(): pass
 """
 
 
+@pytest.mark.long
 def test_interrupted_run_is_continued_until_the_source_changes(tmp_path):
     subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
     shutil.copy(ROOT / ".gitignore", tmp_path)
