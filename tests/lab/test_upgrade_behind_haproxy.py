@@ -18,8 +18,9 @@ from real_things import need_programs
 from tests.harness.labs import CheckedSystemdNode
 from tests.harness.waiting import wait_until
 from two_systemd_nodes import ADDRESS, run, two_nodes, wait_for
+from upgrade_client import AFTERWARDS_S, of_kind, read_observations, start_observer
 
-from paceline.lab.systemd_node import ADDRESSES, NAME, SystemdNode, why_not
+from paceline.lab.systemd_node import NAME, SystemdNode, why_not
 from paceline.lab.upgrade.history import CHECKOUT, Release, unpack
 from paceline.lab.upgrade.packages import get_old_package, make_package
 
@@ -52,7 +53,6 @@ SET_UP = (
     "paceline stonith create power fence_never pcmk_host_list=worker1,worker2 --force",
     f"paceline service add postgresql db --address {ADDRESS}/24 --mode synchronous --take-over",
     "paceline resource create held ocf:heartbeat:Dummy op monitor interval=2s on-fail=block",
-    f"paceline monitoring allow {ADDRESSES[NAME]}",
     "paceline status wait 120",
 )
 FENCE_AGENT = """#!/bin/sh
@@ -60,9 +60,8 @@ case "$* $(cat)" in
     *metadata*) echo "<resource-agent name=\\"fence_never\\"><parameters/></resource-agent>" ;;
     *action=off* | *action=reboot*) exit 1 ;;
 esac"""
-OBSERVED = "/var/tmp/observed"
-AFTERWARDS_S = 20
-"""Longer than a warning must last before it is sent."""
+COMMIT = "psql postgresql://app:app@127.0.0.1:5000/postgres -c 'insert into t values (1)'"
+ROUTES = ("/health", "/promoted/db", "/replica/db", "/resource/db", "/metrics")
 
 
 @dataclass
@@ -87,7 +86,7 @@ class Site:
         assert "Restarted paceline.service" in done.stdout, done.stdout + done.stderr
 
     def observations(self) -> list[str]:
-        return run(self.client, f"cat {OBSERVED}").splitlines()
+        return read_observations(self.client)
 
     def haproxy_counts(self, column: str) -> int:
         """Return a counter of HAProxy for the primary: `chkfail` or `chkdown`."""
@@ -109,10 +108,6 @@ class Site:
             if not is_right or (route == "/metrics" and body):
                 wrong.append(line)
         return wrong
-
-
-def of_kind(lines: list[str], kind: str) -> list[str]:
-    return [line for line in lines if line.startswith(kind)]
 
 
 def manuals_backend() -> str:
@@ -157,11 +152,7 @@ def start_client(site: Site) -> None:
     run(site.primary, f'runuser -u postgres -- psql -c "{sql}"')
     run(site.client, f"echo '{FRONTEND}{manuals_backend()}' >/etc/haproxy/haproxy.cfg")
     run(site.client, "systemctl start haproxy")
-    observer = Path(__file__).with_name("upgrade_observer.py").read_text()
-    run(site.client, f"cat >/var/tmp/observer.py <<'END'\n{observer}END")
-    output = f"StandardOutput=append:{OBSERVED}"
-    run(site.client, f"systemd-run -p {output} python3 /var/tmp/observer.py")
-    run(site.primary, f"paceline alert webhook http://{ADDRESSES[NAME]}:8080/ format=text")
+    start_observer(site.client, site.primary, COMMIT, *ROUTES)
     time.sleep(AFTERWARDS_S)
 
 
@@ -173,7 +164,7 @@ def observing(site: Site, what: str) -> Iterator[Period]:
     yield period
     time.sleep(AFTERWARDS_S)
     lines = period.lines = site.observations()[skipped:]
-    commits, routes = of_kind(lines, "commit"), of_kind(lines, "route")
+    commits, routes = of_kind(lines, "request"), of_kind(lines, "route")
     print(
         f"\n{what}: {len(commits)} commits, {len(routes)} requests, the slowest in"
         f" {max(float(line.split()[5]) for line in routes)} s,"

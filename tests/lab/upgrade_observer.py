@@ -1,35 +1,36 @@
-"""A client outside the cluster: commits through HAProxy, polls the health routes, takes alerts.
+"""A client outside the cluster: repeats a request, polls the health routes, takes alerts.
 
-It runs in a node, with the system's Python. Each observation is a line `KIND TIME ...` on stdout.
+It runs in a node, with the system's Python. Its arguments are the request, as a command line, and
+the routes. Each observation is a line `KIND TIME ...` on stdout.
 """
 
 import http.client
 import http.server
+import shlex
 import ssl
 import subprocess
+import sys
 import threading
 import time
 
-ROUTES = ("/health", "/promoted/db", "/replica/db", "/resource/db", "/metrics")
 PAUSE_S = 0.2
-COMMIT = ("psql", "postgresql://app:app@127.0.0.1:5000/postgres", "-c", "insert into t values (1)")
 
 
 def note(kind: str, text: str) -> None:
     print(f"{kind} {time.time():.1f} {' '.join(text.split())}\n", end="", flush=True)
 
 
-def commit() -> None:
+def repeat(request: list[str]) -> None:
     while True:
-        done = subprocess.run(COMMIT, capture_output=True, text=True, check=False)
-        note("commit", "ok" if done.returncode == 0 else f"failed {done.stderr}")
+        done = subprocess.run(request, capture_output=True, text=True, check=False)
+        note("request", "ok" if done.returncode == 0 else f"failed {done.stderr}")
         time.sleep(PAUSE_S)
 
 
-def poll(node: str) -> None:
+def poll(node: str, routes: list[str]) -> None:
     context = ssl._create_unverified_context()
     for number in range(10**9):
-        route, began_s = ROUTES[number % len(ROUTES)], time.monotonic()
+        route, began_s = routes[number % len(routes)], time.monotonic()
         link = http.client.HTTPSConnection(node, 2224, timeout=60, context=context)
         try:
             link.request("GET", route)
@@ -58,7 +59,7 @@ class Webhook(http.server.BaseHTTPRequestHandler):
 
 
 if __name__ == "__main__":
-    threading.Thread(target=commit).start()
+    threading.Thread(target=repeat, args=(shlex.split(sys.argv[1]),)).start()
     for name in ("worker1", "worker2"):
-        threading.Thread(target=poll, args=(name,)).start()
+        threading.Thread(target=poll, args=(name, sys.argv[2:])).start()
     http.server.ThreadingHTTPServer(("", 8080), Webhook).serve_forever()

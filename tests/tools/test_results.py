@@ -78,6 +78,7 @@ def test_digest_changes_with_the_product_and_with_nothing_else(tmp_path: Path) -
     assert len({first, *changed}) == 3
 
 
+@pytest.mark.long
 def test_all_goes_on_after_a_failure_and_then_repeats_only_that_part(tmp_path: Path) -> None:
     (tmp_path / "break-a").touch()
     assert run_all(tmp_path) == ("abc", 1)
@@ -87,6 +88,7 @@ def test_all_goes_on_after_a_failure_and_then_repeats_only_that_part(tmp_path: P
     assert run_all(tmp_path, "--again", "--skip", "long") == ("ab", 0)
 
 
+@pytest.mark.long
 def test_all_repeats_a_part_whose_results_are_of_other_code(tmp_path: Path) -> None:
     run_all(tmp_path)
     path = tmp_path / "results/b.json"
@@ -94,6 +96,7 @@ def test_all_repeats_a_part_whose_results_are_of_other_code(tmp_path: Path) -> N
     assert run_all(tmp_path) == ("b", 0)
 
 
+@pytest.mark.long
 def test_trial_leaves_the_results_as_they_were_and_counts_as_nothing_done(tmp_path: Path) -> None:
     run_all(tmp_path, "a")
     kept = tmp_path / "results/a.json"
@@ -103,6 +106,7 @@ def test_trial_leaves_the_results_as_they_were_and_counts_as_nothing_done(tmp_pa
     assert run_all(tmp_path) == ("bc", 0)
 
 
+@pytest.mark.long
 def test_part_that_fails_keeps_its_old_results(tmp_path: Path) -> None:
     run_all(tmp_path)
     paths = sorted((tmp_path / "results").iterdir())

@@ -79,23 +79,28 @@ def cluster(tmp_path):
     return cluster
 
 
+SIMILAR_WAYS = (
+    "pcs cluster apply old.pcs --force",
+    "pcs config batch 'config checkpoint restore CHECKPOINT'",
+    "pcs cluster cib-push then.xml scope=nodes",
+    "pcs cluster cib-push then.xml diff-against=now.xml",
+    "cibadmin --modify --scope nodes --xml-file then.xml",
+    "crm_shadow --commit then --force",
+)
+
+
 @pytest.mark.parametrize(
     "line",
     [
         "pcs cluster apply then.yaml",
-        "pcs cluster apply old.pcs --force",
         "pcs config checkpoint restore CHECKPOINT",
-        "pcs config batch 'config checkpoint restore CHECKPOINT'",
         "pcs config restore then.tar.bz2",
         "pcs config undo",
-        "pcs cluster cib-push then.xml scope=nodes",
         "pcs cluster cib-push then.xml --config",
-        "pcs cluster cib-push then.xml diff-against=now.xml",
         "cibadmin --replace --scope configuration --xml-file then.xml",
-        "cibadmin --modify --scope nodes --xml-file then.xml",
-        "crm_shadow --commit then --force",
         pytest.param(OLD_EXPORT[0], id="an old export in a shell"),
         pytest.param(f"pcs config batch {shlex.quote(OLD_EXPORT[0])}", id="in a batch"),
+        *(pytest.param(line, marks=pytest.mark.long) for line in SIMILAR_WAYS),
     ],
 )
 def test_setting_comes_back_and_the_records_stay(cluster, line):
