@@ -260,6 +260,14 @@ def test_nodes_are_added_and_removed_but_never_the_primary(cluster: Cluster) -> 
     assert "stopped" not in {each["role"] for each in cluster.shown()["members"]}
 
 
+def test_mode_can_be_changed_while_a_node_is_down(cluster: Cluster) -> None:
+    cluster.run(f"{ADD} --mode synchronous")
+    as_primary(cluster)
+    cluster.lose("node3")
+    cluster.run("paceline service update pg --mode adaptive")
+    assert cluster.shown()["mode"] == "adaptive"
+
+
 @pytest.mark.parametrize("command", ["overview", "service show pg", "service list"])
 def test_cut_off_primary_does_not_deny_a_takeover(cluster: Cluster, command: str) -> None:
     cluster.run(ADD)

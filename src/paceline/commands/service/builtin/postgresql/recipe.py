@@ -81,7 +81,7 @@ def plan(job: Job) -> Plan:
     if not job.is_configured:
         _check_cluster(job)
         _check_later_options(job)
-    found, port = survey(job), job.answers["port"]
+    found, port = survey(_without_offline_nodes(job)), job.answers["port"]
     if not job.is_configured:
         check_selinux(job, found, job.nodes)
     return Plan(
@@ -107,6 +107,14 @@ def plan(job: Job) -> Plan:
             f" the primary: runuser -u postgres -- createuser -p {port} --pwprompt NAME",
         ),
     )
+
+
+def _without_offline_nodes(job: Job) -> Job:
+    """A change of the mode must work while a node is down: it is how commits go on without it."""
+    if not (job.is_configured and job.request.has("mode")) or job.request.has("nodes"):
+        return job
+    offline = {x.node for x in read_replication(job).members.values() if x.role == "offline"}
+    return job.on(*([node for node in job.nodes if node not in offline] or job.nodes))
 
 
 def _examine(job: Job, found: Survey, node: str) -> None:
