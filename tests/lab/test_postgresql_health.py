@@ -66,6 +66,7 @@ def test_frozen_disk_gets_the_primary_fenced_unless_commits_need_its_node(volume
                 time.sleep(45)
             database.wait_for_commits()
             assert database.postmasters() == before
+            wait_for("its end", lambda: "no write" not in overview(database, "worker2"))
 
             with frozen(volume), timed("from the freeze to the failed stop"):
                 with timed("from the freeze to the report"):
