@@ -5,7 +5,7 @@ import time
 from collections.abc import Iterator
 
 import pytest
-from postgresql_labs import POSTMASTER, at_rest, overview, service, timed
+from postgresql_labs import POSTMASTER, at_rest, overview, service, timed, wait_until_shown
 
 from paceline.lab import layout
 from paceline.lab.postgresql.database import ADDRESS, LOCAL_PSQL, Database, wait_for
@@ -93,7 +93,8 @@ def test_fenced_standby_is_dropped_behind_a_catalog_lock(pair: Database, mode: s
     wait_for("a commit that holds the lock", lambda: pair.shell(primary, waits))
     if mode == "synchronous":
         advice = "paceline service update db --mode adaptive"
-        wait_for("the outage", lambda: "commits wait" in overview(pair, primary))
+        wait_until_shown(pair, primary, "Commits wait for standbys")
+        wait_for("the fencing", lambda: "OFFLINE" in pair.shell(primary, "crm_mon -1"))
         assert pair.shell(primary, waits)
         pair.shell(primary, advice)
     with timed("until a commit"):

@@ -1,6 +1,7 @@
 """Nothing acknowledged is lost: epochs, bases, merges, restarts, damaged disks."""
 
 from collections.abc import Callable
+from pathlib import Path
 
 import msgspec
 import pytest
@@ -8,6 +9,7 @@ from replica_bus import Bus, Node, Scheduler, no_plan
 from replica_plans import OneResource
 from replica_stories import configure, options, started
 
+from paceline.adapters.storage.cib_mirror import find_superseded, keep_superseded
 from paceline.daemon.stored_attributes import with_stored
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.replica.events import Departure, JournalWritten, NodesConfigured
@@ -123,7 +125,9 @@ def test_both_halves_of_two_nodes_change_and_the_loser_is_kept_when_they_merge()
 
 
 @pytest.mark.parametrize(("attribute", "copies"), [("db-guarantee", 0), ("rack", 1)])
-def test_copy_is_not_set_aside_if_only_agents_wrote(attribute: str, copies: int) -> None:
+def test_copy_is_not_set_aside_if_only_agents_wrote(
+    attribute: str, copies: int, tmp_path: Path
+) -> None:
     bus = started(Bus("worker1", "worker2", is_two_node=True), "worker1", "worker2")
     bus.regroup(["worker1"], ["worker2"])
     bus.settle()
@@ -133,8 +137,9 @@ def test_copy_is_not_set_aside_if_only_agents_wrote(attribute: str, copies: int)
     bus.settle()
     bus.regroup(["worker1", "worker2"])
     bus.settle()
-    assert sum(len(bus[name].kept) for name in bus.nodes) == copies
-    assert sum(bus[name].codes().count("copy-superseded") for name in bus.nodes) == copies
+    (lost,) = (each for name in bus.nodes for each in bus[name].kept)
+    keep_superseded(tmp_path, lost.configuration, lost.version, lost.winner)
+    assert len(find_superseded(tmp_path, since_ms=0)) == copies
 
 
 @pytest.mark.parametrize("is_two_node", [False, True])

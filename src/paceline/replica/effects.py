@@ -41,6 +41,8 @@ class KeepCib(Struct, frozen=True, gc=False, kw_only=True):
 
     configuration: bytes
     version: str
+    winner: bytes = b""
+    """What replaces it, unless tickets were lost too. No file is needed if only agents wrote."""
 
 
 class KeepStanding(Struct, frozen=True, gc=False, kw_only=True):

@@ -13,6 +13,10 @@ from pathlib import Path
 from paceline.adapters.node_paths import CIB_NAME, OLDER_FOLDER, SUPERSEDED_FOLDER
 from paceline.adapters.storage.durable_files import make_folder, put_aside, replace_file
 from paceline.adapters.thread_pool import start_threads
+from paceline.cib.diff.merge import has_changes
+from paceline.cib.edit.live_records import without_live_records
+from paceline.cib.tree import parse_cib
+from paceline.model.errors import PacelineError
 from paceline.replica.effects import WriteCib
 from paceline.replica.identity import CibCopy
 
@@ -51,10 +55,10 @@ class CibOnDisk:
         if not self._is_writing:
             self._begin()
 
-    def keep(self, configuration: bytes, version: str) -> None:
+    def keep(self, configuration: bytes, version: str, winner: bytes) -> None:
         """Keep a configuration that lost at a merge in a file of its own."""
         keeping = self._loop.run_in_executor(
-            self._thread, keep_superseded, self._folder, configuration, version
+            self._thread, keep_superseded, self._folder, configuration, version, winner
         )
         keeping.add_done_callback(self._kept)
 
@@ -144,8 +148,17 @@ def write_cib_files(folder: Path, configuration: bytes, version: str) -> None:
     replace_file(folder / DIGEST_NAME, told.encode(), mode=0o600)
 
 
-def keep_superseded(folder: Path, configuration: bytes, version: str) -> None:
+def _has_own_changes(configuration: bytes, winner: bytes) -> bool:
+    """Live records do not count: agents write them, and no user could repeat such a change."""
+    with contextlib.suppress(PacelineError):
+        return has_changes(*(without_live_records(parse_cib(x)) for x in (configuration, winner)))
+    return True
+
+
+def keep_superseded(folder: Path, configuration: bytes, version: str, winner: bytes = b"") -> None:
     """Write a configuration that lost to a file named by its version. Raises OSError."""
+    if winner and not _has_own_changes(configuration, winner):
+        return
     kept = folder / SUPERSEDED_FOLDER
     name = "".join(letter if letter.isalnum() or letter in ".-" else "_" for letter in version)
     replace_file(kept / f"cib-{name}.xml", configuration, mode=0o600)

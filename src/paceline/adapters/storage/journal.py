@@ -123,7 +123,7 @@ class FileJournal:
 
     def keep_cib(self, request: KeepCib) -> None:
         """Keep a configuration that lost; a failure is told to the log only."""
-        self._cib.keep(request.configuration, request.version)
+        self._cib.keep(request.configuration, request.version, request.winner)
 
     async def close(self) -> None:
         """Write what is queued, as far as the disk lets, and let the file go."""

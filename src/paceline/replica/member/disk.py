@@ -2,9 +2,6 @@
 
 from msgspec.structs import replace
 
-from paceline.cib.diff.merge import has_changes
-from paceline.cib.edit.live_records import without_live_records
-from paceline.cib.tree import parse_cib
 from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeName
 from paceline.replica.effects import KeepCib, KeepStanding, WriteCib
@@ -145,12 +142,13 @@ class Disk:
         self._follow_format()
         durable = self._durable()
         lost = happening.superseded
-        if lost is not None and _differ_only_in_live_records(lost, durable):
-            lost = None
         if lost is not None:
             text = f"{happening.why_superseded}; version {lost.version} was saved but is not used"
             self._outlet.note("error", "copy-superseded", text)
-            self._outlet.emit(KeepCib(configuration=lost.configuration, version=lost.version))
+            winner = durable.configuration if durable.tickets == lost.tickets else b""
+            self._outlet.emit(
+                KeepCib(configuration=lost.configuration, version=lost.version, winner=winner)
+            )
         if happening.was_replaced:
             why = happening.why_superseded
             self._outlet.emit(self.journal.write_state(durable, lost, why))
@@ -244,11 +242,3 @@ class Disk:
         if standing != self._standing:
             self._standing = standing
             self._outlet.emit(standing)
-
-
-def _differ_only_in_live_records(lost: DurableState, kept: DurableState) -> bool:
-    """Agents write those, also in a partition, and no user could repeat such a change."""
-    if lost.tickets != kept.tickets or not (lost.configuration and kept.configuration):
-        return False
-    roots = parse_cib(lost.configuration), parse_cib(kept.configuration)
-    return has_changes(*roots) and not has_changes(*map(without_live_records, roots))
