@@ -20,6 +20,7 @@ from pathlib import Path
 
 from paceline.adapters.host.path_access import closed_folders
 from paceline.lab import enclosure, network, wire
+from paceline.lab.disks import Disk
 from paceline.lab.enclosure import Enclosure
 from paceline.lab.layout import MACHINE_PARTS, NODE_RUN, LabPaths
 from paceline.lab.machines import kernel, system
@@ -69,7 +70,7 @@ class Chassis:
     is_machine = False
 
     def __init__(
-        self, name: str, paths: LabPaths, shared_device: str, processors: frozenset[int]
+        self, name: str, paths: LabPaths, disk: Disk, shared_device: str, processors: frozenset[int]
     ) -> None:
         """Describe a member that is off, and the processors that it will have."""
         self.name = name
@@ -81,6 +82,7 @@ class Chassis:
         self.lock = asyncio.Lock()
         self.outer_pid = 0
         self._paths = paths
+        self._disk = disk
         self._shared_device = shared_device
         self._processors = processors
         self._init_pid = 0
@@ -91,6 +93,7 @@ class Chassis:
 
     def begin_boot(self) -> _Pipes:
         """Start bubblewrap; it waits for the network before it runs init."""
+        self._disk.flush()  # As the installer or an orderly shutdown has done.
         self.state, self.boots = PowerState.BOOTING, self.boots + 1
         self.is_held = False
         self._gone.clear()
@@ -153,7 +156,7 @@ class Chassis:
 
         Everything is stopped and unplugged before it is killed: a process that is killed closes its
         connections, and the kernel would say goodbye for it. It may be gone much later than it
-        stood still, where the processors are busy.
+        stood still, where the processors are busy. A disk image loses what was not flushed.
         """
         self.power_losses += 1
         self.is_held = False
@@ -163,6 +166,17 @@ class Chassis:
         stood_still_ms = time.time_ns() // 1_000_000
         if self.state is PowerState.OFF:
             return stood_still_ms
+        try:
+            try:
+                self._disk.cut_power()
+            finally:
+                await self._kill()
+            self._disk.restore_power()
+        except OSError as error:
+            raise ChassisError(f"the power cut of {self.name}'s disk failed: {error}") from error
+        return stood_still_ms
+
+    async def _kill(self) -> None:
         ip_batch(network.unplug_commands(self.name), is_forced=True)
         with contextlib.suppress(ProcessLookupError):
             os.kill(self._init_pid or self.outer_pid, signal.SIGKILL)
@@ -170,7 +184,6 @@ class Chassis:
             await asyncio.wait_for(self._gone.wait(), GONE_TIMEOUT_S)
         except TimeoutError as error:
             raise ChassisError(f"{self.name} does not shut down") from error
-        return stood_still_ms
 
     def has_gone(self) -> None:
         """Take note that bubblewrap ended."""

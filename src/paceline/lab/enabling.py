@@ -3,6 +3,7 @@
 import contextlib
 from pathlib import Path
 
+from paceline.adapters.storage.durable_files import replace_file
 from paceline.lab import layout, units
 from paceline.lab.units import Unit
 from paceline.lab.wire import Answer
@@ -24,9 +25,8 @@ def change_enabled(wanted: tuple[Unit, ...], *, is_enabled: bool) -> Answer:
     kept = sorted(enabled_units() | names if is_enabled else enabled_units() - names)
     try:
         layout.NODE_ENABLED.parent.mkdir(parents=True, exist_ok=True)
-        aside = layout.NODE_ENABLED.with_suffix(".new")
-        aside.write_text("".join(f"{name}\n" for name in kept), encoding="utf-8")
-        aside.replace(layout.NODE_ENABLED)
+        text = "".join(f"{name}\n" for name in kept)
+        replace_file(layout.NODE_ENABLED, text.encode(), mode=0o644)
     except OSError as error:
         return Answer(code=1, err=f"Failed to change what is enabled: {error.strerror}\n")
     link_enabled()

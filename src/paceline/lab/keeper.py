@@ -74,14 +74,17 @@ class Keeper:
         loop.add_signal_handler(signal.SIGTERM, self._over.set)
         names, available = self._spec.member_names, sorted(os.sched_getaffinity(0))
         for place, name in enumerate(names):
+            disk = self._disks[name]
             if self._spec.is_machine(name):
                 # Each system call goes from a process to the kernel and back: on one processor
                 # that takes half the time.
                 own = frozenset({available[place % len(available)]})
-                self._members[name] = Machine(name, self._paths, "", own)
+                self._members[name] = Machine(name, self._paths, disk, "", own)
             else:
                 processors = processors_of(place, self._spec.nodes + 1, available)
-                self._members[name] = Chassis(name, self._paths, self._shared_device, processors)
+                self._members[name] = Chassis(
+                    name, self._paths, disk, self._shared_device, processors
+                )
             self._paths.run(name).mkdir(parents=True, exist_ok=True)
         for name in self._spec.controller_names or self._spec.node_names:
             await self._serve(

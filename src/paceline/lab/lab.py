@@ -94,7 +94,7 @@ class Lab:
             nodes=nodes,
             token_ms=token_ms,
             disk_mib=disk_mib,
-            disk_folder=disk_folder,
+            disk_folder=disk_folder and str(Path(disk_folder).absolute()),
             has_machines=machines,
             has_controllers=controllers,
             has_own_system=not (is_installed or machines),
@@ -254,6 +254,7 @@ class Lab:
     def crash(self, name: str) -> int:
         """Take a node's power away: cables first, then everything killed at once.
 
+        With `disk_folder`, it loses what it has not flushed, as it does when it is fenced.
         Returns when nothing of it ran any more, in Unix milliseconds.
         """
         return int(self._ask("crash", name).out)

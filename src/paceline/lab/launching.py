@@ -10,6 +10,7 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
+from paceline.lab import disk_image
 from paceline.lab.layout import LabPaths
 from paceline.lab.machines.system import has_amx
 from paceline.lab.programs import LAUNCHERS_VARIABLE
@@ -69,8 +70,8 @@ def check_machine(*, for_machines: bool = False, for_controllers: bool = False) 
 
 def check_disks(folder: str) -> None:
     """Raise LaunchError if the disks cannot be images in this folder."""
-    if folder and os.geteuid() != 0:
-        raise LaunchError("disk images use loop devices, which require root")
+    if folder and (reason := disk_image.why_unavailable()):
+        raise LaunchError(reason)
     if folder and not Path(folder).is_dir():
         raise LaunchError(f"the directory {folder} for the disks does not exist")
 

@@ -87,7 +87,7 @@ class LabSpec:
     """What a lab was asked to be.
 
     `disk_mib` is the size of each node's private disk. It is in memory, or with `disk_folder` an
-    image in that folder of the host, so that a sync costs what it costs there (root only).
+    image in that folder of the host, which loses unflushed writes in a power cut (root only).
     `has_machines`: each node has a kernel of its own, and disks of fixed sizes (`machines`).
     `has_controllers`: plain nodes have baseboard controllers too, in place of `fence_lab`.
     `has_own_system`: plain nodes start without Paceline, and can install packages (root only).
@@ -126,6 +126,8 @@ class LabSpec:
             )
         if self.bmcs != BmcSpec() and not (self.has_machines or self.has_controllers):
             found.append("this lab would have no BMCs to configure: add --bmcs or --machines")
+        if self.disk_folder and self.has_own_system:
+            found.append("plain nodes that install packages cannot have disk images")
         return tuple(found)
 
     def on_network_of(self, member: str) -> tuple[str, ...]:

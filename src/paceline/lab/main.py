@@ -82,8 +82,8 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
             )
             one.add_argument(
                 "--disks", default="", metavar="FOLDER",
-                help="store the nodes' disks as image files in FOLDER instead of in memory"
-                " (requires root)",
+                help="store the nodes' disks as image files in FOLDER instead of in memory, so that"
+                " a crash or fencing drops unflushed writes (requires root)",
             )  # fmt: skip
         case "exec":
             one.add_argument("node")

@@ -89,6 +89,8 @@ def _harmless(deed: str, cure: str) -> Chore:
             scene.everywhere(deed)
             found += scene.look()
             scene.everywhere(cure)
+            # sed does not flush, so the next power cut would leave an empty file.
+            scene.everywhere(f"sync {DATA}/postgresql.conf {DATA}/pg_hba.conf")
         return found
 
     return chore

@@ -1,6 +1,7 @@
 """The faults of a campaign: drawn from the seed, and injected into the lab."""
 
 import time
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from enum import StrEnum
 from random import Random
@@ -8,7 +9,9 @@ from random import Random
 from paceline.lab.layout import PUBLIC
 from paceline.lab.postgresql.chores import CHORES
 from paceline.lab.postgresql.database import SERVICE, WAIT_S, Database
+from paceline.lab.postgresql.power_cuts import POWER_CUTS
 
+TASKS = {**CHORES, **POWER_CUTS}
 LAG_S = 2
 """How long the client writes while a standby receives nothing."""
 
@@ -37,7 +40,7 @@ class Fault:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Task:
-    """One of the `CHORES`, and which standby it concerns."""
+    """One of the `TASKS`, and which standby it concerns."""
 
     chore: str
     standby: int = 0
@@ -59,13 +62,19 @@ def draw_faults(seed: int, count: int) -> list[Fault]:
 
 
 def draw_steps(seed: int, count: int) -> list[Fault | Task]:
-    """Return a fault for every third step, and between them all chores before any is repeated."""
-    random, faults = Random(seed), iter(draw_faults(seed, count))
-    names = (x for _ in range(count) for x in random.sample(sorted(CHORES), len(CHORES)))
-    return [
-        Task(chore=next(names), standby=random.randrange(2)) if number % 3 else next(faults)
-        for number in range(count)
-    ]
+    """Return in turn a fault, a chore, one of the `POWER_CUTS` and another chore."""
+    random = Random(seed)
+    chores, cuts = _draw_tasks(random, CHORES), _draw_tasks(random, POWER_CUTS)
+    turns: list[Iterator[Fault | Task]] = [iter(draw_faults(seed, count)), chores, cuts, chores]
+    return [next(turns[number % len(turns)]) for number in range(count)]
+
+
+def _draw_tasks(random: Random, names: Iterable[str]) -> Iterator[Task]:
+    """Yield all of them before any is repeated."""
+    ordered = sorted(names)
+    while True:
+        for name in random.sample(ordered, len(ordered)):
+            yield Task(chore=name, standby=random.randrange(2))
 
 
 def standbys_of(database: Database, primary: str, first: int) -> list[str]:

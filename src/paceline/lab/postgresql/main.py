@@ -1,16 +1,18 @@
 """`paceline lab postgresql`: faults under a replicated database, while a client writes."""
 
 import argparse
+import tempfile
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from random import SystemRandom
 
+from paceline.lab import disk_image
 from paceline.lab.lab import Lab, LabError
-from paceline.lab.postgresql.chores import CHORES, Scene
+from paceline.lab.postgresql.chores import Scene
 from paceline.lab.postgresql.database import DISK_MIB, SERVICE, TOKEN_MS, Database, wait_for
-from paceline.lab.postgresql.faults import Fault, Task, draw_steps, inject, standbys_of
+from paceline.lab.postgresql.faults import TASKS, Fault, Task, draw_steps, inject, standbys_of
 from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT
 
 SEED_MAX = 1_000_000
@@ -23,7 +25,7 @@ _EVIDENCE = (
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the command's options."""
     parser.add_argument(
-        "--steps", "--faults", type=int, default=30, metavar="N",
+        "--steps", "--faults", type=int, default=40, metavar="N",
         help="how many faults and chores (default: %(default)s)",
     )  # fmt: skip
     parser.add_argument("--nodes", type=int, choices=(2, 3), default=3, help="default: %(default)s")
@@ -61,14 +63,17 @@ def run(words: argparse.Namespace) -> int:
     )
     steps = draw_steps(seed, words.steps)
     if words.only:
-        steps = [Task(chore=name) for name in CHORES if words.only in name]
+        steps = [Task(chore=name) for name in TASKS if words.only in name]
         if not steps:
-            raise LabError(f"no chore has '{words.only}' in its name: {'; '.join(CHORES)}")
+            raise LabError(f"no chore has '{words.only}' in its name: {'; '.join(TASKS)}")
     lag_bytes_max = LAG_BYTES_DEFAULT if words.mode == "asynchronous" else 0
     folder = Path(words.output, f"postgresql-seed-{seed}")
     folder.mkdir(parents=True, exist_ok=True)
     _say(f"seed {seed}: {words.nodes} nodes, {mode}, {len(steps)} steps, logs in {folder}")
-    with Lab(words.name, nodes=words.nodes, token_ms=TOKEN_MS, disk_mib=DISK_MIB) as lab:
+    disks = _choose_disk_folder()
+    with Lab(
+        words.name, nodes=words.nodes, token_ms=TOKEN_MS, disk_mib=DISK_MIB, disk_folder=disks
+    ) as lab:
         database = Database(lab)
         try:
             database.set_up_cluster()
@@ -82,6 +87,19 @@ def run(words: argparse.Namespace) -> int:
     for violation in violations:
         _say(f"VIOLATION: {violation}")
     return 1 if violations else 0
+
+
+def _choose_disk_folder() -> str:
+    """Return the folder for the disk images, or "" if there can be none, and say which."""
+    if reason := disk_image.why_unavailable():
+        _say(
+            "Warning: this run does not test durability. Its power cuts keep unflushed writes,"
+            f" because {reason}."
+        )
+        return ""
+    folder = tempfile.gettempdir()
+    _say(f"Power cuts and fencing drop unflushed writes. The disk images use space in {folder}.")
+    return folder
 
 
 def play(
@@ -103,7 +121,7 @@ def play(
             text = inject(database, step, primary)
         else:
             text, standby = step.chore, standbys_of(database, primary, step.standby)[0]
-            violations = CHORES[text](Scene(database=database, primary=primary, standby=standby))
+            violations = TASKS[text](Scene(database=database, primary=primary, standby=standby))
         # Only commits from now on show that the cluster has recovered.
         database.wait_for_commits()
         writing_s = time.monotonic() - began_s
@@ -122,6 +140,7 @@ def play(
     say(
         f"Of {len(database.acknowledged())} acknowledged commits, {database.lost_count} were lost."
         f" {len(database.terms())} primaries followed each other, never two at once."
+        f" Power cuts {'dropped' if database.lab.spec.disk_folder else 'kept'} unflushed writes."
     )
     return []
 
