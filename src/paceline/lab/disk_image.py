@@ -127,7 +127,7 @@ class DiskImage:
 
 
 @contextmanager
-def private_disks(*roots: Path, size_mib: int = 64) -> Iterator[list[DiskImage]]:
+def private_disks(*roots: Path, size_mib: int = 256) -> Iterator[list[DiskImage]]:
     """Mount an image at each folder, for this thread and the processes that it starts.
 
     Do not nest such blocks, and end the threads that one starts. Raises OSError or NetAdminError.

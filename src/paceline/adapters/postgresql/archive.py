@@ -15,7 +15,7 @@ from pathlib import Path
 
 from paceline.adapters.postgresql.instance import LocalInstance
 from paceline.adapters.postgresql.jobs import log
-from paceline.adapters.storage.durable_files import sync_folder
+from paceline.adapters.storage.durable_files import replace_file, sync_folder
 from paceline.model.postgresql.report import Fault
 from paceline.model.postgresql.wal import parse_history
 from paceline.ports.postgresql.settings import AgentError
@@ -72,6 +72,7 @@ class LocalArchive:
                 sync_folder(self._aside / _STATUS)
                 for ready in (self._wal / _STATUS / f"{name}.ready" for name in names):
                     ready.rename(ready.with_suffix(".done"))
+                sync_folder(self._wal / _STATUS)
         except (AgentError, OSError) as error:
             log(f"Cannot keep the WAL that is not archived yet: {error}")
 
@@ -96,11 +97,13 @@ class LocalArchive:
             if not self._archive(template, path):
                 if not self._is_abandoned(name):
                     return
+                kept = instance.beside(name)
                 with instance.as_owner():
-                    kept = shutil.copy(path, instance.beside(name))
+                    replace_file(kept, path.read_bytes(), mode=0o600)
                 log(f"The archive may have a placeholder for {name}. The real file is {kept}.")
             with instance.as_owner(), contextlib.suppress(FileNotFoundError):
                 (self._aside / _STATUS / f"{name}.ready").unlink()
+                sync_folder(self._aside / _STATUS)  # The archive may refuse it a second time.
                 path.unlink()
         with instance.as_owner():
             if not any((self._aside / _STATUS).glob("*.ready")):

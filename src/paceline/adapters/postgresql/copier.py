@@ -4,7 +4,7 @@ Only `discard` deletes old data. These paths beside the data directory survive a
 
     DATA.rewinding    exists from the start of a rewind until the data is consistent again
     DATA.discarding   a link to the WAL folder of discarded data, until a base backup is complete
-    DATA.incoming     a base backup that is not complete
+    DATA.incoming     a base backup, or a copy of the old data, that is not complete
 """
 
 import contextlib
@@ -90,18 +90,25 @@ class LocalCopier:
     def keep_copy(self) -> str:
         """Copy the whole directory if half of the disk stays free, and otherwise only its WAL."""
         instance, source, copy = self._instance, self._path, self._aside("diverged")
+        partial = self._incoming
+        with instance.as_owner():
+            self._remove_partial_copy()
         size = int(instance.run("/usr/bin/du", "-sLB1", source).split()[0])
         disk = shutil.disk_usage(source)
         if disk.free - size < disk.total // 2:
             source, copy = source / "pg_wal", self._aside("diverged-wal")
         try:
             # Follow links, or the copy would share pg_wal and the tablespaces with the server.
-            instance.run("/bin/cp", "-aL", "--reflink=auto", "--sparse=always", f"{source}/.", copy)
-            instance.run("/bin/sync", "--file-system", copy)
+            instance.run(
+                "/bin/cp", "-aL", "--reflink=auto", "--sparse=always", f"{source}/.", partial
+            )
+            instance.run("/bin/sync", "--file-system", partial)
         except AgentError:
             with instance.as_owner():
-                shutil.rmtree(copy, ignore_errors=True)
+                shutil.rmtree(partial, ignore_errors=True)
             raise
+        with instance.as_owner():
+            sync_folder(partial.rename(copy).parent)
         return str(copy)
 
     def rewind(self, primary: Server, say: Callable[[str], None]) -> None:
@@ -230,6 +237,7 @@ class LocalCopier:
                 wal_folders.separate(link, wal)
         self._discarding.unlink(missing_ok=True)
         self._incoming.rename(self._path)
+        sync_folder(self._path.parent)  # Half-rewound data must not return without its marker.
         self._rewinding.unlink(missing_ok=True)
         sync_folder(self._path.parent)
         return kept

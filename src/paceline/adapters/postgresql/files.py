@@ -144,6 +144,8 @@ class DataDirectory:
                 # In the data directory, the configuration reaches the standbys with the data.
                 shutil.copytree(settings.initial_config, self._path, dirs_exist_ok=True)
                 self._path.chmod(0o700)
+        if settings.initial_config:
+            instance.run("/bin/sync", "--file-system", self._path)
         self.remove(STANDBY_SIGNAL)
         if not settings.clients:
             # The rule for an earlier service's clients is now one of the database's own.
