@@ -1,7 +1,7 @@
 """Nodes that are folders, with the real code of `service sync` between them.
 
 A node can lose its power or fill its disk at any system call that writes. What it has written
-stays, so this does not show whether each fsync is there.
+stays; `tests/power_cuts` puts the nodes on disks that lose it.
 """
 
 import errno

@@ -13,6 +13,7 @@ import stat
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
+from itertools import chain
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -168,10 +169,24 @@ class Replacement:
             if not is_folder(step.new):
                 with self._in_folder_of(step.path) as folder:
                     _switch(folder, step, token, stamps[step.path])
+        self._flush(folders={parent_of(each.path) for each in steps})
+
+    def flush_found(self, steps: Sequence[Step]) -> None:
+        """Make changes durable that somebody else has made. Their loss would look like an edit."""
+        folders = {parent_of(each.path) for each in steps}
+        self._flush(
+            files=(each.path for each in steps if each.new and each.new.kind is Kind.FILE),
+            folders=folders | {each.path for each in steps if is_folder(each.new)},
+        )
+
+    def _flush(self, *, folders: Iterable[bytes], files: Iterable[bytes] = ()) -> None:
+        places = chain(map(self._tree.file, files), map(self._tree.folder, sorted(folders)))
         with Flusher() as flusher:
-            for path in sorted({parent_of(each.path) for each in steps}):
-                with _unless_gone(), self._tree.folder(path) as folder:
-                    flusher.add(folder)
+            for place in places:
+                with _unless_gone(), place as descriptor:
+                    # Some read-only file systems have no fsync.
+                    if not os.fstatvfs(descriptor).f_flag & os.ST_RDONLY:
+                        flusher.add(descriptor)
 
     @contextmanager
     def _in_folder_of(self, path: bytes) -> Iterator[int]:

@@ -212,7 +212,9 @@ class _Service:
         )
         trial = self._trial(activation, (*merged.steps, *merged.changed))
         keeps = merged.changed[: KEPT_FILES_FEW if request.is_for_all else KEPT_FILES_MAX]
+        written = {each.path for each in merged.steps}
         try:
+            self._replacement.flush_found([x for x in merged.changed if x.path not in written])
             failure = self._replace(merged.steps, trial, after, keeps=keeps)
         except (OSError, InvalidRequestError):
             self._prune_after_failure()
