@@ -229,16 +229,13 @@ class Database:
         than the mode allows, but the client writes far less than that before a fencing.
         """
         acknowledged, now_s = self.acknowledged(), time.time()
-        written = self.ask("select pg_current_wal_lsn()")
+        written = wait_for("the end of the WAL", lambda: self.ask("select pg_current_wal_lsn()"))
         replayed = f"select not pg_is_in_recovery() or pg_last_wal_replay_lsn() >= '{written}'"
         wait_for(
             "the standbys to replay",
             lambda: all(self.ask(replayed, node.address) == "t" for node in self.lab.nodes),
         )
-        stored = {
-            node.name: set(self.ask("select id from commits", node.address).split())
-            for node in self.lab.nodes
-        }
+        stored = wait_for("the rows of every server", self._read_rows)
         # A server that nobody watches would pass the check for two primaries.
         wait_for(
             "a new answer of every server", lambda: not find_silent(stored, self._roles(), now_s)
@@ -253,6 +250,10 @@ class Database:
     def lost_count(self) -> int:
         """How many commits were lost within the limit."""
         return len(self._forgiven)
+
+    def _read_rows(self) -> dict[str, set[str]]:
+        sql = "select id from commits"
+        return {node.name: set(self.ask(sql, node.address).split()) for node in self.lab.nodes}
 
     def _roles(self) -> list[str]:
         return self._lines("role-*")
