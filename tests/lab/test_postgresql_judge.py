@@ -1,6 +1,6 @@
 """The PostgreSQL campaign's judge and its choice of faults, without real nodes."""
 
-from paceline.lab.postgresql.faults import Kind, draw_faults
+from paceline.lab.postgresql.faults import TASKS, Kind, Task, draw_faults, draw_steps
 from paceline.lab.postgresql.judge import find_silent, find_terms, find_violations
 
 HANDOVER = ["a|boot1|1.0|t", "b|boot1|1.5|f", "a|boot1|2.0|t", "b|boot1|3.0|t", "b|boot1|4.0|t"]
@@ -30,3 +30,7 @@ def test_seed_decides_the_faults_and_every_kind_is_equally_frequent() -> None:
     faults = draw_faults(1, 30)
     assert faults == draw_faults(1, 30) != draw_faults(2, 30)
     assert [sum(fault.kind is kind for fault in faults) for kind in Kind] == [10, 10, 10]
+
+
+def test_forty_steps_hold_every_chore_and_power_cut() -> None:
+    assert {step.chore for step in draw_steps(1, 40) if isinstance(step, Task)} == set(TASKS)
