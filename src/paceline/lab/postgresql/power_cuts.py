@@ -92,9 +92,15 @@ def _after_rewind(scene: Scene) -> str | None:
     database = scene.database
     database.delete_old_data()
     _make_primary_diverge(scene)
-    wait_for("all standbys", lambda: database.find_primary(len(_standbys(scene))))
-    kept = scene.run(scene.primary, f"ls -d {DATA}*")
-    return scene.primary if ".diverged-" in kept and ".replaced-" not in kept else None
+
+    def has_kept(kind: str) -> bool:
+        return f".{kind}-" in scene.run(scene.primary, f"ls -d {DATA}*")
+
+    # A diverged standby can count as streaming for a moment, before its rewind begins.
+    find_primary = partial(database.find_primary, len(_standbys(scene)))
+    wait_for("a rewind", lambda: has_kept("diverged") or find_primary() == scene.primary)
+    is_standby = wait_for("all standbys", find_primary) != scene.primary
+    return scene.primary if is_standby and not has_kept("replaced") else None
 
 
 def _make_primary_diverge(scene: Scene) -> None:
