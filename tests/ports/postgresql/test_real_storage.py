@@ -4,8 +4,8 @@ import re
 import shutil
 
 import pytest
-from tests.ports.postgresql.nodes import WAIT_S, diverge
-from tests.ports.postgresql.real_nodes import RealNode
+from tests.ports.postgresql.nodes import WAIT_S, diverge, start_streaming
+from tests.ports.postgresql.real_nodes import SEGMENT_BYTES, RealNode
 
 from paceline.adapters.postgresql.archive import SKIPPED_HISTORY, LocalArchive
 from paceline.adapters.postgresql.instance import LocalInstance
@@ -92,3 +92,24 @@ def test_kept_copy_has_the_lost_wal_after_a_rewind(
     start, end = re.findall(r"\w+/\w+", surplus)
     records = one.instance.run("pg_waldump", "-p", kept, "-s", start, "-e", end, "-rTransaction")
     assert records.count("COMMIT") == 2
+
+
+def test_standby_follows_another_primary_after_its_own_promotion_was_cut_short(
+    one: RealNode, two: RealNode, three: RealNode
+) -> None:
+    start_streaming(one, two, three)
+    one.commit()
+    one.instance.shut_down(WAIT_S)
+    end = two.vote_by_sql().lsn
+    two.instance.kill()
+    # A promotion flushes these two files before it writes the new timeline's first record.
+    wal, segment = two.path / "pg_wal", f"{end // SEGMENT_BYTES:016X}"
+    two.instance.run("/bin/cp", wal / f"00000001{segment}", wal / f"00000002{segment}")
+    two.files.write("pg_wal/00000002.history", f"1\t0/{end:X}\tno recovery target specified\n")
+    three.files.skip_timelines([2])
+    three.promote()
+    for _ in range(2):
+        two.start_standby(three)
+        two.wait_for_commit(three.commit())
+        assert two.vote_by_files().timeline == 3
+        two.instance.kill()

@@ -13,6 +13,7 @@ from paceline.adapters.postgresql.instance import ROLE, SOCKETS, LocalInstance
 from paceline.adapters.postgresql.jobs import log
 from paceline.adapters.postgresql.queries import Psql
 from paceline.adapters.postgresql.validation import HBA, check_rules, check_settings
+from paceline.adapters.postgresql.wal_reader import LocalWalReader
 from paceline.adapters.storage.durable_files import replace_file, sync_folder
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.own_settings import RECOVERY_TARGETS, WAITING_LEVELS
@@ -269,7 +270,12 @@ class DataDirectory:
             return
         wal, reached = self._path / "pg_wal", self._instance.control().reached.timeline
         with self._instance.as_owner():
-            reached = max(reached, *(int(x.name[:8], 16) for x in wal.glob("[0-9A-F]" * 24)), 0)
+            named = max((int(x.name[:8], 16) for x in wal.glob("[0-9A-F]" * 24)), default=0)
+        if named > reached:
+            # An interrupted promotion leaves a segment of a timeline that has no record.
+            state = LocalWalReader(self._instance).find_state()
+            reached = state.position.timeline if state else named
+        with self._instance.as_owner():
             for timeline in self._known_timelines():
                 if timeline > reached:
                     (wal / f"{timeline:08X}.history").unlink()
