@@ -58,7 +58,6 @@ def at_rest(lab):
     lab.nodes[0].shell("pcs status wait 120").check()
     holder, other = sorted(lab.nodes, key=has_both, reverse=True)
     assert has_both(holder) and not has_any(other)
-    time.sleep(6)  # A daemon begins to watch Corosync's links 5 s after its start.
     return holder, other
 
 

@@ -157,7 +157,7 @@ class AddressProbed(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class LinksChanged(Struct, frozen=True, gc=False, kw_only=True):
-    """The watched nodes from which nothing arrives on any link, and when each was last heard."""
+    """The watched nodes with a link that has fallen silent, and when it was last heard."""
 
     silent: tuple[tuple[NodeId, int], ...]
 

@@ -10,7 +10,7 @@ from typing import Protocol
 
 from paceline.model.address_probe import CLAIM_MS, REQUEST_GAP_MS, REQUESTS, AddressProbe, Obstacle
 from paceline.model.client_network import Connection
-from paceline.model.identifiers import NodeName
+from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.effects import ProbeNetwork
 from paceline.replica.events import AddressProbed, NetworkProbed
 from paceline.sim.clock import MS, Act, Clock
@@ -25,6 +25,7 @@ class Host(Protocol):
     """A machine on this network."""
 
     name: NodeName
+    node_id: NodeId
     is_on: bool
     is_frozen: bool
     thawed_us: int
@@ -46,6 +47,8 @@ class ClientNetwork:
         """False is an injected bug: probes hear nothing but the gateway."""
         self.has_gateway = True
         """Without one, a test of the network notices no outage: the carrier always stays."""
+        self.has_corosync_link = True
+        """A second link of Corosync runs over it. The ring never depends on that link."""
         self.reaches_device_of: Callable[[NodeName], bool] = lambda node: True
         """Whether the fence device of a node answers ARP. Only one with an address is asked."""
         self._outages: Counter[NodeName] = Counter()
@@ -68,6 +71,11 @@ class ClientNetwork:
         """Say whether a machine, or the gateway, sends and receives now."""
         host = self.hosts.get(name)
         return not self._outages[name] and (host is None or (host.is_on and not host.is_frozen))
+
+    def connects(self, name: NodeName, other: NodeId) -> bool:
+        """Say whether packets pass between two nodes."""
+        others = (each.name for each in self.hosts.values() if each.node_id == other)
+        return all(map(self.is_connected, (name, *others)))
 
     def was_disconnected(self, name: NodeName, since_us: int) -> bool:
         """Say whether a machine's cable has been out at any time since a moment."""

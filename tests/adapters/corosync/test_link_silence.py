@@ -1,8 +1,12 @@
-"""A node counts as silent when none of its links has received anything for long enough."""
+"""A node counts as silent when one of its links has received nothing for long enough."""
 
+import threading
+
+from tests.daemon.test_driver import FakeClock
+
+from paceline.adapters.corosync import ring_sampler
 from paceline.adapters.corosync.link_silence import PING_MARGIN_MS, RENEW_MS, LinkSilence
 from paceline.model.address_probe import SILENT_MS_MIN
-from paceline.model.corosync.ring_record import LinkSeen
 
 LOOK_MS = 100
 
@@ -24,14 +28,14 @@ class Ring:
                 self.packets[link] += 1
             self.silence.look(self)
 
-    def links(self):
-        return tuple(LinkSeen(node_id=node, link=link, pongs=1) for node, link in self.packets)
+    def link_numbers(self):
+        return sorted({link for _, link in self.packets})
 
     def timer_ms(self, name):
         return self.ping_ms
 
     def packets_received(self, link):
-        return lambda: self.packets[link.node_id, link.link]
+        return lambda: self.packets.get((link.node_id, link.link), 0)
 
 
 BOTH = ((2, 0), (2, 1))
@@ -48,7 +52,7 @@ def test_silence_is_reported_once_with_its_beginning_and_ends_with_a_packet():
     assert ring.reports == [((2, LOOK_MS),), ()]
 
 
-def test_one_dead_link_and_a_node_that_is_not_watched_do_not_count():
+def test_link_that_was_dead_before_the_watch_and_a_node_that_is_not_watched_do_not_count():
     ring = Ring()
     ring.go(2000, dead=((2, 0), (3, 0)))
     assert ring.reports == []
@@ -72,9 +76,9 @@ def test_node_without_known_links_is_never_silent():
 def test_new_link_counts_after_the_renewal():
     ring = Ring()
     ring.packets[2, 2] = 0
-    ring.go(RENEW_MS)
-    ring.go(2000, dead=BOTH)
-    assert ring.reports == []
+    ring.go(RENEW_MS + LOOK_MS)
+    ring.go(2000, dead=((2, 2),))
+    assert len(ring.reports) == 1
 
 
 def test_silence_ends_with_the_connection_to_corosync():
@@ -82,3 +86,24 @@ def test_silence_ends_with_the_connection_to_corosync():
     ring.go(1000, dead=BOTH)
     ring.silence.forget()
     assert ring.reports[-1] == ()
+
+
+def test_each_link_that_falls_silent_begins_a_new_silence():
+    ring = Ring()
+    ring.go(900)
+    ring.go(2 * RENEW_MS, dead=((2, 0),))
+    ring.go(1000, dead=BOTH)
+    assert ring.reports == [((2, 1000),), ((2, 1000 + 2 * RENEW_MS),)]
+
+
+def test_new_daemon_watches_before_it_records_anything(monkeypatch, tmp_path):
+    ring, has_looked = Ring(), threading.Event()
+    ring.close = lambda: None
+    monkeypatch.setattr(ring_sampler, "RingFigures", lambda: ring)
+    monkeypatch.setattr(ring_sampler, "CONNECT_MS", 3_600_000)
+    monkeypatch.setattr(ring.silence, "look", lambda _: has_looked.set())
+    watch = ring_sampler.RingWatch(FakeClock(), ring.silence, runtime=tmp_path, state=tmp_path)
+    try:
+        assert has_looked.wait(60)
+    finally:
+        watch.close()

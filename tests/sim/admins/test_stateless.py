@@ -54,6 +54,7 @@ def notes(cluster, code):
 
 def report_silence(cluster, since_ms=None):
     """Tell node2 that node1 is silent, or heard again, while the ring goes on."""
+    cluster.world.network.has_corosync_link = False
     daemon = cluster.machine("node2").daemon
     silent = () if since_ms is None else ((1, daemon._around.boot_ms() - since_ms),)
     daemon._post_local(LinksChanged(silent=silent))
@@ -77,6 +78,18 @@ def test_successor_takes_the_address_of_an_unplugged_node_and_data_waits(nodes):
         cluster.wait(60)
         assert cluster.events("v1")[-2:] == ["power lost v1 node1", "start v1 node2"]
         assert (cluster.fenced(), cluster.nodes_of("data")) == ([], [])
+
+
+@pytest.mark.parametrize("fencing", ["true", "false"])
+def test_holder_that_loses_only_the_clients_network_loses_the_address(fencing):
+    with web(2, f"pcs property set stonith-enabled={fencing}") as cluster:
+        cluster.world.network.disconnect("node1", 10_000)
+        cluster.wait(TAKEN_S)
+        assert clients_at(cluster) == "node2"
+        cluster.wait(20)
+        for name in ("v1", "v2"):
+            assert cluster.events(name)[-2:] == [f"start {name} node2", f"stop {name} node1"]
+        assert cluster.fenced() == []
 
 
 def test_successor_is_named_again_after_a_move():

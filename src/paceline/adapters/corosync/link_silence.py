@@ -1,6 +1,6 @@
-"""Notice that nothing arrives from a node on any link, long before Corosync forms a new ring.
+"""Notice that nothing arrives from a node on a link, long before Corosync forms a new ring.
 
-knet pings each link, and the token passes all the time, so a live node's counters keep growing.
+knet pings each link, also one that carries no token, so a live node's counters keep growing.
 """
 
 from collections.abc import Callable
@@ -8,6 +8,8 @@ from dataclasses import dataclass
 
 from paceline.adapters.corosync.ring_figures import RingFigures
 from paceline.model.address_probe import SILENT_MS_MIN
+from paceline.model.corosync.ring_record import LinkSeen
+from paceline.model.corosync.silence import NodeLinks
 from paceline.model.identifiers import NodeId
 from paceline.replica.events import LinksChanged
 
@@ -17,13 +19,18 @@ RENEW_MS = 10_000
 """How often the links and their timers are read again, which a reload can change."""
 
 
-@dataclass(slots=True, kw_only=True)
-class _Peer:
-    counters: list[Callable[[], int]]
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Counter:
+    link: int
+    read: Callable[[], int]
     silent_after_ms: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Peer:
+    counters: list[_Counter]
     read_ms: int
-    heard_ms: int
-    packets: int = -1
+    links: NodeLinks
 
 
 class LinkSilence:
@@ -43,11 +50,12 @@ class LinkSilence:
         silent = []
         for node_id, peer in self._peers.items():
             asked_ms = self._now_ms()  # The answer may come late, and says nothing of that time.
-            packets = sum(read() for read in peer.counters)
-            if packets != peer.packets or not peer.counters:
-                peer.packets, peer.heard_ms = packets, asked_ms
-            elif asked_ms - peer.heard_ms >= peer.silent_after_ms:
-                silent.append((node_id, peer.heard_ms))
+            for each in peer.counters:
+                peer.links.count(
+                    each.link, each.read(), now_ms=asked_ms, silent_after_ms=each.silent_after_ms
+                )
+            if (since_ms := peer.links.find_silence_ms()) is not None:
+                silent.append((node_id, since_ms))
         self._report(tuple(silent))
 
     def forget(self) -> None:
@@ -62,14 +70,16 @@ class LinkSilence:
 
     def _follow(self, ring: RingFigures, node_id: NodeId) -> _Peer:
         known, now_ms = self._peers.get(node_id), self._now_ms()
-        is_quiet = known is not None and known.heard_ms < now_ms - PING_MARGIN_MS
-        if known is not None and (is_quiet or now_ms - known.read_ms < RENEW_MS):
+        if known is not None and now_ms - known.read_ms < RENEW_MS:
             return known
-        links = [link for link in ring.links() if link.node_id == node_id]
-        pings = (ring.timer_ms(f"interface.{link.link}.knet_ping_interval") for link in links)
-        return _Peer(
-            counters=[ring.packets_received(link) for link in links],
-            silent_after_ms=max(SILENT_MS_MIN, min(pings, default=0) + PING_MARGIN_MS),
-            read_ms=now_ms,
-            heard_ms=now_ms,
-        )
+        counters = [_make_counter(ring, node_id, link) for link in ring.link_numbers()]
+        return _Peer(counters=counters, read_ms=now_ms, links=known.links if known else NodeLinks())
+
+
+def _make_counter(ring: RingFigures, node_id: NodeId, link: int) -> _Counter:
+    ping_ms = ring.timer_ms(f"interface.{link}.knet_ping_interval")
+    return _Counter(
+        link=link,
+        read=ring.packets_received(LinkSeen(node_id=node_id, link=link)),
+        silent_after_ms=max(SILENT_MS_MIN, ping_ms + PING_MARGIN_MS),
+    )

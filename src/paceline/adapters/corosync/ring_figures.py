@@ -55,9 +55,13 @@ class RingFigures:
         )
         return tuple(sorted(set(members) - {own}, key=lambda other: (other < own, other)))
 
+    def link_numbers(self) -> tuple[int, ...]:
+        """Return the numbers of the configured links."""
+        return tuple(read_link_addresses(self._settings))
+
     def links(self) -> tuple[LinkSeen, ...]:
         """Return the counts of the links that were ever up, in the order of `others`."""
-        numbers = read_link_addresses(self._settings)
+        numbers = self.link_numbers()
         links = (
             LinkSeen(
                 node_id=node_id,

@@ -31,7 +31,9 @@ from paceline.ports.clock import Clock
 
 FILE_NAME = "ring-record.json"
 FILE_BYTES_MAX = 1 << 22
-CONNECT_MS = 5_000
+CONNECT_MS = 500
+SETTLE_MS = 5_000
+"""Nothing is recorded at first: while the daemon starts it stands still, which harms no ring."""
 BEAT_MS = 100
 PERIOD_MS = 10_000
 """How often the links and the processors are looked at, and the record in memory is written."""
@@ -176,22 +178,28 @@ class RingWatch:
         self._thread.join(CLOSE_SECONDS_MAX)
 
     def _run(self) -> None:
-        # Not at once: while the daemon starts it stands still, which harms no ring.
-        while not self._stopping.wait(CONNECT_MS / 1000):
+        while not self._stopping.is_set():
             with contextlib.suppress(UnreachableError), contextlib.closing(RingFigures()) as ring:
-                lookout = Lookout(ring, self._clock.now_ms, read_ticks())
-                while not self._stopping.is_set():
-                    time.sleep(BEAT_MS / 1000)  # Waiting for the event costs much more.
-                    self._silence.look(ring)
-                    lookout.beat()
-                    if lookout.is_due:
-                        self._note(lookout.end_period(read_ticks()))
+                self._watch(ring)
             self._silence.forget()
+            self._stopping.wait(CONNECT_MS / 1000)
         self._writer.shutdown(cancel_futures=True)
         if self._record.days:
             self._write(self._state)
         with contextlib.suppress(OSError):  # It would outlast `cluster destroy`.
             (self._runtime / FILE_NAME).unlink()
+
+    def _watch(self, ring: RingFigures) -> None:
+        lookout, settled_ms = None, self._clock.now_ms() + SETTLE_MS
+        while not self._stopping.is_set():
+            time.sleep(BEAT_MS / 1000)  # Waiting for the event costs much more.
+            self._silence.look(ring)
+            if lookout is not None:
+                lookout.beat()
+                if lookout.is_due:
+                    self._note(lookout.end_period(read_ticks()))
+            elif self._clock.now_ms() >= settled_ms:
+                lookout = Lookout(ring, self._clock.now_ms, read_ticks())
 
     def _note(self, seen: Seen) -> None:
         self._record = self._record.with_seen(seen, wall_ms=self._clock.wall_ms())

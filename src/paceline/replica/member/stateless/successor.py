@@ -1,10 +1,11 @@
 """Take a stateless address without a new ring, as the last plan has allowed in advance.
 
-    named --the holder's links are silent--> probing --the address is free--> started
+    named --a link to the holder is silent--> probing --the address is free--> started
     named, probing --a change, a new view, a packet from the holder, or a token timeout--> nothing
 
 The log delivers nothing while a node is silent, so the start is recorded only on this node at
-first. Its result is an ordinary one, which the log gets as soon as the ring works again.
+first. Its result is an ordinary one, which the log gets as soon as the ring works again,
+which may be over another link.
 """
 
 from paceline.model.identifiers import NodeId, NodeName
