@@ -113,8 +113,7 @@ def test_probe_asks_on_the_configured_interface_and_not_on_another_in_the_networ
 
 
 @pytest.mark.parametrize("is_in_own_network", [True, False])
-def test_announcement_replaces_the_mac_that_a_client_knows(net, monkeypatch, is_in_own_network):
-    monkeypatch.setattr(address_probes, "ANNOUNCEMENT_PAUSES_S", (0.0,))
+def test_announcement_replaces_the_mac_that_a_client_knows(net, is_in_own_network):
     if not is_in_own_network:
         net.node.run("ip address flush dev eth0 scope global")
     old = "02:00:00:00:00:09"

@@ -177,11 +177,11 @@ def test_leader_asks_no_question_although_it_has_another_level():
 
 def test_network_is_tested_where_the_lost_node_had_its_addresses():
     bus, tested = fencing(names=NAMES[:2]), []
-    bus.test_network = lambda probe: tested.extend(probe.addresses) or Connection.CONNECTED
     parameters = (("ip", "192.0.2.1"), ("nic", "eth1:web"))
     start = action(1, "start", "vip", "worker2")
     bus.plan(replace(start, agent=ADDRESS_AGENT, parameters=parameters))
     bus.lose("worker2")
+    bus.test_network = lambda probe: tested.extend(probe.addresses) or Connection.CONNECTED
     bus.plan(fence(1, "worker2"))
     assert tested == [VirtualAddress(ip="192.0.2.1", interface="eth1")]
 

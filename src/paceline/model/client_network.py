@@ -7,7 +7,7 @@ from msgspec import Struct
 
 from paceline.model.health.node_report import interface_of
 
-_ADDRESS_PARAMETERS = {"IPaddr2": "ip", "IPaddr": "ip", "IPv6addr": "ipv6addr"}
+ADDRESS_PARAMETERS = {"IPaddr2": "ip", "IPaddr": "ip", "IPv6addr": "ipv6addr"}
 
 
 class VirtualAddress(Struct, frozen=True, gc=False, kw_only=True):
@@ -33,5 +33,5 @@ class Connection(StrEnum):
 
 def find_virtual_address(agent_type: str, parameters: Mapping[str, str]) -> VirtualAddress | None:
     """Return the address that a resource adds; None if it is another kind of resource."""
-    ip = parameters.get(_ADDRESS_PARAMETERS.get(agent_type, ""))
+    ip = parameters.get(ADDRESS_PARAMETERS.get(agent_type, ""))
     return VirtualAddress(ip=ip, interface=interface_of(parameters.get("nic", ""))) if ip else None

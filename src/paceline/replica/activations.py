@@ -3,6 +3,8 @@
 The replicated table, a member's own records and the node's files in /run all follow these rules.
 """
 
+from collections.abc import Container
+
 from msgspec.structs import replace
 
 from paceline.model.activation import MIGRATIONS, Activation, ActiveRole
@@ -236,6 +238,10 @@ class NodeActivations:
     def all(self) -> tuple[Activation, ...]:
         """Return the records, sorted by resource."""
         return tuple(record for _, record in sorted(self._records.items()))
+
+    def of_agents(self, types: Container[str]) -> list[Activation]:
+        """Return the records whose agent has one of these types."""
+        return [each for each in self._records.values() if each.agent.agent_type in types]
 
     def find(self, action: PlannedAction) -> Activation | None:
         """Return the record of an action's resource."""

@@ -50,6 +50,7 @@ from paceline.replica.log.log import Log
 from paceline.replica.log.tables import State
 from paceline.replica.log.views import holds_votes
 from paceline.replica.log.volatile_state import restore_volatile
+from paceline.replica.member.announcer import TEST_PREFIX, Announcer
 from paceline.replica.member.answering import Answering
 from paceline.replica.member.cib_root import EMPTY_CIB
 from paceline.replica.member.coordinator import Coordinator
@@ -114,6 +115,8 @@ class Replica:
         self._disk = disk = Disk(identity.node, log, outlet, settings, stored, recovered)
         inherited = InheritedFailures(identity, self._state, kept_rows)
         self._execution = Execution(identity, log, outlet, settings, stored.started, inherited)
+        own = self._execution.activations
+        self._announcer = Announcer(identity.node, log, outlet, self._settings, own)
         self._successor = Successor(identity, log, outlet, self._execution)
         self._restarts = PlannedRestarts(identity, log, outlet)
         self._membership = Membership(
@@ -351,6 +354,8 @@ class Replica:
                 self._execution.links.heard(event)
             case LineClosed():
                 self._execution.links.closed(event)
+            case NetworkProbed() if event.operation_id.startswith(TEST_PREFIX):
+                self._announcer.tested(event)
             case FenceDelayOver() | FenceFinished() | NetworkProbed():
                 self._fencing.hear(event)
             case AddressProbed():
@@ -387,7 +392,7 @@ class Replica:
             self._fencing.go_on(is_quorate=is_quorate)
             yield from self._execution.release(is_quorate=is_quorate)
             self._successor.go_on(is_quorate=is_quorate)
-            self._execution.guard.announce(self._settings)
+            self._announcer.go_on(is_quorate=is_quorate)
 
     # Entries, and what they meant
 

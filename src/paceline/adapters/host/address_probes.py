@@ -19,9 +19,6 @@ from paceline.adapters.host.solicitation import Solicitor
 from paceline.model.address_probe import CLAIM_MS, REQUEST_GAP_MS, REQUESTS, AddressProbe, Obstacle
 from paceline.replica.events import AddressProbed
 
-ANNOUNCEMENT_PAUSES_S = (0.0, 0.2, 0.8, 1.0)
-"""The first one can be lost, or be overtaken by the last announcements of the other holder."""
-
 
 class AddressProbes:
     """Runs each probe in a thread, so that no other work can delay it."""
@@ -44,9 +41,8 @@ class AddressProbes:
         self._claimed_until_s[ip_address(address)] = time.monotonic() + lasts_ms / 1000
 
     def announce(self, address: str) -> None:
-        """Tell the network that this machine has the address, for as long as that is so."""
-        arguments = (ip_address(address),)
-        threading.Thread(target=_announce, args=arguments, name="announce", daemon=True).start()
+        """Tell the network once that this machine has the address, if it has."""
+        threading.Thread(target=_announce, args=(address,), name="announce", daemon=True).start()
 
     def _probe(self, probe: AddressProbe) -> None:
         address, is_answered = ip_address(probe.address), False
@@ -113,11 +109,10 @@ def _find_holding_device(address: Address) -> int:
     return next((each.device for each in local if each.address == address), 0)
 
 
-def _announce(address: Address) -> None:
-    for pause_s in ANNOUNCEMENT_PAUSES_S:
-        time.sleep(pause_s)
-        with suppress(OSError):
-            place = find_place(address, frozenset({address}), index=_find_holding_device(address))
-            if place is not None and address in place.local:
-                with closing(Solicitor(place.device, address.version)) as link:
-                    link.announce(address)
+def _announce(text: str) -> None:
+    with suppress(OSError, ValueError):
+        address = ip_address(text)
+        place = find_place(address, frozenset({address}), index=_find_holding_device(address))
+        if place is not None and address in place.local:
+            with closing(Solicitor(place.device, address.version)) as link:
+                link.announce(address)

@@ -8,6 +8,7 @@ import select
 import socket
 import struct
 from ipaddress import IPv4Address, IPv6Address
+from pathlib import Path
 
 from paceline.adapters.host.network_tables import Address, Device
 
@@ -18,7 +19,7 @@ _ARP_REQUEST, _ARP_REPLY = (struct.pack("!HHBBH", 1, 0x0800, 6, 4, code) for cod
 _ARP = struct.Struct("8s6s4s6x4s")
 _SOLICITATION, _ADVERTISEMENT = 135, 136
 _DISCOVERY = struct.Struct("B3xB3x16s")
-_OVERRIDE = 0x20
+_ROUTER, _OVERRIDE = 0x80, 0x20
 _ALL_NODES = IPv6Address("ff02::1")
 _SOURCE_HARDWARE, _TARGET_HARDWARE = b"\x01\x01", b"\x02\x01"
 _OPTION_BYTES = 8
@@ -69,7 +70,10 @@ class Solicitor:
         if address.version == 4:
             self.ask(address, address)
         else:
-            message = _DISCOVERY.pack(_ADVERTISEMENT, _OVERRIDE, address.packed) + _TARGET_HARDWARE
+            # Without the flag, hosts would stop using a router (RFC 4861, 7.2.5).
+            forwarding = Path("/proc/sys/net/ipv6/conf", self._device.name, "forwarding")
+            flags = _OVERRIDE | (_ROUTER if int(forwarding.read_bytes()) else 0)
+            message = _DISCOVERY.pack(_ADVERTISEMENT, flags, address.packed) + _TARGET_HARDWARE
             self._send_to_group(message, address, _ALL_NODES)
 
     def _send_to_group(self, message: bytes, sender: Address, group: IPv6Address) -> None:

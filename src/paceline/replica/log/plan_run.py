@@ -380,6 +380,12 @@ class PlanRun:
         """Say whether something was held, so that another plan is needed."""
         return self._held.value > 0
 
+    def unfinished(self) -> Iterator[PlannedAction]:
+        """Yield the actions that are not done."""
+        for action in () if self.is_done else self.actions.values():
+            if self._states.get(action.id) is not ActionState.DONE:
+                yield action
+
     def counts(self) -> dict[str, int]:
         """Return how many actions stand where."""
         counted = {state.value: 0 for state in ActionState}

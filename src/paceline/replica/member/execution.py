@@ -99,7 +99,7 @@ class Execution:
         self._outlet = outlet
         self._settings = settings
         self.activations = OwnActivations(identity.node, log.state, started)
-        self.guard = AddressGuard(identity, log, outlet, self.activations)
+        self.guard = AddressGuard(identity, log, outlet)
         self._inherited = inherited
         self._numbers = inherited.last_call_id
         self._corrected: set[str] = set()

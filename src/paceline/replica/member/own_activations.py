@@ -8,6 +8,7 @@ holds, it uses the replicated table.
 from msgspec.structs import replace
 
 from paceline.model.activation import Activation, ActiveRole
+from paceline.model.client_network import ADDRESS_PARAMETERS
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import UNMANAGED, PlannedAction
 from paceline.model.service_identity import Service, fingerprint_of, is_redefined
@@ -54,6 +55,10 @@ class OwnActivations:
     def all(self) -> tuple[Activation, ...]:
         """Return this node's records."""
         return self._own.all()
+
+    def addresses(self) -> list[Activation]:
+        """Return this node's records of virtual IPs."""
+        return self._own.of_agents(ADDRESS_PARAMETERS)
 
     def has(self, action: PlannedAction) -> bool:
         """Say whether this node has a record of an action's resource."""

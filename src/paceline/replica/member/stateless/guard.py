@@ -1,4 +1,4 @@
-"""Ask the network before a stateless address starts, and announce it when a rival is gone.
+"""Ask the network before a stateless address starts.
 
 For each address:
 
@@ -13,22 +13,18 @@ from paceline.model.address_probe import AddressProbe, Obstacle
 from paceline.model.health.node_report import interface_of
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import PlannedAction
-from paceline.replica.effects import AnnounceAddress, ClaimAddress, ProbeAddress
+from paceline.replica.effects import ClaimAddress, ProbeAddress
 from paceline.replica.events import AddressProbed
 from paceline.replica.identity import Identity
-from paceline.replica.log.apply_activations import is_lost, is_reachable
+from paceline.replica.log.apply_activations import is_lost
 from paceline.replica.log.log import Log
 from paceline.replica.member.outlet import Outlet, Timer
-from paceline.replica.member.own_activations import OwnActivations
-from paceline.replica.member.settings import SettingsReader
 
 FRESH_MS = 300
 """How long an answer counts. It is less than `CLAIM_MS`, so that the claim has no gap."""
 PAUSE_MS, PAUSE_MS_PER_RANK = 400, 300
 """The pause after an obstacle. It differs by node, so that two that have heard each other's
 requests do not meet again."""
-REFRESH_MS = 20_000
-"""How often a holder repeats its announcement. The clients miss one while its network is down."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -40,17 +36,14 @@ class _Question:
 
 
 class AddressGuard:
-    """This member's probes and announcements."""
+    """This member's probes."""
 
-    def __init__(self, identity: Identity, log: Log, outlet: Outlet, own: OwnActivations) -> None:
+    def __init__(self, identity: Identity, log: Log, outlet: Outlet) -> None:
         """Begin without a probe."""
         self._identity, self._log, self._state = identity, log, log.state
-        self._outlet, self._own = outlet, own
+        self._outlet = outlet
         self._questions: dict[str, _Question] = {}
         self._probes = 0
-        self._announced: dict[str, tuple[object, ...]] = {x.resource: () for x in own.all()}
-        """By resource: the situation in which this node last knew itself the holder. That of an
-        earlier daemon is unknown, so its addresses are announced once."""
 
     def admits(self, start: PlannedAction, *, has_rival: bool) -> bool:
         """Say whether a start may begin, which it then must. If not, an event follows."""
@@ -126,33 +119,6 @@ class AddressGuard:
     def _pause_ms(self) -> int:
         rank = sum(row.node_id < self._identity.node_id for row in self._state.nodes.values())
         return PAUSE_MS + rank * PAUSE_MS_PER_RANK
-
-    def announce(self, settings: SettingsReader) -> None:
-        """Announce this node's addresses if another node may have drawn their clients away.
-
-        That node may have died before the log heard of it. So every new view and every fencing is a
-        reason too. A rival that is still a member is waited for: the plan stops one of the two.
-        A node that is about to stop its addresses for lack of quorum must not draw the clients.
-        """
-        view, names = self._log.view, self._log.plans.limits.stateless
-        if view is None or not names:
-            return
-        if not view.is_quorate and settings.read().no_quorum_policy not in ("ignore", "freeze"):
-            return
-        before, self._announced = self._announced, {}
-        for record in (each for each in self._own.all() if each.resource in names):
-            others = self._other_holders(record.resource)
-            now = self._announced[record.resource] = (view.id, others, self._lost_nodes())
-            address = dict(record.parameters or ()).get("ip")
-            is_alone = not any(is_reachable(self._state, node) for node in others)
-            if address and is_alone and before.get(record.resource, now) != now:
-                self._outlet.emit(AnnounceAddress(address=address))
-        if self._announced:
-            timer = Timer(name="announce addresses", owner=self._forget_announcements)
-            self._outlet.set_timer_once(timer, REFRESH_MS)
-
-    def _forget_announcements(self) -> None:
-        self._announced = dict.fromkeys(self._announced, ())
 
     def _other_holders(self, resource: str) -> tuple[NodeName, ...]:
         records = self._state.activations.get(resource) or ()

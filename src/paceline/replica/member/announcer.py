@@ -1,0 +1,175 @@
+"""Announce this node's virtual IPs again, so that no router keeps another node's MAC (ADR 26).
+
+An announcement is lost while the network is down, or while a switch port does not forward yet. So
+each round also tests the carrier and the gateway. For each interface:
+
+    idle --an announcement--> testing --connected--> idle
+                              testing --not connected--> lost --a test passes: announce--> testing
+"""
+
+from dataclasses import dataclass, field
+from functools import lru_cache, partial
+
+import msgspec
+
+from paceline.model.activation import Activation
+from paceline.model.client_network import VirtualAddress, find_virtual_address
+from paceline.model.health.node_report import REPORT_ATTRIBUTE, NodeReport
+from paceline.model.identifiers import NodeName, base_name
+from paceline.replica.effects import AnnounceAddress, ProbeNetwork
+from paceline.replica.events import NetworkProbed
+from paceline.replica.log.apply_activations import is_lost, is_reachable
+from paceline.replica.log.log import Log
+from paceline.replica.member.outlet import Outlet, Timer
+from paceline.replica.member.own_activations import OwnActivations
+from paceline.replica.member.settings import SettingsReader
+
+REPEATS_MS = (200, 800, 1_000)
+"""The first one can be lost, or be overtaken by the last announcements of another holder."""
+REFRESH_MS = 20_000
+"""How often every address is announced. No test sees an outage that is only near some clients."""
+RETEST_MS = 500
+"""The pause between two tests of a network that is lost."""
+GAP_MS = 150
+"""Between any two announcements. A switch with ARP inspection allows 15 packets a second."""
+TEST_PREFIX = "announce/"
+"""Followed by the interface, this is the id of a test."""
+
+
+@dataclass(slots=True, kw_only=True)
+class _Held:
+    """An address that is to stay here. A change of its `situation` is a reason to announce it."""
+
+    address: VirtualAddress
+    situation: tuple[object, ...]
+    due_ms: int
+    repeats_ms: list[int] = field(default_factory=lambda: list(REPEATS_MS))
+
+
+class Announcer:
+    """This member's announcements."""
+
+    def __init__(
+        self,
+        node: NodeName,
+        log: Log,
+        outlet: Outlet,
+        settings: SettingsReader,
+        own: OwnActivations,
+    ) -> None:
+        """The addresses of an earlier daemon count as new, and so are announced."""
+        self._node, self._log, self._state = node, log, log.state
+        self._outlet, self._settings, self._own = outlet, settings, own
+        self._held: dict[str, _Held] = {}
+        self._testing: set[str] = set()
+        self._lost: set[str] = set()
+        self._position: int | None = None
+        """Of the log, at the last look. None calls for another look."""
+        self._gap = Timer(name="announcement gap", owner=lambda: None)
+        self._next = Timer(name="announce addresses", owner=self._look_again)
+
+    def go_on(self, *, is_quorate: bool) -> None:
+        """No event waits and nothing bars: make the most urgent announcement that is due."""
+        position, now_ms = self._state.core.value.position, self._outlet.now_ms
+        if position == self._position or self._outlet.has_timer(self._gap):
+            return
+        records = self._own.addresses()
+        if records and not self._may_keep_addresses(is_quorate=is_quorate):
+            self._held = {}
+            return
+        self._position, self._held = position, self._find_held(records) if records else {}
+        if not self._held:
+            return
+        if due := [each for each in self._held.values() if each.due_ms <= now_ms]:
+            self._announce(min(due, key=lambda x: (-len(x.repeats_ms), x.due_ms, x.address.ip)))
+        next_ms = min(each.due_ms for each in self._held.values())
+        self._outlet.set_timer(self._next, max(next_ms - now_ms, GAP_MS))
+        self._outlet.set_timer(self._gap, GAP_MS)
+
+    def tested(self, event: NetworkProbed) -> None:
+        """Take the result of a test. The addresses of a network that has returned count as new."""
+        interface = event.operation_id.removeprefix(TEST_PREFIX)
+        if event.connection.is_lost:
+            self._lost.add(interface)
+            timer = Timer(name=event.operation_id, owner=partial(self._test, interface))
+            self._outlet.set_timer(timer, RETEST_MS)
+            return
+        if interface in self._lost:
+            self._lost.remove(interface)
+            self._held = {k: x for k, x in self._held.items() if x.address.interface != interface}
+            self._look_again()
+        timer = Timer(name=event.operation_id, owner=partial(self._testing.discard, interface))
+        self._outlet.set_timer(timer, sum(REPEATS_MS))
+
+    def _look_again(self) -> None:
+        self._position = None
+
+    def _may_keep_addresses(self, *, is_quorate: bool) -> bool:
+        view, run = self._log.view, self._log.plans.run
+        if view is None or (run is not None and self._node in run.fence_targets):
+            return False
+        has_quorum = view.is_quorate and is_quorate
+        return has_quorum or self._settings.read().no_quorum_policy in ("ignore", "freeze")
+
+    def _find_held(self, records: list[Activation]) -> dict[str, _Held]:
+        """Return the addresses that have started, are not to stop, and are on no other member.
+
+        Another node may have drawn the clients away, and died before the log heard of it. So the
+        situation includes the view and the lost nodes.
+        """
+        state, view, found = self._state, self._log.view, {}
+        shared = (
+            view.id if view else "",
+            tuple(name for name, _ in state.nodes.items() if is_lost(state, name)),
+            _dead_interfaces(
+                dict(state.private_attributes.get(self._node) or ()).get(REPORT_ATTRIBUTE)
+            ),
+        )
+        changing = self._find_changing()
+        for record in records:
+            parameters, name = dict(record.parameters or ()), record.resource
+            address = find_virtual_address(record.agent.agent_type, parameters)
+            if address is None or name in changing or parameters.get("arp_count") == "0":
+                continue
+            others = {x.node for x in state.activations.get(base_name(name)) or ()} - {self._node}
+            if any(is_reachable(state, node) for node in others):
+                continue
+            known, situation = self._held.get(name), (shared, address, others)
+            if known is None or known.situation != situation:
+                known = _Held(address=address, situation=situation, due_ms=self._outlet.now_ms)
+            found[str(name)] = known
+        return found
+
+    def _find_changing(self) -> set[str]:
+        run = self._log.plans.run
+        flying = (each.action for each in self._state.flights.values())
+        actions = (*flying, *(run.unfinished() if run is not None else ()))
+        return {x.resource for x in actions if x.node == self._node and x.task in ("start", "stop")}
+
+    def _announce(self, held: _Held) -> None:
+        pause_ms = held.repeats_ms.pop(0) if held.repeats_ms else REFRESH_MS
+        held.due_ms = self._outlet.now_ms + pause_ms
+        self._outlet.emit(AnnounceAddress(address=held.address.ip))
+        if held.address.interface not in self._testing:
+            self._test(held.address.interface)
+
+    def _test(self, interface: str) -> None:
+        own = tuple(x.address for x in self._held.values() if x.address.interface == interface)
+        if not own:
+            self._testing.discard(interface)
+            self._lost.discard(interface)
+            return
+        self._testing.add(interface)
+        name = TEST_PREFIX + interface
+        self._outlet.emit(
+            ProbeNetwork(operation_id=name, addresses=own, target=self._node, devices=())
+        )
+
+
+@lru_cache(maxsize=1)
+def _dead_interfaces(report: str | None) -> tuple[str, ...]:
+    try:
+        dead = msgspec.json.decode(report or "", type=NodeReport).dead_interfaces
+    except msgspec.DecodeError:
+        return ()
+    return tuple(each.name for each in dead)
