@@ -9,6 +9,7 @@ from tests.harness.waiting import wait_until
 
 from paceline.adapters.host import address_probes
 from paceline.adapters.host.address_probes import AddressProbes
+from paceline.adapters.host.client_network import ClientNetworks
 from paceline.model.address_probe import AddressProbe, Obstacle
 
 pytestmark = pytest.mark.lab
@@ -23,16 +24,21 @@ class Network:
         self.other.connect("eth0", self.node)
         self.give(self.node, f"{prefix}31")
         self.give(self.other, f"{prefix}32")
+        self.ignored = []
+        with self.node.entered():
+            self.networks = ClientNetworks(self.ignored.append)
 
     def give(self, host, address, device="eth0"):
         host.run(f"ip address add {address}/{self.length} dev {device}")
 
     async def ask(self, host, *, has_rival=True, claim_ms=0, **more):
         answers = asyncio.Queue()
-        self.probes = probes = AddressProbes(answers.put_nowait, asyncio.get_running_loop())
+        self.probes = probes = AddressProbes(
+            answers.put_nowait, asyncio.get_running_loop(), self.networks
+        )
         with host.entered():
             probes.probe(AddressProbe(number=1, address=self.address, has_rival=has_rival, **more))
-        answer = await asyncio.wait_for(answers.get(), 20)
+        self.answer = answer = await asyncio.wait_for(answers.get(), 20)
         probes.claim(self.address, claim_ms)
         return answer.obstacle
 
@@ -95,7 +101,7 @@ def test_probe_gives_way_to_a_node_that_is_starting_the_address(net, monkeypatch
 def test_probe_whose_thread_dies_is_answered(net, monkeypatch):
     died = threading.Event()
     monkeypatch.setattr(threading, "excepthook", lambda _: died.set())
-    monkeypatch.setattr(address_probes, "find_gateways", lambda *_: 1 / 0)
+    monkeypatch.setattr(net.networks, "required_gateways", lambda *_: 1 / 0)
     assert net.probe() is Obstacle.CUT_OFF
     assert died.wait(20)
 
@@ -122,7 +128,21 @@ def test_announcement_replaces_the_mac_that_a_client_knows(net, is_in_own_networ
 
     async def story():
         with net.node.entered():
-            AddressProbes(print, asyncio.get_running_loop()).announce(net.address)
+            AddressProbes(print, asyncio.get_running_loop(), net.networks).announce(net.address)
 
     asyncio.run(story())
     wait_until(lambda: old not in net.other.run("ip neighbor"), "the new MAC")
+
+
+def test_holder_is_heard_only_if_a_host_answers_and_no_other_holder_does(net):
+    def is_heard():
+        net.probe(is_held=True)
+        return net.answer.is_heard
+
+    net.give(net.node, net.address)
+    net.node.run("ip neighbor flush all")
+    assert not is_heard()
+    net.other.run(f"ping -c1 {net.address}")
+    assert is_heard()
+    net.give(net.other, net.address)
+    assert not is_heard()

@@ -8,6 +8,7 @@ from tests.daemon.test_driver import FakeClock
 
 from paceline.adapters.host.client_network import ClientNetworks, is_unreachable
 from paceline.daemon.stateless import StatelessAddresses
+from paceline.model.address_probe import Obstacle
 from paceline.model.client_network import Connection, VirtualAddress
 from paceline.replica.effects import ProbeNetwork
 
@@ -79,9 +80,40 @@ def test_daemon_tells_the_replica_what_it_has_found(net):
         events = asyncio.Queue()
         probe = ProbeNetwork(operation_id="1", addresses=(), target="n", devices=(net.address,))
         with net.node.entered():
-            StatelessAddresses(events.put_nowait, FakeClock()).carry_out(probe)
+            StatelessAddresses(events.put_nowait, FakeClock(), net.networks, print).carry_out(probe)
         return await asyncio.wait_for(events.get(), 60)
 
     net.node.run(f"ip route add default via {net.gateway}")
     found = asyncio.run(ask())
     assert (found.connection, found.is_device_unreachable) == (Connection.NO_GATEWAY, True)
+
+
+def judge(net):
+    """Return what the survey, the probe and the fence race find, after the holder has gone."""
+    addresses = [VirtualAddress(ip=net.address)]
+    net.give(net.other, net.address)
+    with net.node.entered():
+        surveyed = net.networks.survey(addresses).get(net.address, Obstacle.NONE)
+        net.other.run(f"ip address delete {net.address}/{net.length} dev eth0")
+        raced = net.networks.test(addresses)
+    return surveyed, net.probe(), raced
+
+
+@pytest.mark.parametrize("is_default", [True, False])
+def test_gateway_counts_only_once_it_has_answered(net, is_default):
+    far = "fd09::/64" if ":" in net.address else "203.0.113.0/24"
+    net.node.run(f"ip route add {'default' if is_default else far} via {net.gateway}")
+    connected = (Obstacle.NONE, Obstacle.NONE, Connection.CONNECTED)
+    assert judge(net) == connected
+    net.give(net.other, net.gateway)
+    assert judge(net) == connected
+    net.other.run(f"ip address delete {net.gateway}/{net.length} dev eth0")
+    assert judge(net) == (Obstacle.NO_GATEWAY, Obstacle.NO_GATEWAY, Connection.NO_GATEWAY)
+    assert list(map(str, net.ignored)) == [net.gateway] * is_default
+
+
+def test_node_that_hears_nobody_still_needs_its_default_gateway(net):
+    net.node.run(f"ip route add default via {net.gateway}")
+    with net.node.entered():
+        found = net.networks.survey([VirtualAddress(ip=x) for x in (net.address, "203.0.113.9")])
+    assert found == {net.address: Obstacle.NO_GATEWAY, "203.0.113.9": Obstacle.CUT_OFF}

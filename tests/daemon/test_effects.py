@@ -34,6 +34,7 @@ from paceline.replica.effects import (
     KeepStanding,
     KeepVolatile,
     Leave,
+    LimitLifetimes,
     Note,
     ProbeAddress,
     ProbeNetwork,
@@ -78,6 +79,7 @@ ON_ADDRESSES = (
     ProbeAddress(probe=AddressProbe(number=1, address="192.0.2.1", has_rival=True)),
     ClaimAddress(address="192.0.2.1", lasts_ms=5),
     AnnounceAddress(address="192.0.2.1"),
+    LimitLifetimes(addresses=()),
     WatchLinks(node_ids=()),
 )
 EXPECTED: tuple[tuple[Effect, str, tuple[object, ...]], ...] = (

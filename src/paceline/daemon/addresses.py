@@ -7,6 +7,7 @@ import asyncio
 
 from paceline.adapters.executor.address_repair import RepairPolicy
 from paceline.adapters.host.address_probes import AddressProbes
+from paceline.adapters.host.client_network import ClientNetworks
 from paceline.cib.parse.document import read_configuration
 from paceline.daemon.driver import Driver
 from paceline.daemon.managed import read_unmanaged
@@ -59,7 +60,7 @@ async def is_unanswered(monitor: PlannedAction) -> bool:
     answer: asyncio.Future[AddressProbed] = loop.create_future()
     interface = interface_of(given.get("nic", ""))
     probe = AddressProbe(number=0, address=given["ip"], has_rival=False, interface=interface)
-    AddressProbes(answer.set_result, loop).probe(probe)
+    AddressProbes(answer.set_result, loop, ClientNetworks()).probe(probe)
     return (await asyncio.shield(answer)).obstacle is Obstacle.NONE
 
 

@@ -48,6 +48,7 @@ from paceline.replica.effects import (
     KeepStanding,
     KeepVolatile,
     Leave,
+    LimitLifetimes,
     Note,
     ProbeAddress,
     ProbeNetwork,
@@ -250,7 +251,12 @@ class Driver:
             case Dial() | Say() | HangUp():
                 self.on_line(effect)
             case (
-                ProbeNetwork() | ProbeAddress() | ClaimAddress() | AnnounceAddress() | WatchLinks()
+                ProbeNetwork()
+                | ProbeAddress()
+                | ClaimAddress()
+                | AnnounceAddress()
+                | WatchLinks()
+                | LimitLifetimes()
             ):
                 self.on_address(effect)
             case HoldDeviceChecks():

@@ -58,7 +58,9 @@ from paceline.daemon.checking import check_configuration, check_watchdog_timeout
 from paceline.daemon.device_checks import DeviceChecks
 from paceline.daemon.driver import Driver
 from paceline.daemon.late_edit import LateEdit
+from paceline.daemon.lifetimes import LifetimeKeeper
 from paceline.daemon.loop import StallMeter, make_loop
+from paceline.daemon.network_survey import NetworkSurvey
 from paceline.daemon.notes import NoteLog
 from paceline.daemon.notify import ServiceNotifier
 from paceline.daemon.remote.first_process import leave_reaper_behind
@@ -168,6 +170,8 @@ class Daemon:
         self._volatile = VolatileFile(
             settings.runtime_dir, lambda why: self._notes.say("warning", "volatile-state-lost", why)
         )
+        self._lifetimes = LifetimeKeeper(self._settings.runtime_dir, self._notes, loop)
+        self._survey = NetworkSurvey(self._notes, loop)
 
     async def run(self) -> int:
         """Run until we leave; return the exit status."""
@@ -269,6 +273,7 @@ class Daemon:
                 executor.shortage,
                 planner.last_error,
                 devices.faults,
+                self._survey.unreached,
             )
             reporter = Reporter(driver, identity, self._clock, own, replica.shared_reports)
             upgrade = Upgrade(
@@ -540,7 +545,9 @@ class Daemon:
         dialer = Dialer(inlet, read_key, answerer.answer_remote)
         secrets = node_paths(os.environ).secrets
         driver.on_line = lambda effect: dialer.carry_out(with_secrets(secrets, effect))
-        stateless = StatelessAddresses(inlet, self._clock)
+        stateless = StatelessAddresses(
+            inlet, self._clock, self._survey.networks, self._lifetimes.choose
+        )
         driver.on_address = stateless.carry_out
         if self._start_state == "standby":
             driver.feed(StartsHeld(is_held=True))
@@ -558,6 +565,7 @@ class Daemon:
             asyncio.ensure_future(self._leave_when_asked(driver, identity)),
             asyncio.ensure_future(edit.bring_in(driver, answerer)),
             asyncio.ensure_future(report_remote_key(driver, identity, read_key)),
+            asyncio.ensure_future(self._survey.run(driver)),
             asyncio.ensure_future(devices.run(driver)),
             asyncio.ensure_future(AbandonedChanges(driver, answerer, self._notes.say).run()),
             asyncio.ensure_future(addresses.follow(repair_policy(driver, self._notes))),

@@ -113,10 +113,11 @@ class SelfCheck:
         shortage: Callable[[], str] = str,
         plan_error: Callable[[], str] = str,
         device_faults: Callable[[], tuple[DeviceFault, ...]] = tuple,
+        unreached: Callable[[], tuple[tuple[str, str], ...]] = tuple,
     ) -> None:
         """Look at nothing yet. The functions return the report's fields of the same names."""
         self._shortage, self._plan_error = shortage, plan_error
-        self._device_faults = device_faults
+        self._device_faults, self._unreached = device_faults, unreached
         self._node, self._folders, self._environment = node, folders, environment
         self._paths = node_paths(environment)
         self._files = LocalNodeFiles(self._paths)
@@ -153,6 +154,7 @@ class SelfCheck:
             shortage=self._shortage(),
             plan_error=self._plan_error(),
             device_faults=self._device_faults()[:NAMES_MAX],
+            unreached=self._unreached()[:NAMES_MAX],
             dead_interfaces=tuple(
                 replace(each, since_ms=since)
                 for each in self._interfaces.dead()[:NAMES_MAX]

@@ -15,6 +15,7 @@ from paceline.replica.effects import (
     AddressEffect,
     AnnounceAddress,
     ClaimAddress,
+    LimitLifetimes,
     ProbeAddress,
     ProbeNetwork,
     WatchLinks,
@@ -25,7 +26,13 @@ from paceline.replica.events import Event, NetworkProbed
 class StatelessAddresses:
     """The probes, the announcements and the watch of the links."""
 
-    def __init__(self, handler: Callable[[Event], None], clock: Clock) -> None:
+    def __init__(
+        self,
+        handler: Callable[[Event], None],
+        clock: Clock,
+        networks: ClientNetworks,
+        limit_lifetimes: Callable[[tuple[str, ...]], None],
+    ) -> None:
         """Give events to `handler`, on the running loop."""
         loop = asyncio.get_running_loop()
 
@@ -33,8 +40,9 @@ class StatelessAddresses:
             with suppress(RuntimeError):  # The daemon has ended.
                 loop.call_soon_threadsafe(handler, event)
 
-        self._probes = AddressProbes(handler, loop)
-        self._networks, self._from_thread = ClientNetworks(), from_thread
+        self._probes = AddressProbes(handler, loop, networks)
+        self._limit_lifetimes = limit_lifetimes
+        self._networks, self._from_thread = networks, from_thread
         self.silence = LinkSilence(clock.now_ms, from_thread)
 
     def carry_out(self, effect: AddressEffect) -> None:
@@ -48,6 +56,8 @@ class StatelessAddresses:
                 self._probes.claim(effect.address, effect.lasts_ms)
             case AnnounceAddress():
                 self._probes.announce(effect.address)
+            case LimitLifetimes():
+                self._limit_lifetimes(effect.addresses)
             case WatchLinks():
                 self.silence.node_ids = effect.node_ids
             case _:

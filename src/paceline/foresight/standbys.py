@@ -13,6 +13,7 @@ from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.services.failover.marks import NETWORK_MARKS, marks_of
+from paceline.services.probe_obstacles import find_probe_obstacles
 from paceline.services.readiness import find_obstacles
 
 
@@ -57,6 +58,7 @@ def _find_unfit(now: Snapshot, service: Service) -> Iterable[tuple[str, str]]:
         node: x.text for node, own in obstacles.items() for x in reversed(own) if not x.is_shared
     }
     found = find_unfit_successors(now, main) | found
+    found |= {node: each.text for node, each in find_probe_obstacles(now, main).items()}
     for node, mark in marks_of(now.status.nodes, main).items():
         if mark in NETWORK_MARKS:
             found[node] = f"{node} cannot reach its network"

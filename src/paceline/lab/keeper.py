@@ -228,6 +228,9 @@ class Keeper:
                 self._cut(first, second, device, is_one_way=ways == "one-way")
             case "spoil" | "spoil-one-way", (name, loss, delay, jitter):
                 self._spoil(name, int(loss), int(delay), int(jitter), is_one_way=verb != "spoil")
+            case "cable", (name, "up" | "down" as state):
+                port = network.port(self._member(name).name, layout.PUBLIC)
+                ip_batch(f"link set {port} {state}\n")
             case "heal", (name,):
                 self._heal(name)
             case "fill", (name,):

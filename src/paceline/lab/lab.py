@@ -289,6 +289,10 @@ class Lab:
         """
         self._ask("cut", first, second, device, "one-way" if is_one_way else "both-ways")
 
+    def set_cable(self, name: str, *, is_plugged: bool) -> None:
+        """Pull a plain node's cable to the clients' network, or plug it in, as a boot does."""
+        self._ask("cable", name, "up" if is_plugged else "down")
+
     def spoil(
         self,
         name: str,

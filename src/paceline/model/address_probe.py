@@ -7,6 +7,8 @@ from msgspec import Struct
 REQUESTS, REQUEST_GAP_MS = 3, 70
 """A probe sends so many requests, this far apart. That is just below the 15 a second that ARP
 inspection on a switch allows, but several addresses and the gateway add to it."""
+REQUESTS_MAX = 10
+"""The requests for the address go on while the answer of a slow gateway is awaited."""
 CLAIM_MS = 500
 """After a probe has found an address free, its requests go on for this long, and then for as long
 as the start takes. Another node's probe hears them, so two nodes never both find it free."""
@@ -15,6 +17,11 @@ SILENT_MS_MIN = 500
 longer. It may be short, because a node whose Corosync is only slow still answers the probe."""
 TAKEOVER_MS = SILENT_MS_MIN + REQUESTS * REQUEST_GAP_MS
 """About how long after its holder's loss a successor begins to start an address."""
+LIFETIME_S, RENEWAL_S = 5, 1
+"""Without fencing, the kernel removes an address this long after its last renewal. The difference
+is about the stall that Corosync's default timers tolerate."""
+UNHEARD_PREFIX = "#unheard-"
+"""With a resource's id, the attribute of a node that no host has answered since it took that."""
 
 
 class Obstacle(StrEnum):
@@ -31,10 +38,12 @@ class AddressProbe(Struct, frozen=True, gc=False, kw_only=True):
     """One probe. `has_rival`: another node may hold the address, so silence alone proves nothing.
 
     This node must then also have a carrier, and reach the gateway if the network has one.
-    `interface` is the one that the address is configured for, if any.
+    `interface` is the one that the address is configured for, if any. `is_held`: this node has
+    started the address, and asks only whether it is heard as the sole holder.
     """
 
     number: int
     address: str
     has_rival: bool
     interface: str = ""
+    is_held: bool = False

@@ -85,6 +85,7 @@ class NoSuccessor(StrEnum):
     HOLDER_LOST = "holder-lost"
     CHANGING = "changing"
     NO_READY_NODE = "no-ready-node"
+    CUT_OFF = "cut-off"
 
 
 class Stateless(Struct, frozen=True, gc=False, kw_only=True):

@@ -21,6 +21,7 @@ from paceline.model.service.services import Service
 from paceline.model.status import NodeKind, NodeStatus
 from paceline.problems.known import Known
 from paceline.problems.service_files import file_problems
+from paceline.services.probe_obstacles import find_probe_obstacles
 from paceline.services.readiness import (
     find_differences,
     find_expiring,
@@ -45,6 +46,8 @@ def readiness_problems(known: Known) -> Iterator[Problem]:
             continue
         results = [each for each in status.readiness if each.resource == main]
         obstacles = find_obstacles(results, main)
+        for node, obstacle in find_probe_obstacles(known.snapshot, main).items():
+            obstacles[node] = (*obstacles.get(node, ()), obstacle)
         holders = serving_nodes(known.view, service.resources)
         for node, found in obstacles.items():
             explained = _explained_elsewhere(known, main, node)

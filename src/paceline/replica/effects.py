@@ -163,6 +163,12 @@ class AnnounceAddress(Struct, frozen=True, gc=False, kw_only=True):
     address: str
 
 
+class LimitLifetimes(Struct, frozen=True, gc=False, kw_only=True):
+    """From now on, exactly these addresses expire unless renewed. This outlasts the daemon."""
+
+    addresses: tuple[str, ...]
+
+
 class WatchLinks(Struct, frozen=True, gc=False, kw_only=True):
     """From now on, say `LinksChanged` when one of these nodes falls silent or is heard again."""
 
@@ -249,7 +255,9 @@ class Leave(Struct, frozen=True, gc=False, kw_only=True):
     self_fencing: str = ""
 
 
-AddressEffect = ProbeNetwork | ProbeAddress | ClaimAddress | AnnounceAddress | WatchLinks
+AddressEffect = (
+    ProbeNetwork | ProbeAddress | ClaimAddress | AnnounceAddress | WatchLinks | LimitLifetimes
+)
 Effect = (
     Send
     | WriteJournal

@@ -149,11 +149,15 @@ FenceEvent = FenceDelayOver | FenceFinished | NetworkProbed
 
 
 class AddressProbed(Struct, frozen=True, gc=False, kw_only=True):
-    """The answer to `ProbeAddress`. `hardware` is the MAC of the host that is in the way."""
+    """The answer to `ProbeAddress`. `hardware` is the MAC of the host that is in the way.
+
+    `is_heard`: the gateway or another host has answered this node, and nothing is in the way.
+    """
 
     probe: AddressProbe
     obstacle: Obstacle
     hardware: str = ""
+    is_heard: bool = False
 
 
 class LinksChanged(Struct, frozen=True, gc=False, kw_only=True):

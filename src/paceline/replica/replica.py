@@ -11,6 +11,7 @@ from typing import TypeVar, assert_never
 
 from msgspec.structs import replace
 
+from paceline.model.client_network import VirtualAddress
 from paceline.model.status import ClusterStatus
 from paceline.replica.effects import Effect, Leave
 from paceline.replica.events import (
@@ -58,6 +59,7 @@ from paceline.replica.member.disk import Disk
 from paceline.replica.member.execution import Execution
 from paceline.replica.member.fencing.orders import FenceOrders
 from paceline.replica.member.fencing.self_fencing import SelfFencing
+from paceline.replica.member.fencing.timing import find_active_addresses
 from paceline.replica.member.fencing.watchdog import OwnWatchdog
 from paceline.replica.member.fencing.watchdog_fencing import find_watchdog
 from paceline.replica.member.history_feed import Witness
@@ -74,6 +76,7 @@ from paceline.replica.member.presumed import as_connected, with_presumed_rows
 from paceline.replica.member.progress import ProgressWatch
 from paceline.replica.member.recovery import recover
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.stateless.lifetimes import Lifetimes
 from paceline.replica.member.stateless.successor import Successor
 from paceline.replica.member.status import (
     RowsOf,
@@ -118,6 +121,7 @@ class Replica:
         own = self._execution.activations
         self._announcer = Announcer(identity.node, log, outlet, self._settings, own)
         self._successor = Successor(identity, log, outlet, self._execution)
+        self._lifetimes = Lifetimes(identity.node, log, outlet, settings, own)
         self._restarts = PlannedRestarts(identity, log, outlet)
         self._membership = Membership(
             identity, log, outlet, self._liveness, disk, self._execution.activations.all
@@ -180,6 +184,10 @@ class Replica:
         if with_history:
             status = with_presumed_rows(status, self._restarts.holds, self._settings.whole)
         return with_private_attributes(status, self._state) if with_private else status
+
+    def active_addresses(self) -> tuple[VirtualAddress, ...]:
+        """Return the virtual IPs that are active on any node."""
+        return find_active_addresses(self._state)
 
     def shared_reports(self) -> SharedReports:
         """Return what the members have reported about their hosts."""
@@ -393,6 +401,8 @@ class Replica:
             yield from self._execution.release(is_quorate=is_quorate)
             self._successor.go_on(is_quorate=is_quorate)
             self._announcer.go_on(is_quorate=is_quorate)
+        self._execution.guard.unheard.tell(self._execution.activations)
+        self._lifetimes.go_on()
 
     # Entries, and what they meant
 

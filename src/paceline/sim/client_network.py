@@ -8,7 +8,15 @@ from collections.abc import Callable
 from functools import partial
 from typing import Protocol
 
-from paceline.model.address_probe import CLAIM_MS, REQUEST_GAP_MS, REQUESTS, AddressProbe, Obstacle
+from paceline.model.address_probe import (
+    CLAIM_MS,
+    LIFETIME_S,
+    REQUEST_GAP_MS,
+    REQUESTS,
+    REQUESTS_MAX,
+    AddressProbe,
+    Obstacle,
+)
 from paceline.model.client_network import Connection
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.effects import ProbeNetwork
@@ -55,6 +63,9 @@ class ClientNetwork:
         self._repaired_us: dict[NodeName, int] = {}
         self._claims_us: dict[tuple[NodeName, str], int] = {}
         """Until when each node sends requests for an address."""
+        self._limited: dict[NodeName, tuple[str, ...]] = {}
+        self._running_kernels: dict[NodeName, int] = {}
+        """Each machine of which only the programs were frozen, with its last thaw before that."""
         self.learned: dict[str, NodeName] = {}
         """By address: the node that has last announced it to the clients."""
 
@@ -67,10 +78,31 @@ class ClientNetwork:
         self._outages[name] -= 1
         self._repaired_us[name] = self._clock.now_us
 
+    def limit_lifetimes(self, name: NodeName, addresses: tuple[str, ...]) -> None:
+        """Set the addresses that a machine's kernel removes when nothing renews them."""
+        self._limited[name] = addresses
+
+    def keep_kernel_running(self, name: NodeName) -> None:
+        """Let a machine that was just frozen go on answering ARP, and its lifetimes run out."""
+        host = self.hosts[name]
+        thawed_us = self._running_kernels[name] = host.thawed_us
+
+        def expire() -> None:
+            is_still_frozen = host.is_frozen and host.thawed_us == thawed_us
+            for copy in self._services.running() if is_still_frozen else ():
+                if copy.node == name and address_of(copy) in self._limited.get(name, ()):
+                    self._services.stop(copy.resource, name, copy.identity, what="died")
+
+        self._clock.after_ms(LIFETIME_S * 1000, expire)
+
     def is_connected(self, name: NodeName) -> bool:
         """Say whether a machine, or the gateway, sends and receives now."""
         host = self.hosts.get(name)
-        return not self._outages[name] and (host is None or (host.is_on and not host.is_frozen))
+        if host is None or self._outages[name]:
+            return not self._outages[name]
+        return host.is_on and (
+            not host.is_frozen or self._running_kernels.get(name) == host.thawed_us
+        )
 
     def connects(self, name: NodeName, other: NodeId) -> bool:
         """Say whether packets pass between two nodes."""
@@ -126,27 +158,42 @@ class ClientNetwork:
     ) -> None:
         """Ask for an address as the real probe does; `after` is the asking daemon's timer."""
 
-        def ask(left: int, *, needs_gateway: bool) -> None:
-            obstacle = self._listen(name, probe.address)
-            needs_gateway &= not (self.is_connected(name) and self.is_connected(GATEWAY))
-            if left and not obstacle:
-                self.claim(name, probe.address, REQUEST_GAP_MS)
-                after(REQUEST_GAP_MS * MS, partial(ask, left - 1, needs_gateway=needs_gateway))
-                return
-            obstacle = obstacle or (Obstacle.NO_GATEWAY if needs_gateway else Obstacle.NONE)
-            if not obstacle:
-                self.claim(name, probe.address, CLAIM_MS)
-            answer(AddressProbed(probe=probe, obstacle=obstacle))
+        needs_gateway = probe.has_rival and self.has_gateway
 
-        if name in self.holders(probe.address):
+        def ask(number: int, *, is_heard: bool) -> None:
+            obstacle = self._listen(name, probe.address)
+            is_heard |= number <= REQUESTS and self._has_witness(name, probe.address)
+            is_awaited = needs_gateway and not is_heard
+            if number < (REQUESTS_MAX if is_awaited else REQUESTS) and not obstacle:
+                if not probe.is_held:
+                    self.claim(name, probe.address, REQUEST_GAP_MS)
+                after(REQUEST_GAP_MS * MS, partial(ask, number + 1, is_heard=is_heard))
+                return
+            obstacle = obstacle or (Obstacle.NO_GATEWAY if is_awaited else Obstacle.NONE)
+            if not obstacle and not probe.is_held:
+                self.claim(name, probe.address, CLAIM_MS)
+            answer(
+                AddressProbed(probe=probe, obstacle=obstacle, is_heard=is_heard and not obstacle)
+            )
+
+        if name in self.holders(probe.address) and not probe.is_held:
             answer(AddressProbed(probe=probe, obstacle=Obstacle.NONE))
         else:
-            ask(REQUESTS, needs_gateway=probe.has_rival and self.has_gateway)
+            ask(0, is_heard=False)
+
+    def _has_witness(self, name: NodeName, address: str) -> bool:
+        """Without a gateway, a node knows the other nodes, and the clients once they have come."""
+        if not self.is_connected(name):
+            return False
+        if self.has_gateway:
+            return self.is_connected(GATEWAY)
+        others = (each for each in self.hosts if each != name)
+        return self.learned.get(address) == name or any(map(self.is_connected, others))
 
     def _listen(self, name: NodeName, address: str) -> Obstacle:
         if not self.is_connected(name) or not self.hears_others:
             return Obstacle.NONE
-        if any(map(self.is_connected, self.holders(address))):
+        if any(self.is_connected(each) for each in self.holders(address) if each != name):
             return Obstacle.ANSWERED
         is_claimed = any(
             other != name and wanted == address and self.is_connected(other)

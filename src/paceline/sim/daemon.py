@@ -37,6 +37,7 @@ from paceline.replica.effects import (
     KeepStanding,
     KeepVolatile,
     Leave,
+    LimitLifetimes,
     Note,
     ProbeAddress,
     ProbeNetwork,
@@ -492,7 +493,12 @@ class Daemon:
             case Dial() | Say() | HangUp():
                 self._lines.carry_out(effect)
             case (
-                ProbeNetwork() | ProbeAddress() | ClaimAddress() | AnnounceAddress() | WatchLinks()
+                ProbeNetwork()
+                | ProbeAddress()
+                | ClaimAddress()
+                | AnnounceAddress()
+                | WatchLinks()
+                | LimitLifetimes()
             ):
                 self._stateless.carry_out(effect)
             case HoldDeviceChecks():

@@ -10,6 +10,7 @@ from paceline.replica.effects import (
     AddressEffect,
     AnnounceAddress,
     ClaimAddress,
+    LimitLifetimes,
     ProbeAddress,
     ProbeNetwork,
     WatchLinks,
@@ -53,6 +54,8 @@ class StatelessLinks:
                 self._network.claim(self._name, effect.address, effect.lasts_ms)
             case AnnounceAddress():
                 self._network.announce(self._name, effect.address)
+            case LimitLifetimes():
+                self._network.limit_lifetimes(self._name, effect.addresses)
             case WatchLinks():
                 self._watched = {x: self._watched.get(x) or NodeLinks() for x in effect.node_ids}
                 if not self._is_looking:

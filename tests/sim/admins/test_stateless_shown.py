@@ -3,6 +3,7 @@
 import json
 
 import pytest
+from msgspec.structs import replace
 from test_stateless import START_S, holders, unplug, web
 
 from paceline.cib.parse.document import read_configuration
@@ -12,10 +13,14 @@ from paceline.foresight.lost_node import foresee_loss
 from paceline.foresight.survey.ring import present_ring
 from paceline.history.builder import HistoryBuilder
 from paceline.history.pages import Memory
+from paceline.model.health.node_report import NodeReport
 from paceline.model.health.problem import Severity, flattened
 from paceline.model.history import Timings
 from paceline.model.snapshot import Snapshot
 from paceline.problems.finder import find_problems, known_from
+from paceline.scheduler.explain.stateless import explain_stateless
+from paceline.scheduler.run import run
+from paceline.services.probe_obstacles import find_probe_obstacles
 from paceline.services.survey import Survey, read_watched
 from paceline.sim.client_network import GATEWAY
 
@@ -181,3 +186,19 @@ def test_mark_that_does_not_count_is_reported(change, why):
     with web() as cluster:
         assert why in said(cluster, change)
         assert why in said(cluster, "paceline overview")
+
+
+def test_successor_is_promised_only_while_it_reaches_the_gateway_of_that_address():
+    with web() as cluster:
+        calm = snapshot(cluster)
+    for node, address, expected in (
+        ("node2", "192.0.2.1", ("", "cut-off", ["node2"])),
+        ("node2", "203.0.113.1", ("node2", None, [])),
+        ("node1", "192.0.2.1", ("node2", None, [])),
+    ):
+        reports = (NodeReport(node=node, unreached=((address, "gateway"),)),)
+        now = Snapshot(
+            configuration=calm.configuration, status=replace(calm.status, reports=reports)
+        )
+        found = explain_stateless(run(now))["v2"]
+        assert (found.successor, found.why_none, list(find_probe_obstacles(now, "v"))) == expected

@@ -8,15 +8,23 @@ import asyncio
 import socket
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import closing, suppress
 from ipaddress import ip_address
 
 from paceline.adapters.host import network_tables as tables
-from paceline.adapters.host.neighbors import NO_SENDER, Place, find_gateways, find_place
+from paceline.adapters.host.client_network import ClientNetworks, find_other_hosts
+from paceline.adapters.host.neighbors import NO_SENDER, Place, find_place
 from paceline.adapters.host.network_tables import Address
 from paceline.adapters.host.solicitation import Solicitor
-from paceline.model.address_probe import CLAIM_MS, REQUEST_GAP_MS, REQUESTS, AddressProbe, Obstacle
+from paceline.model.address_probe import (
+    CLAIM_MS,
+    REQUEST_GAP_MS,
+    REQUESTS,
+    REQUESTS_MAX,
+    AddressProbe,
+    Obstacle,
+)
 from paceline.replica.events import AddressProbed
 
 
@@ -24,10 +32,13 @@ class AddressProbes:
     """Runs each probe in a thread, so that no other work can delay it."""
 
     def __init__(
-        self, handler: Callable[[AddressProbed], None], loop: asyncio.AbstractEventLoop
+        self,
+        handler: Callable[[AddressProbed], None],
+        loop: asyncio.AbstractEventLoop,
+        networks: ClientNetworks,
     ) -> None:
-        """Give the answers to `handler`, on the loop."""
-        self._handler, self._loop = handler, loop
+        """Give the answers to `handler`, on the loop. `networks` knows the gateways."""
+        self._handler, self._loop, self._networks = handler, loop, networks
         self._virtual: frozenset[Address] = frozenset()
         self._claimed_until_s: dict[Address, float] = {}
 
@@ -49,22 +60,25 @@ class AddressProbes:
         try:
             index = socket.if_nametoindex(probe.interface) if probe.interface else 0
             place = find_place(address, self._virtual, index=index)
-            if place is not None and address in place.local:
-                self._answer(probe, Obstacle.NONE)
+            if place is not None and address in place.local and not probe.is_held:
+                self._answer(AddressProbed(probe=probe, obstacle=Obstacle.NONE))
                 is_answered = True
             elif place is not None and place.device.has_carrier:
                 with closing(Solicitor(place.device, address.version)) as link:
-                    gateways = find_gateways(place, self._virtual) if probe.has_rival else []
-                    obstacle, hardware = _listen(link, place, address, gateways)
-                    self.claim(probe.address, 0 if obstacle else CLAIM_MS)
-                    self._answer(probe, obstacle, hardware)
+                    found = self._listen(link, place, probe)
+                    is_claimed = not (found.obstacle or probe.is_held)
+                    if not probe.is_held:
+                        self.claim(probe.address, CLAIM_MS if is_claimed else 0)
+                    self._answer(found)
                     is_answered = True
-                    self._keep_claiming(link, address)
+                    if is_claimed:
+                        self._keep_claiming(link, address)
         except OSError:
             pass  # Without a rival, the agent reports what is wrong with the network.
         finally:  # Without an answer, this daemon would never start the address again.
             if not is_answered:
-                self._answer(probe, Obstacle.CUT_OFF if probe.has_rival else Obstacle.NONE)
+                obstacle = Obstacle.CUT_OFF if probe.has_rival else Obstacle.NONE
+                self._answer(AddressProbed(probe=probe, obstacle=obstacle))
 
     def _keep_claiming(self, link: Solicitor, address: Address) -> None:
         while address.version == 4 and time.monotonic() < self._claimed_until_s[address]:
@@ -73,34 +87,38 @@ class AddressProbes:
             link.ask(address, NO_SENDER)
             time.sleep(REQUEST_GAP_MS / 1000)
 
-    def _answer(self, probe: AddressProbe, obstacle: Obstacle, hardware: bytes = b"") -> None:
-        event = AddressProbed(probe=probe, obstacle=obstacle, hardware=hardware.hex(":"))
+    def _answer(self, event: AddressProbed) -> None:
         with suppress(RuntimeError):  # The daemon has ended.
             self._loop.call_soon_threadsafe(self._handler, event)
 
-
-def _listen(
-    link: Solicitor, place: Place, address: Address, gateways: list[Address]
-) -> tuple[Obstacle, bytes]:
-    """The gateway is asked first, so its answer shows that the request behind it got out too."""
-    sender = NO_SENDER if address.version == 4 else place.sender_for(address)
-    for _ in range(REQUESTS):
-        for gateway in gateways:
-            link.ask(gateway, place.sender_for(gateway))
-        link.ask(address, sender)
-        end_s = time.monotonic() + REQUEST_GAP_MS / 1000
-        while True:  # After a stall, what has arrived meanwhile is still read.
-            wait_s = end_s - time.monotonic()
-            answers = link.receive(wait_s)
-            if address in answers:
-                return Obstacle.ANSWERED, answers[address]
-            if address in link.claims:
-                return Obstacle.CLAIMED, link.claims[address]
-            if not answers.keys().isdisjoint(gateways):
-                gateways = []
-            if wait_s <= 0:
+    def _listen(self, link: Solicitor, place: Place, probe: AddressProbe) -> AddressProbed:
+        """A witness is asked first, so its answer shows that the request behind it got out too."""
+        address, virtual, is_heard = ip_address(probe.address), self._virtual, False
+        gateways = self._networks.required_gateways(place, virtual) if probe.has_rival else []
+        hosts = find_other_hosts(place, virtual) if probe.has_rival and not gateways else []
+        sender = NO_SENDER if address.version == 4 else place.sender_for(address)
+        for number in range(REQUESTS_MAX if gateways else REQUESTS):
+            if number >= REQUESTS and is_heard:
                 break
-    return Obstacle.NO_GATEWAY if gateways else Obstacle.NONE, b""
+            witnesses = gateways or hosts[number::REQUESTS]
+            for witness in () if is_heard or number >= REQUESTS else witnesses:
+                link.ask(witness, place.sender_for(witness))
+            link.ask(address, sender)
+            for answers in _receive_until_next_request(link):
+                if hardware := answers.get(address) or link.claims.get(address):
+                    obstacle = Obstacle.ANSWERED if address in answers else Obstacle.CLAIMED
+                    return AddressProbed(probe=probe, obstacle=obstacle, hardware=hardware.hex(":"))
+                is_heard |= not answers.keys().isdisjoint(gateways or hosts)
+        obstacle = Obstacle.NO_GATEWAY if gateways and not is_heard else Obstacle.NONE
+        return AddressProbed(probe=probe, obstacle=obstacle, is_heard=is_heard)
+
+
+def _receive_until_next_request(link: Solicitor) -> Iterator[dict[Address, bytes]]:
+    wait_s = REQUEST_GAP_MS / 1000
+    end_s = time.monotonic() + wait_s
+    while wait_s > 0:  # After a stall, what has arrived meanwhile is still read.
+        wait_s = end_s - time.monotonic()
+        yield link.receive(wait_s)
 
 
 def _find_holding_device(address: Address) -> int:

@@ -1,15 +1,24 @@
-"""Test the network before a fence race: the clients' carrier and gateway, and the fence devices."""
+"""Test the clients' carrier and gateway, and whether fence devices are reachable."""
 
 import socket
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Callable, Iterator, Sequence, Set
 from contextlib import suppress
 from ipaddress import ip_address
 
 from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.host import network_tables as tables
-from paceline.adapters.host.neighbors import find_answer, find_gateways, find_place
+from paceline.adapters.host.neighbors import (
+    GUEST_PORTS,
+    KNOWN_MAX,
+    Place,
+    find_answers,
+    find_gateways,
+    find_place,
+)
 from paceline.adapters.host.network_tables import Address
+from paceline.model.address_probe import Obstacle
 from paceline.model.client_network import Connection, VirtualAddress
+from paceline.model.gateways import Gateways
 
 RESOLVE_MS_MAX = 300
 """A fencing waits for the lookup, and the name server may have been on the lost node."""
@@ -21,9 +30,17 @@ Network = tuple[int, Address]
 class ClientNetworks:
     """The networks of the virtual IPs or, if none of those is local, of the default routes."""
 
-    def __init__(self) -> None:
-        """Note the default routes, because the kernel drops them when an interface goes down."""
-        self._defaults = _read_defaults()
+    def __init__(self, on_mute: Callable[[Address], None] = lambda _: None) -> None:
+        """Note the default routes, because the kernel drops them when an interface goes down.
+
+        `on_mute` is told of a default gateway that is no longer required.
+        """
+        self._defaults, self._on_mute = _read_defaults(), on_mute
+        self._gateways: dict[str, Gateways] = {}
+
+    def required_gateways(self, place: Place, virtual: Set[Address]) -> list[Address]:
+        """Return the gateways of which one must answer. Raises OSError."""
+        return self._known(place).required(find_gateways(place, virtual))
 
     def test(self, addresses: Sequence[VirtualAddress]) -> Connection:
         """Return the result for the worst interface. This blocks for about a second if it fails."""
@@ -35,10 +52,83 @@ class ClientNetworks:
             by_interface.setdefault(index, []).append(address)
         for index, own in by_interface.items():
             with suppress(OSError):  # A test that cannot run says nothing.
-                connection = _test_interface(index, own, virtual)
+                connection = self._test_interface(index, own, virtual)
                 if connection.is_lost:
                     return connection
         return Connection.CONNECTED
+
+    def survey(self, addresses: Sequence[VirtualAddress]) -> dict[str, Obstacle]:
+        """Learn which gateways answer, and return what would fail the probe of each address.
+
+        This blocks for a few seconds if a gateway is silent.
+        """
+        found, places = {}, dict(_find_places(addresses))
+        virtual = {ip_address(each.ip) for each in places}
+        results: dict[Place | None, Obstacle] = {None: Obstacle.CUT_OFF}
+        for each, place in places.items():
+            with suppress(OSError):  # A test that cannot run says nothing.
+                if place is not None and place not in results:
+                    results[place] = self._survey(place, virtual)
+                found[each.ip] = results[place]
+        for index, gateway in () if any(places.values()) else _read_defaults():
+            with suppress(OSError):
+                if place := find_place(gateway, virtual, index=index):
+                    self._survey(place, virtual)
+        return {ip: obstacle for ip, obstacle in found.items() if obstacle}
+
+    def _survey(self, place: Place, virtual: Set[Address]) -> Obstacle:
+        if not place.device.has_carrier:
+            return Obstacle.CUT_OFF
+        known, routes = self._known(place), find_gateways(place, virtual)
+        if not routes or self._hears(place, list(routes)):
+            return Obstacle.NONE
+        required = known.required(routes)
+        if required and not any(map(known.has_answered, required)):
+            held = sorted(each for each in virtual - place.local if each in place.network)
+            hosts = [*held[:1], *find_other_hosts(place, virtual)]
+            if hosts and find_answers(place, hosts):
+                if self._hears(place, required):  # The network has only just come up.
+                    return Obstacle.NONE
+                for gateway in required:
+                    known.note_mute(gateway)
+                    self._on_mute(gateway)
+        return Obstacle.NO_GATEWAY if known.required(routes) else Obstacle.NONE
+
+    def _test_interface(
+        self, index: int, addresses: Sequence[Address], virtual: Set[Address]
+    ) -> Connection:
+        """One gateway's answer is enough, in either version of IP."""
+        if not tables.read_device(index).has_carrier:
+            return Connection.NO_CARRIER
+        found = Connection.CONNECTED
+        for _, address in sorted({each.version: each for each in addresses}.items()):
+            place = find_place(address, virtual, index=index)
+            if place is not None and (gateways := self.required_gateways(place, virtual)):
+                if self._hears(place, gateways):
+                    return Connection.CONNECTED
+                found = Connection.NO_GATEWAY
+        return found
+
+    def _hears(self, place: Place, gateways: Sequence[Address]) -> bool:
+        answers = find_answers(place, gateways)
+        for gateway in answers:
+            self._known(place).note_answer(gateway)
+        return bool(answers)
+
+    def _known(self, place: Place) -> Gateways:
+        return self._gateways.setdefault(place.device.name, Gateways())
+
+
+def find_other_hosts(place: Place, virtual: Set[Address]) -> list[Address]:
+    """Return some hosts that this machine has talked to, without its guests. Raises OSError."""
+    device = place.device
+    met = tables.read_neighbors(place.network.version, device.index)
+    guests = set()
+    if device.kind == "bridge":
+        ports = {x.index for x in tables.read_devices(bridge=device.index) if x.kind in GUEST_PORTS}
+        guests = {mac for mac, at in tables.read_forwarding(device.index).items() if at in ports}
+    hosts = [x for x, mac in met.items() if mac and mac not in guests and x not in virtual]
+    return hosts[:KNOWN_MAX]
 
 
 def is_unreachable(host: str, addresses: Sequence[VirtualAddress]) -> bool:
@@ -54,7 +144,7 @@ def _is_silent(address: Address, virtual: Set[Address]) -> bool:
     place = find_place(address, virtual)
     if place is None or address in place.local:
         return False
-    return find_answer(place, (address,)) is None
+    return not find_answers(place, (address,))
 
 
 def _read_defaults() -> list[Network]:
@@ -75,15 +165,21 @@ def _find_networks(addresses: Sequence[VirtualAddress]) -> Iterator[Network]:
                 yield place.device.index, address
 
 
-def _test_interface(index: int, addresses: Sequence[Address], virtual: Set[Address]) -> Connection:
-    """One gateway's answer is enough, in either version of IP."""
-    if not tables.read_device(index).has_carrier:
-        return Connection.NO_CARRIER
-    found = Connection.CONNECTED
-    for _, address in sorted({each.version: each for each in addresses}.items()):
-        place = find_place(address, virtual, index=index)
-        if place is not None and (gateways := find_gateways(place, virtual)):
-            if find_answer(place, gateways) is not None:
-                return Connection.CONNECTED
-            found = Connection.NO_GATEWAY
-    return found
+def _find_places(
+    addresses: Sequence[VirtualAddress],
+) -> Iterator[tuple[VirtualAddress, Place | None]]:
+    """Yield each valid address with its place. The tables are read once for each network."""
+    parsed: dict[VirtualAddress, Address] = {}
+    for each in addresses:
+        with suppress(ValueError):
+            parsed[each] = ip_address(each.ip)
+    known: dict[str, list[Place]] = {}
+    for each, address in parsed.items():
+        places = known.setdefault(each.interface, [])
+        place = next((x for x in places if address in x.network), None)
+        if place is None:
+            with suppress(OSError):
+                index = socket.if_nametoindex(each.interface) if each.interface else 0
+                if place := find_place(address, set(parsed.values()), index=index):
+                    places.append(place)
+        yield each, place

@@ -23,7 +23,7 @@ TABLES_S = 4.0
 """How often the kernel's routes and neighbors are read, at most."""
 KNOWN_MAX = 4
 """How many gateways, and how many other hosts, are asked."""
-_GUEST_PORTS = ("tun", "veth")
+GUEST_PORTS = ("tun", "veth")
 NO_SENDER = IPv4Address(0)
 """It makes a request an ARP probe (RFC 5227), from which no host learns anything."""
 
@@ -92,7 +92,7 @@ class _Segment:
             return
         self._learn_bridge(place.device)
         network, index = place.network, place.device.index
-        self._gateways = find_gateways(place, virtual) or self._gateways
+        self._gateways = list(find_gateways(place, virtual)) or self._gateways
         met, ports = tables.read_neighbors(network.version, index), self._ports()
         guests = {x for x, mac in met.items() if mac in ports and ports[mac] not in self._uplinks}
         unfit = guests.union(self._gateways, place.local, virtual)
@@ -109,7 +109,7 @@ class _Segment:
         # Open vSwitch does not show its ports here, so only gateways count on it.
         self._bridge = device.index if device.kind in ("bridge", "openvswitch") else 0
         ports = tables.read_devices(bridge=self._bridge) if self._bridge else []
-        real = {each.index for each in ports if each.kind not in _GUEST_PORTS}
+        real = {each.index for each in ports if each.kind not in GUEST_PORTS}
         self._uplinks, self._has_real_uplink = real or self._uplinks, bool(real)
 
     def _ports(self) -> dict[bytes, int]:
@@ -186,7 +186,7 @@ class Neighbors:
         with suppress(OSError):
             if (place := find_place(address, self._virtual)) is None or address in place.local:
                 return ""
-            return (find_answer(place, (address,)) or b"").hex(":")
+            return find_answers(place, (address,)).get(address, b"").hex(":")
         return ""
 
     def hear(self, address: Address) -> Hearing | None:
@@ -279,8 +279,8 @@ def find_place(address: Address, virtual: Set[Address], *, index: int = 0) -> Pl
     )
 
 
-def find_gateways(place: Place, virtual: Set[Address]) -> list[Address]:
-    """Return the default gateways in a place's network, or else its other gateways."""
+def find_gateways(place: Place, virtual: Set[Address]) -> dict[Address, bool]:
+    """Return the default gateways in a place's network, with True, or else its other gateways."""
     routes = [
         each
         for each in tables.read_gateways(place.network.version)
@@ -288,17 +288,18 @@ def find_gateways(place: Place, virtual: Set[Address]) -> list[Address]:
         if each.address not in place.local and each.address not in virtual
     ]
     defaults = [each for each in routes if each.is_default]
-    return list(dict.fromkeys(each.address for each in defaults or routes))[:KNOWN_MAX]
+    found = list(dict.fromkeys(each.address for each in defaults or routes))
+    return dict.fromkeys(found[:KNOWN_MAX], bool(defaults))
 
 
-def find_answer(place: Place, targets: Sequence[Address]) -> bytes | None:
-    """Return the hardware address of the first target that answers. Raises OSError."""
+def find_answers(place: Place, targets: Sequence[Address]) -> dict[Address, bytes]:
+    """Return the hardware addresses of the first targets that answer. Raises OSError."""
     with closing(Solicitor(place.device, place.network.version)) as link:
         for wait_s in WAITS_S:
             for answers in _ask(link, place, targets, wait_s):
-                if found := [answers[each] for each in targets if each in answers]:
-                    return found[0]
-    return None
+                if found := {each: answers[each] for each in targets if each in answers}:
+                    return found
+    return {}
 
 
 def _ask(

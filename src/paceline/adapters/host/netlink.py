@@ -9,7 +9,8 @@ ROWS_MAX = 5_000
 """A longer table is cut off: all routes of a router would take seconds to read."""
 DATAGRAM_BYTES = 65_536
 _HEADER, _ATTRIBUTE = struct.Struct("IHH8x"), struct.Struct("HH")
-_REQUEST, _DUMP = 0x1, 0x300
+REPLACE = 0x100
+_REQUEST, _ACKNOWLEDGE, _DUMP = 0x1, 0x4, 0x300
 _ERROR, _DONE = 2, 3
 _TYPE_BITS = 0x3FFF
 
@@ -29,6 +30,22 @@ def query(protocol: int, kind: int, request: bytes, *, is_dump: bool = True) -> 
                 else:
                     return rows
     return rows
+
+
+def change(protocol: int, kind: int, request: bytes, *, flags: int = 0) -> None:
+    """Change a row of a table. Raises OSError."""
+    header = _HEADER.pack(_HEADER.size + len(request), kind, _REQUEST | _ACKNOWLEDGE | flags)
+    with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, protocol) as kernel:
+        kernel.send(header + request)
+        _, body = next(split_messages(kernel.recv(DATAGRAM_BYTES)))
+    if code := -number(body):
+        raise OSError(code, os.strerror(code))
+
+
+def pack_attributes(values: dict[int, bytes]) -> bytes:
+    """Return the inverse of `attributes`."""
+    packed = (_ATTRIBUTE.pack(_ATTRIBUTE.size + len(x), kind) + x for kind, x in values.items())
+    return b"".join(each.ljust(_aligned(len(each)), b"\0") for each in packed)
 
 
 def split_messages(datagram: bytes) -> Iterator[tuple[int, bytes]]:

@@ -93,8 +93,13 @@ def _parse_device(row: bytes) -> Device:
 
 def read_addresses(version: int) -> list[LocalAddress]:
     """Return the IPv4 or IPv6 addresses."""
+    return [address for address, _ in read_address_rows(version)]
+
+
+def read_address_rows(version: int) -> list[tuple[LocalAddress, bytes]]:
+    """Return the IPv4 or IPv6 addresses, each with the kernel's row."""
     rows = _dump(_GET_ADDRESS, _ADDRESS.pack(FAMILIES[version], 0, 0, 0, 0))
-    return [_parse_address(row) for row in rows]
+    return [(_parse_address(row), row) for row in rows]
 
 
 @lru_cache(maxsize=1024)  # Every service reads the addresses of all services.

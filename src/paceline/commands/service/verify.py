@@ -25,9 +25,11 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
 from paceline.model.service.readiness import READINESS_PREFIX, Firewall, Obstacle, Readiness
 from paceline.model.service.services import Service
+from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
 from paceline.services.failover.marks import Mark, marks_of
 from paceline.services.failover.rule import find_failover_rules
+from paceline.services.probe_obstacles import find_probe_obstacles
 from paceline.services.reachability import judge_port
 from paceline.services.readiness import (
     find_avoided,
@@ -52,13 +54,14 @@ def verify(request: Request, ports: Ports) -> Outcome:
     known = _status(ports) if request.has("local") else _wait_for_marks(ports, results)
     if request.has("local") and not request.arguments:
         _withdraw_others(ports, known, results)
-    results = [_judged(each, known.readiness) for each in results]
+    now = cluster_of(ports.cib.read(), ports.now_ms())
+    results = [_with_probe(_judged(each, known.readiness), now) for each in results]
     status = int(len(services) < len(asked) or any(x.obstacles or x.unchecked for x in results))
     if is_json:
         return as_json(
             {"results": msgspec.json.decode(msgspec.json.encode(results))}, status=status
         )
-    now, lines = cluster_of(ports.cib.read(), ports.now_ms()), list[str]()
+    lines: list[str] = []
     for service, _ in services:
         main = service.resources[0]
         lines += _lines(service, [x for x in results if x.resource == main], known, ports.now_ms())
@@ -76,6 +79,12 @@ def _judged(result: Readiness, published: Sequence[Readiness]) -> Readiness:
         hints=find_hints(known, resource).get(node, ()),
         firewall=tuple((port, judge_port(result, port, known)) for port, _ in result.ports),
     )
+
+
+def _with_probe(result: Readiness, now: Snapshot) -> Readiness:
+    if (found := find_probe_obstacles(now, result.resource).get(result.node)) is None:
+        return result
+    return msgspec.structs.replace(result, obstacles=(*result.obstacles, found))
 
 
 def examine_standbys(job: Job) -> str:

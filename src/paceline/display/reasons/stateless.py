@@ -11,6 +11,7 @@ NO_SUCCESSOR = {
     NoSuccessor.HOLDER_LOST: "the node that held it is lost and not fenced yet",
     NoSuccessor.CHANGING: "it is being started, stopped or moved",
     NoSuccessor.NO_READY_NODE: "no other node is ready to run it",
+    NoSuccessor.CUT_OFF: "the node that would take it does not reach its network or gateway",
 }
 
 

@@ -16,6 +16,7 @@ DISK_LOW_BYTES, DISK_LOW_PERCENT = 1024 * MIB, 10
 """A disk is nearly full below both, so that neither a small nor a huge disk raises false alarms."""
 COROSYNC_CONF, COROSYNC_KEY, REMOTE_KEY = "corosync.conf", "corosync-key", "remote-key"
 """The names of the shared files."""
+UNREACHED_NETWORK, UNREACHED_GATEWAY = "network", "gateway"
 CLOCK_APART_MS = 10_000
 """Clocks that differ by more than this are a problem."""
 
@@ -126,6 +127,8 @@ class NodeReport(Struct, frozen=True, kw_only=True, omit_defaults=True):
     clocks_ahead: tuple[tuple[str, int], ...] = ()
     """Members whose clocks are ahead of this node's, with by how many seconds at least."""
     device_faults: tuple[DeviceFault, ...] = ()
+    unreached: tuple[tuple[str, str], ...] = ()
+    """Active virtual IPs, each with what this node does not reach: its `network` or `gateway`."""
     has_checked_needs: bool = False
     """Whether the next two fields were determined. They follow a change within a few seconds."""
     missing: tuple[str, ...] = ()

@@ -112,7 +112,7 @@ class Announcer:
         return has_quorum or self._settings.read().no_quorum_policy in ("ignore", "freeze")
 
     def _find_held(self, records: list[Activation]) -> dict[str, _Held]:
-        """Return the addresses that have started, are not to stop, and are on no other member.
+        """Return the addresses that have started, are not to stop, and stay on no other member.
 
         Another node may have drawn the clients away, and died before the log heard of it. So the
         situation includes the view and the lost nodes.
@@ -125,14 +125,17 @@ class Announcer:
                 dict(state.private_attributes.get(self._node) or ()).get(REPORT_ATTRIBUTE)
             ),
         )
-        changing = self._find_changing()
+        tasks = self._find_unfinished()
+        changing = {
+            x for x, node, task in tasks if node == self._node and task in ("start", "stop")
+        }
         for record in records:
             parameters, name = dict(record.parameters or ()), record.resource
             address = find_virtual_address(record.agent.agent_type, parameters)
             if address is None or name in changing or parameters.get("arp_count") == "0":
                 continue
             others = {x.node for x in state.activations.get(base_name(name)) or ()} - {self._node}
-            if any(is_reachable(state, node) for node in others):
+            if any(is_reachable(state, x) and (name, x, "stop") not in tasks for x in others):
                 continue
             known, situation = self._held.get(name), (shared, address, others)
             if known is None or known.situation != situation:
@@ -140,11 +143,11 @@ class Announcer:
             found[str(name)] = known
         return found
 
-    def _find_changing(self) -> set[str]:
+    def _find_unfinished(self) -> set[tuple[str, str, str]]:
         run = self._log.plans.run
         flying = (each.action for each in self._state.flights.values())
         actions = (*flying, *(run.unfinished() if run is not None else ()))
-        return {x.resource for x in actions if x.node == self._node and x.task in ("start", "stop")}
+        return {(each.resource, each.node, each.task) for each in actions}
 
     def _announce(self, held: _Held) -> None:
         pause_ms = held.repeats_ms.pop(0) if held.repeats_ms else REFRESH_MS

@@ -10,16 +10,26 @@ def explain_stateless(work: Work) -> dict[str, Stateless]:
     """Return how each stateless address stands, by its primitive. It takes a finished run."""
     tops = stateless_resources(work)
     named = {each.resource: each.successor for each in make_plan(work).successions} if tops else {}
+    cut_off = {x.id for x in tops if x.id in named and _is_cut_off(work, x, named[x.id])}
+    named = {name: node for name, node in named.items() if name not in cut_off}
+    why_none = dict.fromkeys(cut_off, NoSuccessor.CUT_OFF)
     return {
         rsc.id: Stateless(
             successor=named.get(top.id, ""),
-            why_none=None if top.id in named else _why_none(work, top),
+            why_none=None if top.id in named else why_none.get(top.id) or _why_none(work, top),
             taken_from=_find_taken_from(rsc),
             waits_on=_find_waiting_node(work, rsc),
         )
         for top in tops
         for rsc in top.primitives()
     }
+
+
+def _is_cut_off(work: Work, top: Resource, node: str) -> bool:
+    """The plan names it all the same, because its probe may work again by the time it is needed."""
+    reports = (each for each in work.snapshot.status.reports if each.node == node)
+    unreached = {address for each in reports for address, _ in each.unreached}
+    return any(rsc.stateless_address in unreached for rsc in top.primitives())
 
 
 def _why_none(work: Work, top: Resource) -> NoSuccessor:

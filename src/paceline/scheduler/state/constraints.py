@@ -20,7 +20,7 @@ from paceline.model.values.patterns import parse_pattern
 from paceline.model.values.scores import MINUS_INFINITY, add_scores
 from paceline.scheduler.state.location_scores import add_location_score
 from paceline.scheduler.state.resources import add_colocation
-from paceline.scheduler.state.stateless import find_newest_holder
+from paceline.scheduler.state.stateless import find_staying_holder
 from paceline.scheduler.work import (
     Colocation,
     Location,
@@ -311,15 +311,15 @@ def apply_exclusive_discovery(work: Work) -> None:
 def apply_stickiness(work: Work) -> None:
     """Add stickiness where a managed resource is active on exactly one node.
 
-    Of two holders of a stateless address, the newer one gets it, and at least 1.
+    Of two holders of a stateless address, the one that has the clients gets it, and at least 1.
     """
     for rsc in work.primitives():
         if not rsc.is_managed:
             continue
-        newest = find_newest_holder(rsc.top) if rsc.stateless_address else None
-        if newest is not None and newest.name in rsc.scores:
+        staying = find_staying_holder(rsc.top) if rsc.stateless_address else None
+        if staying is not None and staying.name in rsc.scores:
             score = max(1, rsc.stickiness)
-            work.score(rsc, newest.name, score, "stickiness", "resource-stickiness")
+            work.score(rsc, staying.name, score, "stickiness", "resource-stickiness")
             continue
         if len(rsc.running_on) != 1 or rsc.stickiness == 0:
             continue

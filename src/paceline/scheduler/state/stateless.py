@@ -3,9 +3,10 @@
 The daemon's probe of the network protects them instead (`replica.member.stateless`).
 """
 
+from paceline.model.address_probe import UNHEARD_PREFIX
 from paceline.model.stateless import find_stateless
 from paceline.model.status import OperationOutcome
-from paceline.scheduler.work import Node, Resource, Work
+from paceline.scheduler.work import Node, OnFail, Resource, Work
 
 
 def settle_stateless(work: Work) -> None:
@@ -37,16 +38,24 @@ def is_staying(rsc: Resource, node: Node) -> bool:
     return not any(x.outcome is OperationOutcome.PENDING for x in rsc.history.get(node.name, ()))
 
 
-def find_newest_holder(top: Resource) -> Node | None:
-    """If an address has two holders, return the healthy one that started it last.
+def find_staying_holder(top: Resource) -> Node | None:
+    """If an address has two holders, return the one at which the whole group should stay.
 
-    The clients have learned that node's MAC, so the whole group should stay there.
+    The clients have learned the MAC of the last one to start it, unless no host has heard that one.
     """
-    starts = [
-        (row.position, node)
-        for rsc in top.primitives()
-        for node in (rsc.running_on if len(rsc.running_on) > 1 else ())
-        for row in rsc.history.get(node.name, ())
-        if row.task == "start" and node.is_online and not node.is_unclean
-    ]
-    return max(starts, key=lambda each: each[0])[1] if starts else None
+    doubled = [rsc for rsc in top.primitives() if len(rsc.running_on) > 1]
+
+    def rank(node: Node) -> tuple[bool, bool, int]:
+        held = [rsc for rsc in top.primitives() if node in rsc.running_on]
+        is_intact = not any(_is_ending(rsc, node) for rsc in held)
+        is_heard = any(UNHEARD_PREFIX + rsc.id not in node.attributes for rsc in held)
+        rows = (row for rsc in held for row in rsc.history.get(node.name, ()))
+        return is_intact, is_heard, max((x.position for x in rows if x.task == "start"), default=-1)
+
+    holders = (node for rsc in doubled for node in rsc.running_on)
+    return max((x for x in holders if x.is_online and not x.is_unclean), key=rank, default=None)
+
+
+def _is_ending(rsc: Resource, node: Node) -> bool:
+    has_failed = rsc.failed_nodes.get(node.name, OnFail.IGNORE) is not OnFail.IGNORE
+    return has_failed or rsc.in_flight.get(node.name) == "stop"

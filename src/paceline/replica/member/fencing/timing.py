@@ -9,7 +9,7 @@ from paceline.replica.effects import Effect
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.log import Log
-from paceline.replica.log.tables import Presence
+from paceline.replica.log.tables import Presence, State
 from paceline.replica.log.views import View
 from paceline.replica.member.fencing.delays import (
     Delays,
@@ -135,17 +135,18 @@ class FenceTiming:
             priority_ms=priority_ms,
             has_priority_delay=has_priority_delay,
             has_higher_id=rank > 0,
-            addresses=self._active_addresses(),
+            addresses=find_active_addresses(self._state),
         )
 
-    def _active_addresses(self) -> tuple[VirtualAddress, ...]:
-        """Return the virtual IPs that are active on either node."""
-        found = (
-            find_virtual_address(each.agent.agent_type, dict(each.parameters or ()))
-            for records in self._state.activations.values()
-            for each in records
-        )
-        return tuple(dict.fromkeys(each for each in found if each is not None))
+
+def find_active_addresses(state: State) -> tuple[VirtualAddress, ...]:
+    """Return the virtual IPs that are active on any node."""
+    found = (
+        find_virtual_address(each.agent.agent_type, dict(each.parameters or ()))
+        for records in state.activations.values()
+        for each in records
+    )
+    return tuple(dict.fromkeys(each for each in found if each is not None))
 
 
 def is_by_hand(action: PlannedAction) -> bool:

@@ -19,6 +19,7 @@ from paceline.replica.identity import Identity
 from paceline.replica.log.apply_activations import is_lost
 from paceline.replica.log.log import Log
 from paceline.replica.member.outlet import Outlet, Timer
+from paceline.replica.member.stateless.unheard import UnheardAddresses
 
 FRESH_MS = 300
 """How long an answer counts. It is less than `CLAIM_MS`, so that the claim has no gap."""
@@ -44,6 +45,7 @@ class AddressGuard:
         self._outlet = outlet
         self._questions: dict[str, _Question] = {}
         self._probes = 0
+        self.unheard = UnheardAddresses(identity.node, log, outlet)
 
     def admits(self, start: PlannedAction, *, has_rival: bool) -> bool:
         """Say whether a start may begin, which it then must. If not, an event follows."""
@@ -57,6 +59,8 @@ class AddressGuard:
             if not question.answer.obstacle and is_enough and age_ms <= FRESH_MS:
                 del self._questions[address]
                 self._outlet.emit(ClaimAddress(address=address, lasts_ms=2 * start.timeout_ms))
+                if has_rival and not question.answer.is_heard:
+                    self.unheard.add(start.resource, question.probe)
                 return True
             if question.answer.obstacle and age_ms < self._pause_ms():
                 return False
@@ -93,6 +97,7 @@ class AddressGuard:
 
     def probed(self, event: AddressProbed) -> None:
         """Take the answer of a probe."""
+        self.unheard.probed(event)
         question = self._questions.get(event.probe.address)
         if question is None or question.probe != event.probe:
             return

@@ -1,0 +1,58 @@
+"""Test the clients' networks while all is well, so that a failover meets no surprise."""
+
+import asyncio
+import threading
+from contextlib import suppress
+
+from paceline.adapters.host.client_network import ClientNetworks
+from paceline.adapters.host.network_tables import Address
+from paceline.daemon.driver import Driver
+from paceline.daemon.notes import NoteLog
+from paceline.model.address_probe import Obstacle
+from paceline.model.client_network import VirtualAddress
+from paceline.model.health.node_report import UNREACHED_GATEWAY, UNREACHED_NETWORK
+
+PAUSE_S = 5.0
+
+
+class NetworkSurvey:
+    """Teaches `networks` which gateways answer, and keeps the last result for the node's report."""
+
+    def __init__(self, notes: NoteLog, loop: asyncio.AbstractEventLoop) -> None:
+        """Know of no obstacle yet."""
+        self._notes, self._loop = notes, loop
+        self.networks = ClientNetworks(self._on_mute)
+        self._obstacles: dict[str, Obstacle] = {}
+
+    def unreached(self) -> tuple[tuple[str, str], ...]:
+        """Return the field of the node's report. Any thread may call this."""
+        return tuple(
+            (ip, UNREACHED_GATEWAY if obstacle is Obstacle.NO_GATEWAY else UNREACHED_NETWORK)
+            for ip, obstacle in sorted(self._obstacles.items())
+        )
+
+    async def run(self, driver: Driver) -> None:
+        """Test until cancelled."""
+        while True:
+            await driver.wait_for_whole()
+            addresses = driver.replica.active_addresses()
+            # A thread of a pool would delay the daemon's exit.
+            thread = threading.Thread(target=self._test, args=(addresses,), daemon=True)
+            with suppress(RuntimeError):  # No thread can be started at the moment.
+                thread.start()
+            await asyncio.sleep(PAUSE_S)
+            while thread.is_alive():  # noqa: ASYNC110  # Only several silent gateways take so long.
+                await asyncio.sleep(PAUSE_S)
+
+    def _test(self, addresses: tuple[VirtualAddress, ...]) -> None:
+        self._obstacles = self.networks.survey(addresses)
+
+    def _on_mute(self, gateway: Address) -> None:
+        text = (
+            f"the gateway {gateway} has never answered, although other hosts do, so failovers and "
+            "fencing no longer wait for it; check the routes with 'ip route'"
+        )
+        with suppress(RuntimeError):  # The daemon has ended.
+            self._loop.call_soon_threadsafe(
+                lambda: self._notes.say("warning", "gateway-ignored", text)
+            )

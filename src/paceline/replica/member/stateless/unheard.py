@@ -1,0 +1,85 @@
+"""Tell the scheduler of an address that this node took without any sign that clients reach it.
+
+Without a gateway, a standby that is cut off cannot tell that from the loss of the holder. So it
+takes the address, but must not keep it when the two meet again.
+
+    started without a witness --> unheard --a host answers, and no other holder does--> heard
+"""
+
+from dataclasses import dataclass
+from functools import partial
+
+from msgspec.structs import replace
+
+from paceline.model.address_probe import UNHEARD_PREFIX, AddressProbe
+from paceline.model.identifiers import NodeName, RequestId
+from paceline.replica.effects import ProbeAddress
+from paceline.replica.events import AddressProbed
+from paceline.replica.log.entries import AttributesSet
+from paceline.replica.log.log import Log
+from paceline.replica.member.outlet import Outlet, Timer
+from paceline.replica.member.own_activations import OwnActivations
+
+PAUSE_MS_MIN, PAUSE_MS_MAX = 100, 5_000
+"""The pause between two probes doubles. Clients that reach this node come at once."""
+
+
+@dataclass(slots=True, kw_only=True)
+class _Unheard:
+    probe: AddressProbe
+    pause_ms: int = PAUSE_MS_MIN
+
+
+class UnheardAddresses:
+    """This member's unheard addresses, and the node attributes that name them."""
+
+    def __init__(self, node: NodeName, log: Log, outlet: Outlet) -> None:
+        """Begin without any, so the attributes of an earlier daemon are removed."""
+        self._node, self._log, self._outlet = node, log, outlet
+        self._unheard: dict[str, _Unheard] = {}
+        self._view = ""
+        self._told: set[str] = set()
+        """The attributes that the log has, once what was sent in that view is delivered."""
+
+    def add(self, resource: str, probe: AddressProbe) -> None:
+        """A start begins, although no host has answered this probe."""
+        self._unheard[resource] = _Unheard(probe=replace(probe, is_held=True))
+        self._ask_later(resource)
+
+    def probed(self, event: AddressProbed) -> None:
+        """Take the answer of a probe."""
+        for resource in [name for name, x in self._unheard.items() if x.probe == event.probe]:
+            if event.is_heard:
+                del self._unheard[resource]
+            else:
+                self._ask_later(resource)
+
+    def tell(self, own: OwnActivations) -> None:
+        """Update the attributes. A new view may have the state of the other partition."""
+        if self._unheard:
+            held = {each.resource for each in own.addresses()}
+            self._unheard = {name: x for name, x in self._unheard.items() if name in held}
+        if (view := self._log.own_view(self._node)) is None:
+            return
+        if view.id != self._view:
+            names = dict(self._log.state.attributes.get(self._node) or ())
+            self._view, self._told = view.id, {x for x in names if x.startswith(UNHEARD_PREFIX)}
+        wanted = {UNHEARD_PREFIX + name for name in self._unheard}
+        if changed := sorted(wanted ^ self._told):
+            self._told = wanted
+            values = tuple((name, "true" if name in wanted else None) for name in changed)
+            self._outlet.send(
+                AttributesSet(
+                    view=view.id, request_id=RequestId(""), node=self._node, values=values
+                )
+            )
+
+    def _ask_later(self, resource: str) -> None:
+        unheard = self._unheard[resource]
+        timer = Timer(name=f"unheard {resource}", owner=partial(self._ask, resource))
+        self._outlet.set_timer(timer, unheard.pause_ms)
+        unheard.pause_ms = min(2 * unheard.pause_ms, PAUSE_MS_MAX)
+
+    def _ask(self, resource: str) -> None:
+        if resource in self._unheard:
+            self._outlet.emit(ProbeAddress(probe=self._unheard[resource].probe))

@@ -1,0 +1,82 @@
+"""Which of two holders stays, and how an address leaves a node whose programs are frozen."""
+
+import pytest
+from test_stateless import TAKEN_S, clients_at, holders, most_holders, web
+
+NO_FENCING = "pcs property set stonith-enabled=false"
+
+
+def freeze_programs(cluster):
+    cluster.machine("node1").freeze()
+    cluster.world.network.keep_kernel_running("node1")
+
+
+def cut_off(cluster, number, seconds):
+    cluster.world.network.disconnect(f"node{number}", int(seconds * 1000))
+    cluster.world.engine.cut([frozenset({number})])
+    cluster.wait(seconds)
+    cluster.world.engine.heal()
+
+
+def events_since(cluster, count, node):
+    return [x.split()[0] for x in cluster.events("v1", "v2")[count:] if x.endswith(node)]
+
+
+@pytest.mark.parametrize("seconds", [1.8, 15])
+@pytest.mark.parametrize(("holder", "standby"), [("node1", 2), ("node2", 1)])
+def test_standby_that_was_cut_off_without_a_gateway_gives_way(seconds, holder, standby):
+    with web(2, NO_FENCING, "pcs resource disable data") as cluster:
+        cluster.change(f"pcs resource move v {holder}")
+        cluster.world.network.has_gateway = False
+        count = len(cluster.events("v1", "v2"))
+        for _ in range(2):
+            cut_off(cluster, standby, seconds)
+            cluster.wait(15)
+        assert "start" in events_since(cluster, count, f"node{standby}")
+        assert events_since(cluster, count, holder) == []
+        assert (holders(cluster), clients_at(cluster)) == ([holder], holder)
+        assert "#unheard" not in cluster.do("pcs cluster cib")
+
+
+@pytest.mark.parametrize("has_gateway", [True, False])
+def test_holder_that_was_cut_off_gives_way(has_gateway):
+    with web(2, NO_FENCING, "pcs resource disable data") as cluster:
+        cluster.world.network.has_gateway = has_gateway
+        count = len(cluster.events("v1", "v2"))
+        cut_off(cluster, 1, 15)
+        cluster.wait(15)
+        assert events_since(cluster, count, "node2") == ["start", "start"]
+        assert (holders(cluster), clients_at(cluster)) == (["node2"], "node2")
+
+
+@pytest.mark.parametrize("is_partitioned", [False, True])
+def test_address_leaves_frozen_programs_for_good_without_fencing(is_partitioned):
+    with web(2, NO_FENCING, "pcs resource disable data") as cluster:
+        count = len(cluster.events("v1", "v2"))
+        if is_partitioned:
+            cluster.world.engine.cut([frozenset({1})])
+            cluster.wait(15)
+        freeze_programs(cluster)
+        assert (most_holders(cluster, 12), holders(cluster)) == (1, ["node2"])
+        cluster.machine("node1").thaw()
+        cluster.world.engine.heal()
+        assert (most_holders(cluster, 30), clients_at(cluster)) == (1, "node2")
+        assert events_since(cluster, count, "node2") == ["start", "start"]
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        "pcs property set stonith-enabled=true",
+        "pcs property set maintenance-mode=true",
+        "pcs resource unmanage v",
+        "pcs resource meta v paceline-stateless=",
+    ],
+)
+def test_address_does_not_expire_after(change):
+    with web(2, NO_FENCING) as cluster:
+        cluster.change(change)
+        cluster.world.devices.unplugged.add("node1")
+        freeze_programs(cluster)
+        cluster.wait(5 + TAKEN_S)
+        assert "node1" in holders(cluster)
