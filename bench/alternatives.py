@@ -4,7 +4,9 @@ import argparse
 import json
 import os
 import sys
+import threading
 from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 import msgspec
@@ -52,11 +54,16 @@ class Comparison:
     columns: tuple[tuple[str, str, int], ...]
     is_alternating: bool = True
     """Whether the contenders take turns. If not, each makes all its runs before the next begins."""
+    is_parallel: bool = False
+    """Whether they all run at once, each in its own lab. That suits labs that are mostly idle."""
+    command: str = ""
+    """The words after `./dev bench`, if they are not the name."""
 
     def main(self, words: list[str]) -> int:
         """Obey the command line; return the exit status."""
         names = [each.name for each in self.contenders]
-        parser = argparse.ArgumentParser(prog=f"./dev bench {self.name}")
+        command = self.command or self.name
+        parser = argparse.ArgumentParser(prog=f"./dev bench {command}")
         parser.add_argument("only", nargs="*", metavar="CONTENDER", help=", ".join(names))
         parser.add_argument("--pairs", type=positive, default=PAIRS_DEFAULT, help="runs of each")
         parser.add_argument("--no-record", action="store_true", help="only print the figures")
@@ -67,7 +74,7 @@ class Comparison:
             parser.error("--pairs must be at least 1")
         peer.install("--alternatives")
         chosen = [each for each in self.contenders if each.name in (given.only or names)]
-        origin = asdict(origin_now("bench", self.name, *words))
+        origin = asdict(origin_now("bench", *command.split(), *words))
         turns = [
             (each, number)
             for number in range(given.pairs)
@@ -77,22 +84,32 @@ class Comparison:
             turns.sort(key=lambda turn: chosen.index(turn[0]))
         found: dict[str, Series] = {}
         failed: set[str] = set()
-        for each, number in turns:
+        recording = threading.Lock()
+
+        def run(each: Contender, number: int) -> None:
             if each.name in failed:
-                continue
+                return
             try:
                 row = each.measure(number)
             except LabError as error:
                 print(f"{each.name} is given up: {error}", file=sys.stderr, flush=True)
                 failed.add(each.name)
-                continue
+                return
             shown = ", ".join(f"{key} {value:.3f}" for key, value in row.items())
             print(f"{each.name} {number + 1}/{given.pairs}: {shown}", flush=True)
             earlier = found[each.name].rows if each.name in found else ()
             found[each.name] = Series(rows=[*earlier, row], **origin)
             # After each run, so that a late failure loses nothing.
             if not given.no_record:
-                self._record(found)
+                with recording:
+                    self._record(found)
+
+        if self.is_parallel:
+            pool = ThreadPoolExecutor(len(chosen))
+            list(pool.map(lambda x: [run(x, number) for number in range(given.pairs)], chosen))
+        else:
+            for turn in turns:
+                run(*turn)
         print("\n".join(self._table(found)))
         return 1 if failed else 0
 

@@ -78,6 +78,14 @@ def _failover(name: str, minutes: int, *scenarios: str) -> Part:
 
 PARTS = (
     _part("web_service", 20, "--pairs 3", "--pairs 1", packages="--alternatives"),
+    Part(
+        name="web_outages",
+        minutes=8,
+        commands=("web_service outages --pairs 3",),
+        trial="web_service outages --pairs 1",
+        files=("web_outages",),
+        packages="--alternatives",
+    ),
     _failover("fenced", 20, "crash-fenced", "crash-fenced-slow", "crash-fenced-tuned"),
     _failover("unfenced", 7, "crash-default", "crash-default-tuned"),
     _failover("apache", 11, "crash", "stop", "move", "coldstart"),

@@ -5,6 +5,7 @@
     ./dev bench failover [--pairs N]     every fail-over figure, beside the real Pacemaker
     ./dev bench failover crash stop      only these; NAME brings NAME-slow and NAME-tuned along
     ./dev bench web_service              the README's cluster, beside keepalived
+    ./dev bench web_service outages      the same after a pulled cable, a dead port or a boot
     ./dev bench idle_services            the processor time of 1 to 30 services
     ./dev bench file_sync                `service sync` beside rsync, and the cost of watching
     ./dev bench keepalived               a virtual IP, beside keepalived

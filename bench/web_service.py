@@ -1,28 +1,25 @@
 """The cluster that the README's commands make, beside keepalived: a move, hangs and a patch run.
 
     ./dev bench web_service [CONTENDER ...] [--pairs N] [--no-record]
+    ./dev bench web_service outages ...        see web_outages.py
 
 Each contender has one lab of two nodes for all its runs, and only one lab is up at a time.
 """
 
-import random
 import time
-from collections.abc import Callable
 from contextlib import closing
 from functools import partial
 
-import stacks
+import web_outages
 from alternatives import Comparison, Contender, lab_name
-from keepalived import Keepalived, active_and_other, page
-from scenarios import PAGE, VIRTUAL_IP, Row
-from web_cluster import SILENCE_MS, STEADY_SECONDS, longest_outage, start_web_server
+from keepalived import Keepalived, active_and_other
+from readme_cluster import Paceline, Product, bring_up, pull_plug, watch
+from scenarios import VIRTUAL_IP, Row
+from web_cluster import longest_outage, start_web_server
 
 from paceline.lab import Lab, Member
-from paceline.lab.cluster import PASSWORD, set_password
 from paceline.lab.lab import LabError
-from paceline.lab.layout import CLIENT, PUBLIC, address, controller_of
-from paceline.lab.machines import controller
-from paceline.lab.members import Probe
+from paceline.lab.layout import controller_of
 from paceline.lab.postgresql.database import WAIT_S, wait_for
 
 INTRODUCTION = """\
@@ -44,57 +41,7 @@ range. A request has *failed* after an error, or after 2 s without an answer.
 - keepalived has its defaults and no fencing. Its server runs on both nodes, and its move is a stop
   of keepalived on the active node.
 """
-_INIT = (
-    "paceline init {nodes} --password-file /root/password --fencing ipmi --fence-address {bmcs}"
-    f" --fence-user {controller.USER} --fence-password-file /root/bmc --test-fencing"
-)
-_REJOIN = (
-    "pcs cluster start --wait=60 && pcs stonith history cleanup && pcs status wait 60"
-    " && paceline service verify"
-)
-_GATEWAY = f"ip route replace default via {address(CLIENT, PUBLIC)}"
 PAUSE_SECONDS = 2
-
-
-class Paceline:
-    """The README's commands, with the methods of `Keepalived`."""
-
-    has_fencing = True
-
-    def __init__(self, *options: str, is_bare_metal: bool = False) -> None:
-        """Keep the options of `service add web`."""
-        self._options, self._is_bare_metal = " ".join(options), is_bare_metal
-        self.is_stateless = "--stateless" in options
-
-    def set_up(self, lab: Lab) -> None:
-        """Make the cluster and the service."""
-        first, names = lab.nodes[0], lab.spec.node_names
-        set_password(lab)
-        if self._is_bare_metal:
-            # Only this step of `init` depends on the platform, and `init` goes on after it.
-            stacks.Paceline().set_up(lab, "default")
-            stray = "while pkill -o -f '[/]paceline-api$|^paceline-api'; do sleep 0.5; done"
-            lab.shell_everywhere(f"{stray}; systemctl start paceline-api")
-        first.write_text("/root/password", PASSWORD)
-        first.write_text("/root/bmc", controller.PASSWORD)
-        bmcs = ",".join(f"{name}={controller_of(name)}" for name in names)
-        add = f"paceline service add web --address {VIRTUAL_IP}/24 {self._options}"
-        first.shell(_INIT.format(nodes=" ".join(names), bmcs=bmcs), timeout_s=WAIT_S).check()
-        lab.shell_everywhere(_GATEWAY)  # After the fencing test, whose reboot would remove it.
-        first.shell(add, timeout_s=WAIT_S).check()
-        shown = "grep -E 'token:|consensus:' /etc/corosync/corosync.conf; pcs stonith config"
-        print(first.shell(f"({shown}) | grep -E 'token|consensus|delay'").out, flush=True)
-
-    def switch_over(self, active: Member, target: Member) -> None:
-        """Move the service."""
-        target.run(["paceline", "service", "move", "web", target.name]).check()
-
-    def rejoin(self, node: Member) -> None:
-        """Wait until a node is ready for the service."""
-        wait_for(f"{node.name} to be ready", lambda: node.shell(f"{_GATEWAY} && {_REJOIN}").is_ok)
-
-
-Product = Keepalived | Paceline
 
 
 class Runs:
@@ -114,19 +61,19 @@ class Runs:
             ("hang_second", lab.hang, second, first),
             ("hang_first", lab.hang, first, second),
             ("power_cut", lab.crash, first, second),
-            *([("plug", partial(_pull_plug, lab), second, first)] if needs_no_device else []),
+            *([("plug", partial(pull_plug, lab), second, first)] if needs_no_device else []),
         ):
             if active_and_other(lab)[0].name != victim.name:
-                probe = _watch(lab, partial(product.switch_over, survivor, victim), victim)
+                probe = watch(lab, partial(product.switch_over, survivor, victim), victim)
                 row |= {"move": longest_outage(probe, 0), "move_failed": probe.failed_count}
                 product.rejoin(survivor)
-            row[name] = longest_outage(_watch(lab, partial(fault, victim.name), survivor), 0)
+            row[name] = longest_outage(watch(lab, partial(fault, victim.name), survivor), 0)
             _bring_back(lab, product, victim)
         if needs_no_device:
             row["pause"] = _pause(lab)
         if isinstance(product, Paceline):
             line = "paceline cluster patch --yes -- true"
-            probe = _watch(lab, lambda: first.shell(line, timeout_s=WAIT_S).check())
+            probe = watch(lab, lambda: first.shell(line, timeout_s=WAIT_S).check())
             row |= {"patch": longest_outage(probe, 0), "patch_failed": probe.failed_count}
         return row
 
@@ -136,12 +83,7 @@ class Runs:
         self.close()
         lab = Lab(lab_name(), nodes=2, controllers=product.has_fencing)
         self._lab, self._product = lab, product
-        lab.up()
-        for node in lab.nodes:
-            node.write_text("/var/www/html/index.html", node.name)
-            if not product.has_fencing:
-                start_web_server(node)
-        product.set_up(lab)
+        bring_up(lab, product)
         return lab
 
     def close(self) -> None:
@@ -149,23 +91,6 @@ class Runs:
         if self._lab is not None:
             self._lab.down()
         self._lab = None
-
-
-def _watch(lab: Lab, event: Callable[[], object], successor: Member | None = None) -> Probe:
-    """Return what a client sees from before an event until `successor` has served it a while."""
-    with lab.client.probe(PAGE, silence_ms=SILENCE_MS) as probe:
-        time.sleep(STEADY_SECONDS + random.random())  # Not in step with any timer.
-        event()
-        if successor is not None:
-            wait_for(f"the page from {successor.name}", lambda: page(lab) == successor.name)
-        time.sleep(3)  # Requests that get no answer have failed by then.
-    return probe
-
-
-def _pull_plug(lab: Lab, name: str) -> None:
-    if lab.spec.has_controllers:
-        lab.crash(controller_of(name))
-    lab.crash(name)
 
 
 def _pause(lab: Lab) -> float:
@@ -225,10 +150,16 @@ COMPARISON = Comparison(
         ("patch_failed", "failed", 0),
     ),
 )
-section = COMPARISON.section
+
+
+def section() -> str:
+    """Return the section of RESULTS.md."""
+    return "\n".join(filter(None, (COMPARISON.section(), web_outages.COMPARISON.section())))
 
 
 def main(words: list[str]) -> int:
     """Obey the command line; return the exit status."""
+    if words[:1] == ["outages"]:
+        return web_outages.main(words[1:])
     with closing(RUNS):
         return COMPARISON.main(words)

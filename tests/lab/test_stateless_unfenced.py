@@ -73,7 +73,7 @@ def is_served(lab):
 def test_address_outlasts_its_daemon(lab, fault):
     holder, _ = at_rest(lab)
     starts = [count(lab, node) for node in lab.nodes]
-    holder.shell(f"daemon=$(systemctl show --value -p MainPID paceline); {fault}").check()
+    holder.shell(f"daemon=$(pgrep -o -f bin/paceline-daemon); {fault}").check()
     time.sleep(LIFETIME_S + 2)
     assert at_rest(lab)[0].name == holder.name
     assert [count(lab, node) for node in lab.nodes] == starts
