@@ -1,13 +1,18 @@
-"""Stateless addresses: virtual IPs that are recovered without waiting for fencing (ADR 26).
+"""Stateless services: virtual IPs and their servers, which never wait for fencing (ADR 26).
 
 The meta attribute is only a request. It counts while nothing else relies on the address having one
 holder, so a constraint that is added later brings the wait for fencing back.
+
+A server is stateless if the service record of such an address names it, it may run on all nodes at
+once, and no constraint connects it to anything else. A clone that the address merely follows is
+not: it may be a cluster file system.
 """
 
 from collections.abc import Iterator
 from ipaddress import ip_address
 
 from paceline.model.configuration import (
+    Bundle,
     Clone,
     ColocationConstraint,
     Configuration,
@@ -17,10 +22,12 @@ from paceline.model.configuration import (
     LocationConstraint,
     OrderConstraint,
     Primitive,
+    TicketConstraint,
 )
 from paceline.model.identifiers import ResourceId
 from paceline.model.plan import Agent
-from paceline.model.resource_tree import own_meta, with_inner
+from paceline.model.resource_tree import own_meta, primitives_in, with_inner
+from paceline.model.service.services import OTHER_RESOURCES
 from paceline.model.values.booleans import is_true
 
 STATELESS = "paceline-stateless"
@@ -29,6 +36,15 @@ ADDRESS_AGENT = Agent(agent_class="ocf", provider="heartbeat", agent_type="IPadd
 _REPLACED_META = ("requires", "multiple-active", "ordered")
 _UNPROBED_PARAMETERS = ("network_namespace", "lvs_support", "lvs_ipv6_addrlabel")
 """With these, the address is not on an interface that the daemon can ask on, or does not answer."""
+_SERVER_META = {
+    "requires": ("quorum",),
+    "promotable": ("false",),
+    "globally-unique": ("false",),
+    "clone-node-max": ("1",),
+    "clone-max": (),
+    "remote-node": (),
+}
+"""The only values that a stateless server may have for these meta attributes, if it has any."""
 
 
 def is_marked(resource: ConfiguredResource) -> bool:
@@ -45,6 +61,34 @@ def find_stateless(configuration: Configuration) -> dict[ResourceId, dict[Resour
     }
 
 
+def find_stateless_parts(configuration: Configuration) -> frozenset[ResourceId]:
+    """Return all resources of stateless services: addresses, servers, their groups and clones."""
+    names = find_stateless(configuration)
+    mains = [top for top in configuration.resources if top.id in names]
+    addresses = frozenset(each.id for each in with_inner(mains))
+    recorded = {x for top in mains for x in own_meta(top).get(OTHER_RESOURCES, "").split(",")}
+    servers = (
+        top
+        for top in configuration.resources
+        if top.id in recorded and _is_stateless_server(configuration, top, addresses)
+    )
+    return addresses | {each.id for each in with_inner(servers)}
+
+
+def find_needing_fencing(configuration: Configuration) -> tuple[ResourceId, ...]:
+    """Return the top-level resources that are neither stateless nor fence devices."""
+    parts = find_stateless_parts(configuration)
+    return tuple(
+        top.id
+        for top in configuration.resources
+        if top.id not in parts
+        and (
+            isinstance(top, Bundle)
+            or any(each.agent.agent_class != "stonith" for each in primitives_in((top,)))
+        )
+    )
+
+
 def why_not_stateless(configuration: Configuration, resource: ConfiguredResource) -> str:
     """Return why a resource has to wait for fencing even if it is marked; "" if it need not."""
     if not isinstance(resource, Primitive | Group) or resource not in configuration.resources:
@@ -57,6 +101,38 @@ def why_not_stateless(configuration: Configuration, resource: ConfiguredResource
         *(why for x in configuration.constraints if (why := _why_tied(configuration, x, ids))),
     )
     return next(iter(obstacles), "")
+
+
+def _is_stateless_server(
+    configuration: Configuration, top: ConfiguredResource, addresses: frozenset[ResourceId]
+) -> bool:
+    if not isinstance(top, Clone) or top.is_master_element or not isinstance(top.child, Primitive):
+        return False
+    sets = (*top.meta, *top.child.meta, *configuration.resource_defaults)
+    settings = (pair for each in sets for pair in each.pairs if pair[0] in _SERVER_META)
+    if any(value.lower() not in _SERVER_META[name] for name, value in settings):
+        return False
+    ids = {top.id, top.child.id, top.child.template} - {""}
+    tags = {tag.id for tag in configuration.tags if ids.intersection(tag.references)}
+    return all(
+        names <= ids | addresses and not isinstance(each, TicketConstraint)
+        for each in configuration.constraints
+        if (names := _connected_by(each)) & (ids | tags)
+    )
+
+
+def _connected_by(constraint: Constraint) -> set[str]:
+    """Return what a constraint connects to other resources or to a ticket."""
+    match constraint:
+        case LocationConstraint():
+            return set()
+        case ColocationConstraint():
+            named = {constraint.dependent, constraint.primary}
+        case OrderConstraint():
+            named = {constraint.first, constraint.then}
+        case TicketConstraint():
+            named = {constraint.resource}
+    return {name for name in named.union(*(x.resources for x in constraint.sets)) if name}
 
 
 def _members(resource: ConfiguredResource) -> list[Primitive]:

@@ -3,8 +3,10 @@
 import re
 from typing import NamedTuple
 
+from paceline.model.service.services import OTHER_RESOURCES
+
 SERVICE = "paceline-service"
-KIND, RESOURCES, OPTIONS = f"{SERVICE}-kind", f"{SERVICE}-resources", f"{SERVICE}-options"
+KIND, RESOURCES, OPTIONS = f"{SERVICE}-kind", OTHER_RESOURCES, f"{SERVICE}-options"
 FILES, EXCLUDED_FILES = f"{SERVICE}-files", f"{SERVICE}-excluded"
 CHECK = "paceline-check"
 FAILOVER_CHOSEN = "paceline-failover-chosen"

@@ -7,6 +7,8 @@ WARM = "warm"
 """The answer that records a warm move policy, for every kind."""
 NEEDS = "needs"
 """The answer that names the services that it needs, for every kind."""
+OTHER_RESOURCES = "paceline-service-resources"
+"""The meta attribute of the main resource that names the other top-level ones, with commas."""
 TIMER_PREFIX = "paceline-timer-"
 """Begins the name of the systemd target that runs one of a service's timers."""
 

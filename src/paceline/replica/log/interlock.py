@@ -18,7 +18,7 @@ class Allowance(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True)
     """How many copies of one resource may be active, and how many of them promoted.
 
     `copies` is None for a clone that may run on every node. `needs_fencing` is false with
-    `requires=quorum` or `nothing`, and for a stateless address: such a resource is recovered
+    `requires=quorum` or `nothing`, and for a stateless service: such a resource is recovered
     without waiting for fencing.
     """
 

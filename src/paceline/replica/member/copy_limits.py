@@ -26,7 +26,7 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.identifiers import base_name
 from paceline.model.plan import Agent
 from paceline.model.service_identity import Service, fingerprint_of, is_redefined
-from paceline.model.stateless import STATELESS, find_stateless
+from paceline.model.stateless import STATELESS, find_stateless, find_stateless_parts
 from paceline.replica.log.interlock import Allowance, Limits
 from paceline.replica.member.side_by_side import find_news
 
@@ -189,22 +189,22 @@ def read_limits(document: bytes) -> Limits:
                     replicas = resource.replicas or resource.promoted_max or 1
                     promoted = max(1, resource.promoted_max)
                     by_name.update(_allowances(resource.child, outer, replicas, promoted))
-    stateless = _read_stateless(configuration)
-    by_name.update(dict.fromkeys(stateless, Allowance(needs_fencing=False)))
+    lasting = _without_lifetimes(configuration)
+    for name in find_stateless_parts(lasting).intersection(by_name):
+        by_name[name] = replace(by_name[name], needs_fencing=False)
     return Limits(
-        stateless=stateless,
+        stateless=tuple(name for each in find_stateless(lasting).values() for name in each),
         default=default,
         by_name={name: each for name, each in by_name.items() if each != default},
         by_prefix={prefix: each for prefix, each in by_prefix.items() if each != default},
     )
 
 
-def _read_stateless(configuration: Configuration) -> tuple[str, ...]:
-    """Return the stateless addresses. A constraint with a lifetime may not be in force."""
+def _without_lifetimes(configuration: Configuration) -> Configuration:
+    """Leave out the constraints with a lifetime, which may not be in force."""
     passing = dict(configuration.lifetimes)
     lasting = tuple(each for each in configuration.constraints if each.id not in passing)
-    found = find_stateless(replace(configuration, constraints=lasting))
-    return tuple(name for addresses in found.values() for name in addresses)
+    return replace(configuration, constraints=lasting)
 
 
 def _allowances(

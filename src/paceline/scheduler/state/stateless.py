@@ -1,19 +1,22 @@
-"""Phase: stateless addresses do not wait for fencing, and a second copy is merely stopped.
+"""Phase: stateless services do not wait for fencing, and a second address is merely stopped.
 
-The daemon's probe of the network protects them instead (`replica.member.stateless`).
+The daemon's probe of the network protects the addresses instead (`replica.member.stateless`).
 """
 
-from paceline.model.stateless import find_stateless
+from paceline.model.stateless import find_stateless, find_stateless_parts
 from paceline.model.status import OperationOutcome
 from paceline.scheduler.work import Node, Resource, Work
 
 
 def settle_stateless(work: Work) -> None:
-    """Give the stateless addresses their rules of recovery."""
+    """Give the stateless services their rules of recovery."""
+    parts = find_stateless_parts(work.snapshot.configuration)
+    for rsc in (each for top in work.resources if top.id in parts for each in top.walk()):
+        rsc.requires = "quorum"
     for name, addresses in find_stateless(work.snapshot.configuration).items():
         top = work.by_id.get(name)
         for rsc in top.walk() if top is not None else ():
-            rsc.requires, rsc.multiple_active = "quorum", "stop_unexpected"
+            rsc.multiple_active = "stop_unexpected"
             rsc.is_ordered = False  # Or the stop of a surplus copy would restart those after it.
             rsc.stateless_address = addresses.get(rsc.id, "")
 
