@@ -21,6 +21,7 @@ CLONE, PROMOTABLE, MIGRATABLE, TICKETED = "k", "p", "m", "t"
 SHAPES = (CLONE, PROMOTABLE, MIGRATABLE, TICKETED)
 STATELESS, SERVER = "v", "w"
 """No seed draws this shape: two stateless addresses that follow the clone of a server."""
+ADDRESSES = {"v1": "192.0.2.1", "v2": "192.0.2.2"}
 TICKET = "permit"
 CONFIGS = ("any", "builtin", "generated")
 DEVICE_NAMES = ("power", "power2")
@@ -152,12 +153,12 @@ def _add_stateless(resources: etree._Element, constraints: etree._Element) -> No
     group = etree.SubElement(resources, "group", id=STATELESS)
     meta = etree.SubElement(group, "meta_attributes", id=f"{STATELESS}-meta")
     _pair(meta, f"{STATELESS}-stateless", "paceline-stateless", "true")
-    for number in (1, 2):
-        name = f"{STATELESS}{number}"
+    _pair(meta, f"{STATELESS}-resources", "paceline-service-resources", f"{SERVER}-clone")
+    for name, address in ADDRESSES.items():
         _add_dummy(group, name)
         group[-1].set("type", "IPaddr2")
         parameters = etree.SubElement(group[-1], "instance_attributes", id=f"{name}-parameters")
-        _pair(parameters, f"{name}-ip", "ip", f"192.0.2.{number}")
+        _pair(parameters, f"{name}-ip", "ip", address)
     clone = f"{SERVER}-clone"
     _add_dummy(etree.SubElement(resources, "clone", id=clone), SERVER)
     colocation = {"id": "col-v-w", "rsc": STATELESS, "with-rsc": clone, "score": "INFINITY"}
@@ -240,6 +241,14 @@ def _add_shape(resources: etree._Element, constraints: etree._Element, shape: st
             {"id": "ord-p-d", "first": "p-clone", "first-action": "promote", "then": "d",
              "then-action": "start", "kind": "Optional"},
         )  # fmt: skip
+
+
+def mark_cib(cib: bytes, marker: str) -> tuple[bytes, str]:
+    """Return the configuration after a change that concerns no resource, and its description."""
+    root = etree.fromstring(cib)
+    for each in root.iterfind(f"configuration/crm_config/cluster_property_set[@id='{MARKER_SET}']"):
+        _pair(each, marker, f"sim-{marker}", "1")
+    return _counted(root), "set a property"
 
 
 def edit_cib(cib: bytes, marker: str, chance: Chance, nodes: tuple[str, ...]) -> tuple[bytes, str]:

@@ -27,6 +27,10 @@ from paceline.sim.trace import format_story
 from paceline.sim.wiring import FORECAST_PLANTS, KEEPS_ALL, PLANTS
 from paceline.sim.world import RunOptions, RunResult
 
+NOT_WITH_PAIR = (
+    "nodes", "remotes", "guests", "forecasts", "faults", "plant", "no-interlock", "watchdogs",
+    "shapes", "config", "admins", "basic",
+)  # fmt: skip
 STORY_BEFORE_S = 60
 """How much of the story before the first broken promise is printed, in virtual seconds."""
 
@@ -160,6 +164,12 @@ def _parser() -> argparse.ArgumentParser:
         action="store_true",
         help="add stateless addresses, and the faults of their network",
     )
+    add(
+        "--pair",
+        action="store_true",
+        help="two nodes with a stateless service: long periods with one node, lone boots and"
+        " partitions, judged by what clients get; --count is the number of periods",
+    )
     add("--devices", choices=DEVICES, help="which fence devices to configure")
     add("--config", choices=CONFIGS, help="use built-in or generated resources and options")
     add(
@@ -199,6 +209,8 @@ def _simulate_postgresql(arguments: Sequence[str]) -> int:
 
 def _options(chosen: argparse.Namespace) -> RunOptions:
     """Return the run's options. Raises ValueError where a name or number cannot be."""
+    if chosen.pair:
+        return _pair_options(chosen)
     kinds = read_kinds(chosen.faults)
     shapes = None if chosen.shapes is None else _shapes(chosen.shapes)
     strange = [shape for shape in shapes or () if shape not in SHAPES]
@@ -253,6 +265,21 @@ def _options(chosen: argparse.Namespace) -> RunOptions:
         devices=chosen.devices,
         has_watchdogs=chosen.watchdogs or (plant is not None and plant.has_watchdogs),
         admins=admins,
+        fencing=None if chosen.fencing is None else chosen.fencing == "on",
+    )
+
+
+def _pair_options(chosen: argparse.Namespace) -> RunOptions:
+    if given := [f"--{name}" for name in NOT_WITH_PAIR if getattr(chosen, name.replace("-", "_"))]:
+        raise ValueError(f"--pair has its own cluster and faults: omit {', '.join(given)}")
+    return RunOptions(
+        is_pair=True,
+        nodes=2,
+        shapes=(STATELESS,),
+        has_clients=False,
+        count=chosen.count,
+        devices=chosen.devices,
+        quorum_device=chosen.quorum_device or "any",
         fencing=None if chosen.fencing is None else chosen.fencing == "on",
     )
 

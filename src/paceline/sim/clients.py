@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 
 from msgspec import structs
 
@@ -20,7 +21,15 @@ from paceline.replica.requests import (
     SetTicket,
 )
 from paceline.sim.chance import Chance
-from paceline.sim.cibs import TICKET, drop_node, edit_cib, has_markers, markers, set_option
+from paceline.sim.cibs import (
+    TICKET,
+    drop_node,
+    edit_cib,
+    has_markers,
+    mark_cib,
+    markers,
+    set_option,
+)
 from paceline.sim.clock import Clock
 from paceline.sim.daemon import Daemon
 from paceline.sim.machine import Machine
@@ -110,7 +119,13 @@ class Administrators:
             request = FenceNode(target=other, task="reboot", client="sim")
             self._submit(machine, "", f"fence {other}", request, target=other)
         else:
-            self._edit(machine, daemon)
+            names = tuple(str(m.name) for m in self._machines)
+            self._edit(machine, daemon, partial(edit_cib, chance=self._chance, nodes=names))
+
+    def add_marker(self, machine: Machine) -> None:
+        """Make a change that concerns no resource, if the machine's daemon runs."""
+        if machine.daemon is not None:
+            self._edit(machine, machine.daemon, mark_cib)
 
     def set_ticket(self, word: str) -> None:
         """Grant, revoke or suspend the ticket through a node."""
@@ -149,14 +164,15 @@ class Administrators:
                                 node=str(machine.name)),
         ))  # fmt: skip
 
-    def _edit(self, machine: Machine, daemon: Daemon) -> None:
+    def _edit(
+        self, machine: Machine, daemon: Daemon, edit: Callable[[bytes, str], tuple[bytes, str]]
+    ) -> None:
         base, version = daemon.replica.configuration, daemon.replica.version
         if not has_markers(base):
             return
         self._number += 1
         marker = f"m{self._number}"
-        names = tuple(str(m.name) for m in self._machines)
-        edited, words = edit_cib(base, marker, self._chance, names)
+        edited, words = edit(base, marker)
         self._submit(machine, marker, words, Configure(
             based_on=version, configuration=edited,
             origin=ChangeOrigin(time_ms=machine.wall_ms(), user="root", client="sim",

@@ -32,6 +32,9 @@ A1  a stateless address gets a second holder only behind a pause or a pulled cab
 A2  only an address that nothing depends on is treated as stateless
 A3  no successor acts without a change that was acknowledged
 A4  in the end, the clients have learned the holder of each address (all four: `stateless_judge`)
+A5  the clients of a pair's stateless service are served whenever one node could serve them
+A6  when the two nodes meet, one holder remains
+A7  nothing that serves them is stopped without a reason (all three: `pair.judge`)
 raised  the product's program broke
 """
 
@@ -318,7 +321,7 @@ class Judge:
             self._check_quorum_to_start(machine, action, terms)
 
     def _check_quorum_to_start(self, machine: Machine, action: PlannedAction, terms: Terms) -> None:
-        """S2: only `no-quorum-policy` and `requires=nothing` allow a start without quorum."""
+        """S2: only `no-quorum-policy`, `requires=nothing` and a stateless pair need no quorum."""
         daemon, what = machine.daemon, f"{action.task} {action.resource}"
         if daemon is None:
             return
@@ -329,6 +332,9 @@ class Judge:
         policies = {rulebook.no_quorum_policy for rulebook in terms.rulebooks}
         requires = {rulebook.rules_of(action.resource).requires for rulebook in terms.rulebooks}
         if "ignore" in policies or "nothing" in requires:
+            return
+        is_stateless = any(each.may_be_stateless_part(action.resource) for each in terms.rulebooks)
+        if is_stateless and len(machine.node_list.nodes) == 2:
             return
         if daemon.has_unheard_loss():
             self.accuse(

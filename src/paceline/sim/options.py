@@ -42,6 +42,8 @@ class RunOptions:
     """How they do it: with six kinds of `edits`, or with the real `commands`."""
     has_forecasts: bool = False
     """Commands and faults come one at a time, and are compared with their forecasts."""
+    is_pair: bool = False
+    """Two nodes with a stateless service, and long periods with only one of them."""
     is_swarm: bool = False
     """The seed decides what is left open here, and draws a few kinds of faults and commands."""
     entries: tuple[Entry, ...] = REPERTOIRE

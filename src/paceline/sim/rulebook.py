@@ -120,6 +120,15 @@ class Rulebook:
         is_marked = parse_flag(rules.meta.get("paceline-stateless"), False)
         return is_marked and are_addresses and not (has_follower or is_awaited)
 
+    def may_be_stateless_part(self, resource: str) -> bool:
+        """Say whether it is such an address, or in a clone that the address's service names."""
+        clone = self.rules_of(resource).clone
+        return self.may_be_stateless(resource) or any(
+            clone in self.rules_of(name).meta.get("paceline-service-resources", "").split(",")
+            for name in self.primitives
+            if clone and self.may_be_stateless(name)
+        )
+
     def parameters_of(self, resource: str) -> dict[str, str]:
         """Return a primitive's own parameters; none if it is not configured."""
         primitive = self.primitives.get(base_name(resource))

@@ -11,6 +11,7 @@ from paceline.sim.admins.world import CommandWorld
 from paceline.sim.daemon import ReplicaMaker
 from paceline.sim.faults import Fault
 from paceline.sim.forecasts.world import ForecastWorld
+from paceline.sim.pair.world import PairWorld
 from paceline.sim.planner import Planner
 from paceline.sim.shrink import shrink
 from paceline.sim.swarm import draw_swarm
@@ -35,6 +36,8 @@ def run_seed(
     world = CommandWorld if options.admins == "commands" and options.has_clients else World
     if options.has_forecasts:
         world = ForecastWorld
+    elif options.is_pair:
+        world = PairWorld
     gc.disable()
     try:
         return world(

@@ -60,6 +60,7 @@ class Resources:
         """By guest node: the resource that it runs in."""
         self.bundle_containers: dict[str, list[Resource]] = {}
         """By bundle: the container of each replica."""
+        self._stateless_servers = self._read_stateless_servers()
         for each in snapshot.configuration.resources:
             if isinstance(each, Bundle):
                 self.parts[each.id] = tuple(self._add_bundle(each))
@@ -67,6 +68,17 @@ class Resources:
                 self.parts[each.id] = self._add(each.child, each.meta, self._cloning(each))
             else:
                 self._add(each, (), None)
+
+    def _read_stateless_servers(self) -> set[str]:
+        """Return the cloned primitives that belong to the service of a stateless address."""
+        tops = self._configuration.resources
+        named = {
+            name
+            for meta in (read_values(each.meta, self._now_ms) for each in tops)
+            if parse_flag(meta.get("paceline-stateless"), False)
+            for name in meta.get("paceline-service-resources", "").split(",")
+        }
+        return {each.child.id for each in tops if isinstance(each, Clone) and each.id in named}
 
     def get(self, name: str) -> Resource:
         """Return the resource of a name in a plan or history, which may have an instance number.
@@ -114,6 +126,7 @@ class Resources:
         is_stateless = agent.agent_type == "IPaddr2" and parse_flag(
             meta.get("paceline-stateless"), False
         )
+        is_stateless |= primitive.id in self._stateless_servers
         found = self._by_name[primitive.id] = Resource(
             name=primitive.id,
             cloning=cloning,
