@@ -33,7 +33,7 @@ def repair_policy(driver: Driver, notes: NoteLog) -> RepairPolicy:
         await driver.wait_for_whole()
         replica, version = driver.replica, driver.replica.version
         status = replica.status_for_client(with_private=False, with_history=False)
-        if driver.is_leaving or not status.is_quorate:
+        if driver.is_leaving or not (status.is_quorate or status.is_pair):
             return False
         if version not in reading:
             work = asyncio.to_thread(_read_restorable, replica.configuration, version, status)
@@ -41,7 +41,7 @@ def repair_policy(driver: Driver, notes: NoteLog) -> RepairPolicy:
             reading[version].add_done_callback(lambda _: reading.pop(version))
         restorable = await reading[version]
         is_stateless.update(restorable)
-        return resource in restorable
+        return resource in restorable and (status.is_quorate or restorable[resource])
 
     async def is_free(monitor: PlannedAction) -> bool:
         return not is_stateless[monitor.resource] or await is_unanswered(monitor)

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from functools import partial
 
 import msgspec
+from msgspec.structs import replace
 
 from paceline.adapters.storage.offline_cib import Edit, StoppedCib
 from paceline.cib.diff.offline_edit import with_edit
@@ -30,7 +31,7 @@ class LateEdit:
     """Submits the edit that waits on this node, if any.
 
     It stands before the planner: the edit may be what keeps a resource from starting, so this node
-    makes no plan for a quorate cluster until it is in.
+    makes no plan for a quorate cluster until it is in, and starts no stateless service alone.
     """
 
     def __init__(self, files: StoppedCib, planner: Planner, notes: NoteLog) -> None:
@@ -55,6 +56,8 @@ class LateEdit:
             asyncio.get_running_loop().call_later(HOLD_S_MAX, self._let_plan)
         else:
             self._held = None
+            if self._is_holding:
+                request = replace(request, status=replace(request.status, is_pair=False))
             self._planner.compute(request)
 
     async def close(self) -> None:

@@ -295,6 +295,8 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     """Nodes are fenced by their own watchdogs: what the scheduler counts as a way to fence."""
     is_losing_quorum: bool = False
     """There is quorum only until the members that are shutting down have left."""
+    is_pair: bool = False
+    """There are two nodes, and either may run the stateless services without quorum."""
     dc_version: str = ""
     feature_set: str = ""
     awaited: tuple[NodeName, ...] = ()

@@ -117,7 +117,13 @@ class Replica:
         self._successor = Successor(identity, log, outlet, self._execution)
         self._restarts = PlannedRestarts(identity, log, outlet)
         self._membership = Membership(
-            identity, log, outlet, self._liveness, disk, self._execution.activations.all
+            identity,
+            log,
+            outlet,
+            self._liveness,
+            disk,
+            self._execution.activations.all,
+            self._execution.lone,
         )
         self._fencing = FenceOrders(identity, log, outlet, settings)
         self._answering = Answering(identity, log, outlet, settings, disk)
@@ -193,7 +199,7 @@ class Replica:
         """Return the status in which quorum and remote nodes outlast a planned restart."""
         status = as_connected(self._read_status(rows_of), self._restarts.holds)
         view = self._log.view
-        if status.is_quorate or view is None or not self._has_quorum():
+        if status.is_quorate or view is None or status.awaited or not self._has_quorum():
             return status
         return replace(status, is_quorate=holds_votes_after_restarts(view, status))
 
@@ -333,6 +339,7 @@ class Replica:
             case EngineConnected():
                 self._outlet.switch(is_engine_up=True)
                 self._membership.engine_connected(event)
+                self._execution.lone.engine_connected()
                 self._regroup(())
             case EngineLost():
                 self._outlet.switch(is_engine_up=False)

@@ -131,6 +131,8 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     """This boot of the sender took part in an opened view, and did not say goodbye since."""
     may_start_alone: bool = False
     """With a quorum device's vote, it may serve while copies that may be newer are absent."""
+    may_waive_quorum: bool = False
+    """It is alone, and forms a view without quorum if it may not serve without an absent copy."""
     is_damaged: bool = False
     is_blank: bool = False
     """No client has ever changed its configuration (`ancestry`)."""

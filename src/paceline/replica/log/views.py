@@ -11,6 +11,7 @@ import hashlib
 from collections.abc import Sequence
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.events import MemberAddress, RingId
@@ -53,7 +54,8 @@ class Proposal(Struct, frozen=True, gc=False, kw_only=True):
     @property
     def may_be_established(self) -> bool:
         """Whether it needs no absent copy, or may serve without. It is then not opened."""
-        return not self.awaited or all(hello.may_start_alone for hello in self.hellos)
+        may_serve = all(hello.may_start_alone for hello in self.hellos)
+        return not (self.is_quorate and self.awaited) or may_serve
 
     def fits(self, other: "Proposal") -> bool:
         """Say whether the other is the same view (its members merely said Hello again)."""
@@ -62,6 +64,7 @@ class Proposal(Struct, frozen=True, gc=False, kw_only=True):
             and self.ring_id == other.ring_id
             and self.ring_nodes == other.ring_nodes
             and self.is_quorate == other.is_quorate
+            and (self.is_quorate or self.awaited == other.awaited)
             and lives(self) == lives(other)
             and not self._loses_a_voter_in(other)
         )
@@ -201,7 +204,7 @@ class Hellos:
             return None
         is_quorate = all(hello.is_quorate for hello in known) and holds_votes(known, considered)
         awaited = self._find_awaited(known, considered) if is_quorate else ()
-        return Proposal(
+        proposal = Proposal(
             view=_view_id(known),
             members=considered,
             ring_id=first.ring_id,
@@ -212,6 +215,9 @@ class Hellos:
             awaited=tuple(n for n in awaited if n not in self._vouched),
             is_vouched=any(n in self._vouched for n in awaited),
         )
+        if len(self.members) == 1 and first.may_waive_quorum and not proposal.may_be_established:
+            return replace(proposal, is_quorate=False)
+        return proposal
 
     def _find_awaited(
         self, hellos: list[Hello], members: tuple[MemberAddress, ...]

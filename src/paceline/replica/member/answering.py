@@ -129,6 +129,8 @@ class Answering:
         if view is None:
             self._vouch()
             return
+        if not view.is_quorate and self._vouch():
+            return
         self._vouched.clear()
         settings = self._settings.read()
         policy = settings.no_quorum_policy
@@ -176,12 +178,12 @@ class Answering:
             why = why_probe_must_come_first(state, self._inherited, request.configuration)
         return refused("node-absent", why, version) if why else None
 
-    def _vouch(self) -> None:
-        """Where no view comes without a node's copy: say that a person vouches for its being off.
+    def _vouch(self) -> bool:
+        """Where quorum needs a node's copy: say that a person vouches for its being off.
 
-        The request itself waits for the view that comes of it.
+        The request itself waits for the view that comes of it. Return whether there is one.
         """
-        hellos = self._log.hellos
+        hellos, is_asked = self._log.hellos, False
         for request_id in self._pending.waiting():
             request = self._pending.find(request_id)
             if not isinstance(request, ConfirmOff):
@@ -189,9 +191,11 @@ class Answering:
             target = hellos.find_node_id(request.target)
             if target is None or request.target not in self._log.awaited:
                 continue
+            is_asked = True
             if (target, hellos.members) not in self._vouched:
                 self._vouched.add((target, hellos.members))
                 self._outlet.send(Vouched(target=target, members=hellos.members))
+        return is_asked
 
     def refused(self, happening: Refused) -> None:
         """An entry of ours was refused for good: so is its request."""

@@ -189,7 +189,7 @@ def read_limits(document: bytes) -> Limits:
                     replicas = resource.replicas or resource.promoted_max or 1
                     promoted = max(1, resource.promoted_max)
                     by_name.update(_allowances(resource.child, outer, replicas, promoted))
-    lasting = _without_lifetimes(configuration)
+    lasting = without_lifetimes(configuration)
     for name in find_stateless_parts(lasting).intersection(by_name):
         by_name[name] = replace(by_name[name], needs_fencing=False)
     return Limits(
@@ -200,7 +200,7 @@ def read_limits(document: bytes) -> Limits:
     )
 
 
-def _without_lifetimes(configuration: Configuration) -> Configuration:
+def without_lifetimes(configuration: Configuration) -> Configuration:
     """Leave out the constraints with a lifetime, which may not be in force."""
     passing = dict(configuration.lifetimes)
     lasting = tuple(each for each in configuration.constraints if each.id not in passing)

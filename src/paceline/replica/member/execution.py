@@ -50,6 +50,7 @@ from paceline.replica.member.results import (
 )
 from paceline.replica.member.settings import SettingsReader
 from paceline.replica.member.stateless.guard import AddressGuard
+from paceline.replica.member.stateless.pair import LoneNode
 from paceline.replica.remote.messages import CONNECTION_AGENT, Cancel, Run, Taken
 from paceline.replica.steps import Steps
 
@@ -100,6 +101,7 @@ class Execution:
         self._settings = settings
         self.activations = OwnActivations(identity.node, log.state, started)
         self.guard = AddressGuard(identity, log, outlet, self.activations)
+        self.lone = LoneNode(log, outlet, settings)
         self._inherited = inherited
         self._numbers = inherited.last_call_id
         self._corrected: set[str] = set()
@@ -150,7 +152,7 @@ class Execution:
     def release(self, *, is_quorate: bool) -> Steps[None]:
         """Begin what waited, one by one: the inbox is empty and nothing bars.
 
-        Without quorum only fence devices are: whatever a plan says, all else goes on waiting.
+        Without quorum only fence devices and a pair's stateless services are, whatever a plan says.
         `is_quorate` is Corosync's newest word here: it counts before the view knows.
         """
         view = self._log.own_view(self._identity.node)
@@ -158,10 +160,11 @@ class Execution:
             return
         is_ignored = not view.is_quorate and self._settings.read().no_quorum_policy == "ignore"
         is_held = self._starts_from is None or self._log.plans.based.value < self._starts_from
-        may_start = not is_held and (is_ignored or (view.is_quorate and is_quorate))
+        has_quorum = is_ignored or (view.is_quorate and is_quorate)
         for ref, flight in list(self._waiting.items()):
             agent = flight.action.agent
             is_device = agent is not None and agent.agent_class == "stonith"
+            may_start = not is_held and (has_quorum or self.lone.may_start(flight.action.resource))
             if is_device or (may_start and self._is_address_free(flight)):
                 self._begin(self._waiting.pop(ref))
                 yield
@@ -175,7 +178,8 @@ class Execution:
         if not action.probed_address:
             return True
         has_rival = self.guard.has_rival(action.resource)
-        why = "" if has_rival else self.guard.find_lasting_obstacle(action)
+        may_be_held = has_rival or self.lone.is_partner_absent
+        why = "" if may_be_held else self.guard.find_lasting_obstacle(action)
         if not why:
             return self.guard.admits(action, has_rival=has_rival)
         operation = self._number(action)

@@ -43,6 +43,7 @@ from paceline.replica.member.disk import Disk
 from paceline.replica.member.liveness import ALIVE_MS, Liveness
 from paceline.replica.member.local_word import LocalWord, Word
 from paceline.replica.member.outlet import Outlet, Timer, Turn
+from paceline.replica.member.stateless.pair import LoneNode
 
 SETTLE_MS = 2000
 """How long Corosync's callbacks may disagree before the newest of each counts as it is."""
@@ -63,6 +64,7 @@ class Membership:
         liveness: Liveness,
         disk: Disk,
         own_activations: Callable[[], tuple[Activation, ...]],
+        lone: LoneNode,
     ) -> None:
         """Begin with nothing heard and nothing said."""
         self._identity = identity
@@ -71,6 +73,7 @@ class Membership:
         self._liveness = liveness
         self._disk = disk
         self._own_activations = own_activations
+        self._lone = lone
         self._said: Word | None = None
         self._hellos = 0
         self._group_changes = 0
@@ -199,6 +202,8 @@ class Membership:
                 voters=core.voters,
                 is_current=self._disk.is_copy_current,
                 may_start_alone=word.device_votes > 0 and self._disk.may_start_alone,
+                may_waive_quorum=not self._disk.is_copy_current
+                and self._lone.may_waive_quorum(word, self._own_activations()),
                 is_damaged=self._disk.is_copy_damaged,
                 is_blank=is_blank(core.version, state.ancestry.value),
                 content=core.version,

@@ -157,7 +157,7 @@ class Notes:
             f"this partition has quorum but is waiting for {', '.join(happening.nodes)}, which may "
             "have newer configuration changes"
         )
-        if self._log.view is not None:
+        if self._log.view is not None and self._log.view.is_quorate:
             text += "; resources are started, but the configuration cannot be changed meanwhile"
         self._outlet.note("warning", "copies-awaited", text)
 

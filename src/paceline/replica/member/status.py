@@ -36,6 +36,7 @@ from paceline.replica.log.volatile_state import is_unheard as is_unheard_since_r
 from paceline.replica.member.cib_root import FEATURE_SET
 from paceline.replica.member.fencing.watchdog_fencing import has_watchdog_fencing
 from paceline.replica.member.settings import Settings
+from paceline.replica.member.stateless.pair import is_pair
 
 FLIGHTS_SHOWN_MAX = 10
 
@@ -119,6 +120,7 @@ def read_status(
         cluster_name=core.cluster_name,
         has_watchdog_fencing=has_watchdog_fencing(state, view, settings),
         is_losing_quorum=is_losing_quorum,
+        is_pair=is_pair(view, settings),
         dc_version=row.version if row is not None else "",
         feature_set=FEATURE_SET,
         awaited=awaited,

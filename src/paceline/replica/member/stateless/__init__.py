@@ -1,6 +1,7 @@
 """Stateless addresses: the network, instead of fencing, shows that they are free (ADR 26).
 
 guard       asks the network before every start, and announces the address again
+pair        lets either of two nodes run stateless services without quorum
 successor   takes an address whose holder has fallen silent, as the last plan allowed
 withdrawal  holds an acknowledgement back until the successors know of the change
 """

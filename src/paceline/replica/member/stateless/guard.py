@@ -18,9 +18,11 @@ from paceline.replica.events import AddressProbed
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_activations import is_lost, is_reachable
 from paceline.replica.log.log import Log
+from paceline.replica.log.tables import Presence
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.own_activations import OwnActivations
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.stateless.pair import is_pair
 
 FRESH_MS = 300
 """How long an answer counts. It is less than `CLAIM_MS`, so that the claim has no gap."""
@@ -83,7 +85,10 @@ class AddressGuard:
         self._outlet.emit(ClaimAddress(address=start.probed_address, lasts_ms=0))
 
     def has_rival(self, resource: str) -> bool:
-        """Say whether another node has a record, or is lost and may have taken the address."""
+        """Say whether another node has a record, or may have taken the address unnoticed."""
+        view, rows = self._log.view, self._state.nodes.values()
+        if view is None or not view.is_quorate or any(x.presence is Presence.UNSEEN for x in rows):
+            return True
         return bool(self._other_holders(resource)) or bool(self._lost_nodes())
 
     def find_lasting_obstacle(self, start: PlannedAction) -> str:
@@ -137,7 +142,8 @@ class AddressGuard:
         view, names = self._log.view, self._log.plans.limits.stateless
         if view is None or not names:
             return
-        if not view.is_quorate and settings.read().no_quorum_policy not in ("ignore", "freeze"):
+        stays = view.is_quorate or is_pair(view, settings.read())
+        if not stays and settings.read().no_quorum_policy not in ("ignore", "freeze"):
             return
         before, self._announced = self._announced, {}
         for record in (each for each in self._own.all() if each.resource in names):
