@@ -100,7 +100,7 @@ class Execution:
         self._outlet = outlet
         self._settings = settings
         self.activations = OwnActivations(identity.node, log.state, started)
-        self.guard = AddressGuard(identity, log, outlet, self.activations)
+        self.guard = AddressGuard(identity, log, outlet)
         self.lone = LoneNode(log, outlet, settings)
         self._inherited = inherited
         self._numbers = inherited.last_call_id
