@@ -24,10 +24,11 @@ from paceline.model.configuration import (
     Primitive,
     TicketConstraint,
 )
-from paceline.model.identifiers import ResourceId
+from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import Agent
 from paceline.model.resource_tree import own_meta, primitives_in, with_inner
 from paceline.model.service.services import OTHER_RESOURCES
+from paceline.model.status import ClusterStatus, NodeKind
 from paceline.model.values.booleans import is_true
 
 STATELESS = "paceline-stateless"
@@ -86,6 +87,16 @@ def find_needing_fencing(configuration: Configuration) -> tuple[ResourceId, ...]
             isinstance(top, Bundle)
             or any(each.agent.agent_class != "stonith" for each in primitives_in((top,)))
         )
+    )
+
+
+def find_possible_holders(status: ClusterStatus) -> tuple[NodeName, ...]:
+    """Return the absent nodes that may hold an address. One of a pair may have booted alone."""
+    return tuple(
+        node.name
+        for node in status.nodes
+        if node.kind is NodeKind.MEMBER and not node.is_online
+        if node.is_lost or not node.is_seen or status.is_pair
     )
 
 

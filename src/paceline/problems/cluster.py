@@ -98,6 +98,9 @@ def _no_quorum(known: Known) -> Problem:
     if corosync.waits_for_all and corosync.present_votes >= corosync.needed_votes:
         cause = "There is no quorum until all nodes have been seen once (wait_for_all)."
         command = "pcs quorum unblock"
+    elif known.view.awaited and known.view.without_quorum:
+        cause = "There is no quorum until the Paceline daemons of both nodes have met."
+        command = "pcs quorum unblock"
     elif corosync.present_votes < corosync.needed_votes:
         cause = (
             f"There is no quorum: this partition has {present} of the {corosync.needed_votes} votes"
@@ -105,6 +108,11 @@ def _no_quorum(known: Known) -> Problem:
         )
     else:
         cause = "There is no quorum: too few nodes are running Paceline in this partition."
+    if missing and known.view.without_quorum:
+        cause += (
+            " Only stateless services start, and changes are refused. They use this node's"
+            f" configuration and files, which may be older than those of {names_text(missing)}."
+        )
     remedies = (
         Remedy(
             text="Power on the missing nodes or repair their network, then start them",

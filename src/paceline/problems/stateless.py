@@ -6,12 +6,13 @@ from paceline.display.problems import names_text
 from paceline.display.reasons.stateless import start_condition
 from paceline.display.status.view import places, primitives
 from paceline.model.health.problem import Problem, Remedy, Severity, problem_id, resource
+from paceline.model.stateless import find_possible_holders
 from paceline.problems.known import Known
 
 
 def stateless_problems(known: Known) -> Iterator[Problem]:
     """Yield each stateless address whose start needs the network to show that it is free."""
-    lost = known.view.lost
+    lost = find_possible_holders(known.snapshot.status)
     for top in known.view.resources if lost else ():
         starting = (
             x for x in primitives((top,)) if x.is_stateless and x.pending_task == "Starting"

@@ -53,8 +53,8 @@ def health_of(
     here = {name, *inside}
 
     def serving(*policies: str, is_promoted: bool) -> tuple[str, ...]:
-        found = _serving(view.resources, here, is_promoted) if policy in policies else ()
-        return tuple(sorted(set(found)))
+        tops = tuple(x for x in view.resources if policy in policies or x.id in view.without_quorum)
+        return tuple(sorted(set(_serving(tops, here, is_promoted))))
 
     return Health(
         problem=next((text for code, text in _UNHEALTHY.items() if code in codes), ""),

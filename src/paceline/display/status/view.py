@@ -28,6 +28,7 @@ from paceline.model.state import (
     NodeState,
     ResourceState,
 )
+from paceline.model.stateless import find_stateless_parts
 from paceline.model.status import (
     ChangeOrigin,
     ClusterStatus,
@@ -80,6 +81,8 @@ class StatusView(Struct, frozen=True, kw_only=True):
     """Those of them whose daemon restarts as planned."""
     awaited: tuple[NodeName, ...] = ()
     """Nodes without whose copies of the configuration nothing goes on here."""
+    without_quorum: frozenset[str] = frozenset()
+    """The parts of a pair's stateless services, while they run although there is no quorum."""
     is_engine_blocked: bool = False
     """Corosync takes no messages here."""
     blocking_records: tuple[BlockingRecord, ...] = ()
@@ -242,11 +245,13 @@ def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> Sta
         if (value := own_value(configuration.options, name))
     }
     change = status.last_change if status.last_change.time_ms else _written(configuration)
+    is_alone = status.is_pair and not status.is_quorate
     return StatusView(
         cluster_name=status.cluster_name or options.get("cluster-name", ""),
         stack=options.get("cluster-infrastructure") or (status.stack if status.dc_version else ""),
         version=status.dc_version or options.get("dc-version", "") or "unknown",
         is_quorate=status.is_quorate,
+        without_quorum=find_stateless_parts(configuration) if is_alone else frozenset(),
         updated_ms=updated_ms,
         last_change=change,
         feature_set=status.feature_set if status.local_node else "",

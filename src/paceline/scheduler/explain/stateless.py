@@ -1,6 +1,7 @@
 """Explain the stateless addresses: who succeeds their holder, or why nobody does."""
 
 from paceline.model.explanation import NoSuccessor, Stateless
+from paceline.model.stateless import find_possible_holders
 from paceline.scheduler.transition.plan import make_plan
 from paceline.scheduler.transition.successors import changes_readiness, stateless_resources
 from paceline.scheduler.work import Resource, Work
@@ -50,5 +51,4 @@ def _find_waiting_node(work: Work, rsc: Resource) -> str:
     start = rsc.find_action("start", rsc.assigned) if rsc.assigned is not None else None
     if start is None or start.node is None or start.is_optional or not start.is_runnable:
         return ""
-    is_any_lost = any(node.is_lost for node in work.snapshot.status.nodes)
-    return start.node.name if is_any_lost else ""
+    return start.node.name if find_possible_holders(work.snapshot.status) else ""
