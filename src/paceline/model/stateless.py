@@ -28,6 +28,7 @@ from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import Agent
 from paceline.model.resource_tree import own_meta, primitives_in, with_inner
 from paceline.model.service.services import OTHER_RESOURCES
+from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, NodeKind
 from paceline.model.values.booleans import is_true
 
@@ -88,6 +89,12 @@ def find_needing_fencing(configuration: Configuration) -> tuple[ResourceId, ...]
             or any(each.agent.agent_class != "stonith" for each in primitives_in((top,)))
         )
     )
+
+
+def find_without_quorum(snapshot: Snapshot) -> frozenset[ResourceId]:
+    """Return what a pair runs although it has no quorum; nothing while it has quorum."""
+    is_alone = snapshot.status.is_pair and not snapshot.status.is_quorate
+    return find_stateless_parts(snapshot.configuration) if is_alone else frozenset()
 
 
 def find_possible_holders(status: ClusterStatus) -> tuple[NodeName, ...]:

@@ -232,13 +232,15 @@ def _changing(known: Known, top: ResourceState, part: Part, *, is_down: bool = F
     """Return a start, stop or move. It is an outage if a fault made it necessary."""
     faults = faults_behind(known, top) if is_down else ()
     since_ms = down_since_ms(known, top) if is_down else 0
+    # A node that has booted alone cannot know whether its partner serves.
+    state = ServiceState.UNKNOWN if top.id in known.view.without_quorum else ServiceState.DOWN
     return Problem(
         code="service-down" if faults else "resource-changing",
         severity=Severity.OUTAGE if faults else Severity.BUSY,
         subject=resource(top.id),
         title=f"{part.name} is {_doing(part)}",
         cause=_reasons(part),
-        affected=(Impact(service=top.id, since_ms=since_ms),) if is_down else (),
+        affected=(Impact(service=top.id, state=state, since_ms=since_ms),) if is_down else (),
         since_ms=since_ms,
         caused_by=faults,
     )

@@ -28,7 +28,7 @@ from paceline.model.state import (
     NodeState,
     ResourceState,
 )
-from paceline.model.stateless import find_stateless_parts
+from paceline.model.stateless import find_without_quorum
 from paceline.model.status import (
     ChangeOrigin,
     ClusterStatus,
@@ -245,13 +245,12 @@ def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> Sta
         if (value := own_value(configuration.options, name))
     }
     change = status.last_change if status.last_change.time_ms else _written(configuration)
-    is_alone = status.is_pair and not status.is_quorate
     return StatusView(
         cluster_name=status.cluster_name or options.get("cluster-name", ""),
         stack=options.get("cluster-infrastructure") or (status.stack if status.dc_version else ""),
         version=status.dc_version or options.get("dc-version", "") or "unknown",
         is_quorate=status.is_quorate,
-        without_quorum=find_stateless_parts(configuration) if is_alone else frozenset(),
+        without_quorum=find_without_quorum(snapshot),
         updated_ms=updated_ms,
         last_change=change,
         feature_set=status.feature_set if status.local_node else "",

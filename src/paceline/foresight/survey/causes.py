@@ -21,6 +21,7 @@ from paceline.model.configuration import LocationConstraint
 from paceline.model.explanation import Explanation, NodeVerdict, ScoreReason
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.snapshot import Snapshot
+from paceline.model.stateless import find_without_quorum
 from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.run import run
 from paceline.scheduler.work import Kind, Resource, Role
@@ -98,7 +99,10 @@ def why_lost(steady: Steady, played: Played, lost: Sequence[str]) -> Reason:
     main = played.survivors[0]
     if not main.left:
         return _NO_NODE
-    if not main.snapshot.status.is_quorate and steady.options.no_quorum_policy != "ignore":
+    lacks_quorum = (
+        not main.snapshot.status.is_quorate and steady.options.no_quorum_policy != "ignore"
+    )
+    if lacks_quorum and not find_without_quorum(main.snapshot).issuperset(lost):
         return _no_quorum(steady, played, main)
     if reason := find_unfenced(steady, played):
         return reason

@@ -131,7 +131,8 @@ def _unwanted(work: Work, rsc: Resource) -> Iterator[Cause]:
 
 
 def _not_permitted(work: Work, rsc: Resource) -> Iterator[Cause]:
-    if not work.has_quorum and work.options.no_quorum_policy != "ignore":
+    needs_quorum = rsc.requires != "nothing" and work.options.no_quorum_policy != "ignore"
+    if needs_quorum and not work.has_quorum:
         yield cause("no-quorum", policy=work.options.no_quorum_policy)
     for state in ticket_states(work, own_names(rsc)):
         if state.is_missing or state.is_standby:

@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterable
 from paceline.model.activation import MIGRATIONS, Activation, ActiveRole
 from paceline.model.identifiers import base_name
 from paceline.model.plan import UNMANAGED
+from paceline.model.stateless import find_without_quorum
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.actions import tie
@@ -109,7 +110,8 @@ def _read_interruption(work: Work, node: Node, record: Activation) -> None:
             # It counts as active only so that it is stopped. Nothing may start on top of it.
             rsc.dead_on.add(node.name)
     elif is_managed and record.interrupted not in MIGRATIONS:
-        rsc.start_pending |= record.interrupted == "start" and _may_repeat(work)
+        may_repeat = _may_repeat(work) or rsc.top.id in find_without_quorum(work.snapshot)
+        rsc.start_pending |= record.interrupted == "start" and may_repeat
         if record.role is ActiveRole.PROMOTED:
             add_running(rsc, node, Role.PROMOTED)
 
