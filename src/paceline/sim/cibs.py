@@ -48,6 +48,8 @@ class CibOptions:
     """After which time watchdogs have fenced a lost node; 0: there is a fence device."""
     remotes: tuple[str, ...] = ()
     guests: tuple[str, ...] = ()
+    is_all_stateless: bool = False
+    """The stateless service is the only one."""
     has_keys: bool = False
     """Every resource has its id as the parameter `key`, which identifies its service."""
     generated: bytes = b""
@@ -114,6 +116,8 @@ def first_cib(
         _add_devices(configuration, options.devices, " ".join(hosts))
     if options.generated:
         merge_into(configuration, options.generated)
+    elif options.is_all_stateless:
+        _add_stateless(resources, _child(configuration, "constraints"))
     else:
         _add_builtin(resources, _child(configuration, "constraints"), options.shapes)
     if options.has_keys:

@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import PlannedAction
 from paceline.replica.effects import Effect, Execute, ProbeAddress, Reply
-from paceline.replica.events import Event
-from paceline.replica.requests import Outcome
+from paceline.replica.events import Event, Submitted
+from paceline.replica.requests import Outcome, Shutdown
 from paceline.sim.client_network import ClientNetwork, Host, address_of
 from paceline.sim.clock import Clock
 from paceline.sim.daemon import Daemon
@@ -54,7 +54,7 @@ class StatelessJudge:
         """The version and the time of each acknowledgement."""
         self.takeovers = 0
 
-    def saw_event(self, machine: Machine, _: Event, effects: tuple[Effect, ...]) -> None:
+    def saw_event(self, machine: Machine, event: Event, effects: tuple[Effect, ...]) -> None:
         """Note probes and acknowledgements, and check each guarded start as it begins."""
         daemon, now_us = machine.daemon, self._clock.now_us
         if daemon is None:
@@ -63,11 +63,14 @@ class StatelessJudge:
         if self._versions.get(machine.name, ("", 0))[0] != version:
             self._versions[machine.name] = version, now_us
             self._had.add((machine.name, version))
+        # The answer to a shutdown names the node's version, but does not say that it is durable.
+        is_shutdown = isinstance(event, Submitted) and isinstance(event.request, Shutdown)
         for effect in effects:
             if isinstance(effect, ProbeAddress):
                 self._probed_us[machine.name, effect.probe.address] = now_us
             elif isinstance(effect, Reply) and effect.answer.outcome is Outcome.ACKNOWLEDGED:
-                self._acknowledged.append((effect.answer.version, now_us))
+                if not is_shutdown:
+                    self._acknowledged.append((effect.answer.version, now_us))
             elif isinstance(effect, Execute) and effect.operation.action.probed_address:
                 self._check_start(machine, effect.operation.action)
 

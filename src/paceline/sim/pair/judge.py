@@ -39,6 +39,8 @@ class PairJudge:
         """By rule and address: when all was last as it should be, or a new fault came."""
         self._may_stop_ms: dict[NodeName, int] = {}
         """Until when each node has a reason to stop what it runs."""
+        self._stops: dict[str, tuple[NodeName, int]] = {}
+        """Where and when each resource was last stopped, since the last fault."""
         self._is_watching = False
 
     def begin(self) -> None:
@@ -49,22 +51,31 @@ class PairJudge:
     def saw_fault(self) -> None:
         """Give the recovery its whole time again."""
         self._right_ms.clear()
+        self._stops.clear()
 
     def saw_reason_to_stop(self, node: NodeName) -> None:
         """Note that a node was told to stop, or has lost its Corosync or its server."""
         self._may_stop_ms[node] = self._clock.now_ms + RECOVERY_MS
 
     def saw_effects(self, machine: Machine, effects: tuple[Effect, ...]) -> None:
-        """A7: no running server is stopped, nor the only holder of the addresses."""
+        """A7: no running server is stopped, nor the only holder of the addresses, nor both."""
         node = machine.name
         if not self._is_watching or self._clock.now_ms < self._may_stop_ms.get(node, 0):
             return
         for action in (each.operation.action for each in effects if isinstance(each, Execute)):
             if action.task != "stop" or not self._has_server(node):
                 continue
+            self._check_both_stop(action.resource, node)
             is_only = all(self._network.holders(each) == [node] for each in ADDRESSES.values())
             if base_name(action.resource) == SERVER or (action.resource in ADDRESSES and is_only):
                 self._accuse("A7", node, f"{action.resource} is stopped although it works")
+
+    def _check_both_stop(self, resource: str, node: NodeName) -> None:
+        now_ms = self._clock.now_ms
+        other, at_ms = self._stops.get(resource, (node, 0))
+        self._stops[resource] = node, now_ms
+        if resource in ADDRESSES and other != node and now_ms - at_ms < RECOVERY_MS:
+            self._accuse("A7", node, f"{resource} is stopped on both nodes")
 
     def _look(self) -> None:
         self._clock.after_ms(LOOK_MS, self._look)

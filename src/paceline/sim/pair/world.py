@@ -35,9 +35,13 @@ class PairWorld(World):
             count = PERIODS if options.count is None else options.count
             faults = draw_periods(Chance(seed, "periods"), count)
         super().__init__(seed, draw_pair(seed, options), make=make, planner=planner, faults=faults)
-        policy = Chance(seed, "policy").pick(["stop", "stop", "freeze", "demote"])
+        chance = Chance(seed, "policy")
+        policy = chance.pick(["stop", "stop", "freeze", "demote"])
         self._cib_options = replace(
-            self._cib_options, stickiness=STICKINESS, no_quorum_policy=policy
+            self._cib_options,
+            stickiness=STICKINESS,
+            no_quorum_policy=policy,
+            is_all_stateless=chance.percent(50),
         )
         self._pair_judge = PairJudge(
             self.clock, self.engine, self.network, self.services, self.machines, self.judge.accuse
