@@ -12,7 +12,8 @@ class ActiveOn(Struct, frozen=True, gc=False, kw_only=True):
     """Where a resource is active now, and in which role.
 
     `has_ended`: it was active there, and ended with the node. `is_staying`: of the two holders of a
-    stateless address, this is not the one that is stopping it.
+    stateless address, this is not the one that is stopping it. `is_given_up`: the node is lost,
+    and the cluster counts this copy as stopped without waiting for the fencing.
     """
 
     node: NodeName
@@ -21,6 +22,7 @@ class ActiveOn(Struct, frozen=True, gc=False, kw_only=True):
     is_node_online: bool = True
     has_ended: bool = False
     is_staying: bool = False
+    is_given_up: bool = False
 
 
 class ResourceState(Struct, frozen=True, gc=False, kw_only=True):

@@ -89,6 +89,11 @@ def find_needing_fencing(configuration: Configuration) -> tuple[ResourceId, ...]
     )
 
 
+def is_all_stateless(configuration: Configuration) -> bool:
+    """Say whether the cluster has stateless services, and nothing that needs fencing."""
+    return bool(find_stateless(configuration)) and not find_needing_fencing(configuration)
+
+
 def why_not_stateless(configuration: Configuration, resource: ConfiguredResource) -> str:
     """Return why a resource has to wait for fencing even if it is marked; "" if it need not."""
     if not isinstance(resource, Primitive | Group) or resource not in configuration.resources:

@@ -245,8 +245,9 @@ class ResourceAsConfigured:
         "clone_node_max", "configured", "container", "critical", "discovery",
         "exclusive_discovery", "extra_meta", "failure_timeout_ms", "fillers", "id",
         "in_maintenance", "instance_number", "is_fence_device", "is_interleaved", "is_managed",
-        "is_notified", "is_ordered", "is_promotable", "is_remote_connection", "is_unique", "kind",
-        "known_this_with", "known_with_this", "location_list", "meta", "migration_threshold",
+        "is_notified", "is_ordered", "is_promotable", "is_remote_connection", "is_stateless",
+        "is_unique", "kind", "known_this_with", "known_with_this", "location_list", "meta",
+        "migration_threshold",
         "multiple_active", "operations", "parameter_sets", "parent", "priority", "promoted_max",
         "promoted_node_max", "provides_unfencing", "remote_node", "replica", "replicas",
         "requires", "stateless_address", "stickiness", "target_role_word", "this_with", "tickets",
@@ -273,6 +274,7 @@ class ResourceAsConfigured:
         self.failure_timeout_ms = 0
         self.multiple_active = "stop_start"
         self.requires = "fencing"
+        self.is_stateless = False
         self.stateless_address = ""
         self.target_role_word = ""
         self.is_managed = True

@@ -9,6 +9,7 @@ any --fenced, and alive--> gone, and said so
 """
 
 from paceline.model.identifiers import NodeId, NodeName, RequestId
+from paceline.model.stateless import is_all_stateless
 from paceline.replica.effects import EXIT_STAYS_DOWN, KeepVolatile, Leave, Reply
 from paceline.replica.events import Submitted
 from paceline.replica.identity import Identity
@@ -158,7 +159,11 @@ class Leaving:
 
     def _stays_for_others(self) -> bool:
         """Say whether other members still need this one's vote, and log what for."""
-        need = "" if self._has_waited_enough else find_need_for_vote(self._log, self._let_go)
+        need = ""
+        if not self._has_waited_enough:
+            configuration = self._settings.whole()
+            is_stateless = configuration is not None and is_all_stateless(configuration)
+            need = find_need_for_vote(self._log, self._let_go, is_stateless=is_stateless)
         if need and need != self._waited_for:
             self._limit_vote_wait()
             text = f"this node stays in the cluster to keep its quorum: {need}"

@@ -163,6 +163,7 @@ def _pending(rsc: Resource) -> str:
 
 def _active(rsc: Resource, node: Node) -> ActiveOn:
     role = rsc.role_on.get(node.name, rsc.role)
+    is_lost = node.is_unclean and not node.is_online and not node.is_guest
     return ActiveOn(
         node=node.name,
         role=ROLE_NAMES[role],
@@ -170,6 +171,7 @@ def _active(rsc: Resource, node: Node) -> ActiveOn:
         is_node_online=node.is_online,
         has_ended=_ends_with_node(rsc, node),
         is_staying=is_staying(rsc, node),
+        is_given_up=is_lost and rsc.is_managed and rsc.requires in ("nothing", "quorum"),
     )
 
 

@@ -94,7 +94,9 @@ class HistoryNames:
             each.is_removed = True
             each.is_removed_filler = False
             each.sort_index = clone.sort_index
-            if each.requires == "default":
+            if clone.is_stateless:
+                each.requires, each.is_stateless = clone.requires, True
+            elif each.requires == "default":
                 each.requires = default_requires(self._work)
         return next(m for m in child.primitives() if m.agent_id == base)
 

@@ -12,7 +12,7 @@ def settle_stateless(work: Work) -> None:
     """Give the stateless services their rules of recovery."""
     parts = find_stateless_parts(work.snapshot.configuration)
     for rsc in (each for top in work.resources if top.id in parts for each in top.walk()):
-        rsc.requires = "quorum"
+        rsc.requires, rsc.is_stateless = "quorum", True
     for name, addresses in find_stateless(work.snapshot.configuration).items():
         top = work.by_id.get(name)
         for rsc in top.walk() if top is not None else ():

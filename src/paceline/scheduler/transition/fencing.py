@@ -8,6 +8,7 @@ coordinator's own node comes last.
 import itertools
 
 from paceline.cib.options.node_attributes import TERMINATE_BY
+from paceline.model.stateless import is_all_stateless
 from paceline.model.status import Reach
 from paceline.scheduler.actions import cluster_action, pseudo, tie
 from paceline.scheduler.state.discovery import is_known_sibling, is_unknown
@@ -250,9 +251,11 @@ def _begin_after_fence(top: Resource, fence: Action) -> None:
 def _wait_for_fence(work: Work, rsc: Resource, action: Action, node: Node, fence: Action) -> None:
     if rsc.is_remote_connection and node.reach is not None and rsc is not node.remote_resource:
         return  # It never runs there, and the fencing may wait for what lies behind it.
-    # What needs only quorum waits where the target may run it and was never asked.
+    # What needs only quorum waits where the target may run it and was never asked. A stateless
+    # address asks the network instead, and its server may run there too.
     is_unknown_there = (
         rsc.requires == "quorum"
+        and not rsc.is_stateless
         and node.name not in rsc.known_on
         and node.name in rsc.scores
         and not is_known_sibling(rsc, node)
@@ -278,8 +281,10 @@ def _order_fences(work: Work, fences: list[Action], dc_fence: Action | None) -> 
     shutdowns = [a for a in work.actions if a.task == "do_shutdown" and a.kind == "cluster"]
     for shutdown in shutdowns:
         if shutdown.node is dc:
+            is_stateless = is_all_stateless(work.snapshot.configuration)
             for fence in fences:
-                tie(fence, shutdown, Tie.ORDER)
+                if not is_stateless or (fence.node is not None and fence.node.is_online):
+                    tie(fence, shutdown, Tie.ORDER)
             for other in shutdowns:
                 if other is not shutdown:
                     tie(other, shutdown, Tie.ORDER)
