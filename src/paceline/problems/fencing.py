@@ -28,6 +28,7 @@ from paceline.model.health.problem import (
 )
 from paceline.model.identifiers import NodeName
 from paceline.model.state import NodeState
+from paceline.model.stateless import find_needing_fencing, is_all_stateless
 from paceline.model.values.booleans import is_true
 from paceline.model.values.node_name import find_name
 from paceline.problems.failures import diagnose
@@ -52,19 +53,21 @@ def fencing_problems(known: Known) -> Iterator[Problem]:
     view = known.view
     if not known.sees_configuration:
         return
-    if not view.is_fencing_enabled and len(view.nodes) > 1:  # One node cannot split.
+    needing = () if view.is_fencing_enabled else find_needing_fencing(known.snapshot.configuration)
+    if needing and len(view.nodes) > 1:  # One node cannot split.
         enable = Remedy(text="Enable fencing", command="pcs property set stonith-enabled=true")
         yield Problem(
             code="fencing-disabled",
             severity=Severity.WARNING,
             title="fencing is disabled",
             cause="Fencing is disabled: a node that stops responding is assumed to be down. If it"
-            " is still running, its resources will run on two nodes at once (split brain).",
+            " is still running, its resources will run on two nodes at once (split brain)."
+            f" Fencing is needed for {names_text(needing)}.",
             remedies=(enable,) if view.has_devices or view.has_watchdogs else (_CREATE, enable),
         )
     elif view.is_fencing_enabled and not view.has_devices and not view.has_watchdogs:
         without = Remedy(
-            text="For a test cluster only, disable fencing",
+            text="If all services are stateless, or for a test, disable fencing",
             command="pcs property set stonith-enabled=false",
             warning="Without fencing, a resource can run on two nodes at once and corrupt its data",
         )
@@ -282,7 +285,8 @@ def _watchdog_and_timers(known: Known) -> Iterator[Problem]:
             title="the watchdog timeout is too short for Corosync's timers",
             cause=why,
         )
-    if not view.is_fencing_enabled and has_quick_timers(conf):
+    is_unfenced = not view.is_fencing_enabled and not is_all_stateless(known.snapshot.configuration)
+    if is_unfenced and has_quick_timers(conf):
         yield Problem(
             code="timers-too-short",
             severity=Severity.WARNING,

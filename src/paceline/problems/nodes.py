@@ -14,6 +14,7 @@ from paceline.history.changes import find_change_of_device
 from paceline.model.health.problem import Problem, Remedy, Severity, node, problem_id
 from paceline.model.identifiers import base_name
 from paceline.model.state import NodeState
+from paceline.model.stateless import is_all_stateless
 from paceline.model.status import FencingRecord
 from paceline.model.values.scores import MINUS_INFINITY
 from paceline.problems.fencing import cannot_be_fenced
@@ -217,7 +218,7 @@ def _absent(known: Known, state: NodeState) -> Problem:
     nodes = known.snapshot.status.nodes
     if not was_closed and any(each.name == name and each.is_fenced for each in nodes):
         found = _fenced(known, state, start)
-    elif name in view.lost and not view.is_fencing_enabled:
+    elif name in view.lost and not view.is_fencing_enabled and not _is_stateless(known):
         cause = (
             f"Not responding, and assumed to be down because fencing is disabled: {name}. If such a"
             " node is still running, its resources may run on two nodes at once (split brain)."
@@ -237,6 +238,10 @@ def _absent(known: Known, state: NodeState) -> Problem:
         found = _about(state, "node-offline", "is offline", warning, cause, start)
     connection = () if is_member else (problem_id("resource-failed", state.container or name),)
     return replace(found, caused_by=("no-quorum", *connection))
+
+
+def _is_stateless(known: Known) -> bool:
+    return known.sees_configuration and is_all_stateless(known.snapshot.configuration)
 
 
 def _fenced(known: Known, state: NodeState, start: Remedy) -> Problem:

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from paceline.cib.access.stashed_parameters import deletion_command, stashed_parameters
 from paceline.cib.edit.ignored_options import find_ignored
+from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.commands.corosync.single_link import find_single_link
 from paceline.commands.dispatch.rendering import with_program
@@ -41,6 +42,7 @@ from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.health.node_report import NodeReport
 from paceline.model.health.problem import Problem, flattened
 from paceline.model.rights import Right
+from paceline.model.stateless import is_all_stateless
 from paceline.model.values.json import Json, JsonRecord
 from paceline.model.values.node_name import find_name, is_same_name
 from paceline.ports.node_calls import (
@@ -144,6 +146,7 @@ def _check_members(ports: Ports, found: Examined, conf: Section) -> dict[str, li
         ignored = find_ignored(root)
         devices = root.iterfind("configuration/resources//primitive")
         has_sbd_device = not is_unfenced and any(each.get("type") in SBD_AGENTS for each in devices)
+        is_unfenced = is_unfenced and not is_all_stateless(read_configuration(root))
     asked: list[tuple[str, NodeRequest]] = [(name, ReadSbd()) for name in members]
     sbds = dict(ports.open_peers().ask(asked, SbdRead, wait_ms_max=ANSWER_MS_MAX))
     checks = {}

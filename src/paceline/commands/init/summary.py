@@ -45,8 +45,18 @@ def summary(site: Site, untested: Sequence[str]) -> str:
         *risks,
     ]
     if not site.is_adding:
-        lines += ["", "Next, for example:  paceline service add web --address ADDRESS/PREFIX"]
+        lines += ["", *_next_step(site)]
     return with_program("\n".join(lines), site.request.program)
+
+
+def _next_step(site: Site) -> tuple[str, ...]:
+    add = "Next, for example:  paceline service add web --address ADDRESS/PREFIX"
+    if read_settings(site.ports.cib.read().document, site.ports.now_ms()).is_fencing_on:
+        return (add,)
+    return (
+        "Fencing is off. That is a choice for production while every service is stateless.",
+        f"{add} --stateless",
+    )
 
 
 def _problems(site: Site) -> Iterator[str]:

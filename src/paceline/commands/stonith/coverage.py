@@ -15,9 +15,16 @@ def show_coverage(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError()
     is_json, now_ms = wants_json(request), ports.now_ms()
-    cluster = cluster_of(ports.cib.read(), now_ms)
+    read = ports.cib.read()
+    cluster = cluster_of(read, now_ms)
     view = view_of(cluster, updated_ms=now_ms)
-    found = coverage_of(cluster.configuration, view, kept_fencings(ports), cluster.status)
+    found = coverage_of(
+        cluster.configuration,
+        view,
+        kept_fencings(ports),
+        cluster.status,
+        is_partial=read.is_partial,
+    )
     if is_json:
         return as_json(to_builtins(found))
     return Outcome(text="\n".join(coverage_lines(found, now_ms)))

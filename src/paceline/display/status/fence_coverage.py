@@ -16,6 +16,7 @@ from paceline.display.status.view import StatusView, places, primitives
 from paceline.model.configuration import Configuration
 from paceline.model.identifiers import base_name
 from paceline.model.state import NodeState, ResourceState
+from paceline.model.stateless import find_needing_fencing
 from paceline.model.status import ClusterStatus, FencingRecord
 
 
@@ -59,15 +60,25 @@ class Coverage(Struct, frozen=True, kw_only=True):
     devices: tuple[Device, ...]
     nodes: tuple[Target, ...]
     history: tuple[FencingRecord, ...]
+    needed_for: tuple[str, ...]
+    """The top-level resources that are not stateless."""
+    is_needless: bool
+    """Fencing is disabled, and nothing in the whole configuration needs it."""
 
 
 def coverage_of(
-    configuration: Configuration, view: StatusView, kept: Mapping[str, int], status: ClusterStatus
+    configuration: Configuration,
+    view: StatusView,
+    kept: Mapping[str, int],
+    status: ClusterStatus,
+    *,
+    is_partial: bool = False,
 ) -> Coverage:
     """Return the coverage. `kept` has the times of fencings that only the history remembers."""
     nodes = tuple(_targets(configuration, view, kept))
     faulty = {x.device for each in nodes for _, x in device_faults(status, each.name)}
     devices = _devices(configuration, view, nodes)
+    needing = find_needing_fencing(configuration)
     return Coverage(
         local_node=status.local_node,
         is_enabled=view.is_fencing_enabled,
@@ -76,6 +87,8 @@ def coverage_of(
         devices=tuple(replace(x, state="failed") if x.id in faulty else x for x in devices),
         nodes=nodes,
         history=view.fencing,
+        needed_for=needing,
+        is_needless=not (view.is_fencing_enabled or needing or is_partial),
     )
 
 
@@ -135,7 +148,9 @@ def coverage_lines(coverage: Coverage, now_ms: int) -> list[str]:
         last = node.last_fenced_ms
         when = f"{length_text(now_ms - last)} ago" if last else "never"
         problem = node.problem or (node.test_problem and f"last test: {node.test_problem}")
-        nodes.append((node.name, ", then ".join(ways) or "-", when, problem))
+        nodes.append(
+            (node.name, ", then ".join(ways) or "-", when, "" if coverage.is_needless else problem)
+        )
     devices = [
         (each.id, each.agent, each.state, ", ".join(each.targets) or "-")
         for each in coverage.devices

@@ -42,7 +42,8 @@ Fencing makes sure that a node which stops responding is off, before its service
   proxmox   virtual machines in Proxmox VE
   sbd       any machines that have a shared disk and a watchdog
   watchdog  each node resets itself when it loses quorum; needs three nodes or a quorum device
-  none      only for trials: after a network failure, a service can run on two nodes"""
+  none      a choice for production while every service is stateless (service add --stateless);
+            any other service can run on two nodes after a network failure"""
 _OPTIONS = tuple(dict.fromkeys(option for options in METHODS.values() for option in options))
 
 

@@ -20,6 +20,8 @@ import { setting } from "./setting.js";
  * @typedef {object} Coverage See display/status/fence_coverage.py.
  * @property {string} local_node
  * @property {boolean} is_enabled
+ * @property {string[]} needed_for
+ * @property {boolean} is_needless
  * @property {boolean} has_watchdogs
  * @property {string} schedule
  * @property {Device[]} devices
@@ -58,12 +60,15 @@ export function open(place, _address, signal) {
 
 /** @param {Coverage} coverage */
 function draw(coverage) {
-  const { nodes, devices, history } = coverage;
+  const { nodes, devices, history, is_needless: isNeedless } = coverage;
   return [
+    isNeedless && notice("well", "Fencing is disabled. Stateless services do not need it."),
     !coverage.is_enabled &&
+      !isNeedless &&
       notice(
         "broken",
-        "Fencing is disabled. A node that stops responding can corrupt shared data.",
+        "Fencing is disabled. A node that stops responding can corrupt shared data. " +
+          `Fencing is needed for ${coverage.needed_for.join(", ") || "all that is not stateless"}.`,
       ),
     make("h2", "Nodes"),
     table(
@@ -71,7 +76,7 @@ function draw(coverage) {
       ["Node", "Fenced by", "Last fenced", ...(mayChange() ? ["Test"] : [])],
       nodes.map((node) => [
         make("a", { href: linkTo("node", node.name) }, node.name),
-        fencedBy(node, coverage.has_watchdogs),
+        isNeedless ? "Not needed" : fencedBy(node, coverage.has_watchdogs),
         lastResult(node),
         ...(mayChange() ? [node.is_member && testControls(node, coverage)] : []),
       ]),
