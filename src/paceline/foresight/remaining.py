@@ -3,11 +3,11 @@
 A command that waits uses it to tell its own work from work that was under way before it.
 """
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from typing import NamedTuple
 
-from paceline.model.identifiers import base_name
-from paceline.model.plan import ActionKind
+from paceline.model.identifiers import ActionId, base_name
+from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import OperationOutcome
 from paceline.scheduler import schedule
@@ -37,8 +37,10 @@ def remaining_work(cluster: Snapshot) -> Remaining:
     def add(resource: str, step: Step) -> None:
         found.setdefault(base_name(resource) or f"node {step.node}", set()).add(step)
 
+    # A stop on a lost node that need not wait for the fencing is in every plan, and is no work.
+    due = with_followers(plan, (x for x in plan.actions if x.kind is not ActionKind.PSEUDO))
     for action in plan.actions:
-        if action.resource or action.kind is not ActionKind.PSEUDO:
+        if action.id in due and (action.resource or action.kind is not ActionKind.PSEUDO):
             add(action.resource, Step(action.task, action.node, action.interval_ms, action.digest))
     for node in status.nodes:
         for entry in node.history:
@@ -51,6 +53,20 @@ def remaining_work(cluster: Snapshot) -> Remaining:
     if is_forming or plan.has_more:
         found[UNDECIDED] = set()
     return {subject: frozenset(steps) for subject, steps in found.items()}
+
+
+def with_followers(plan: Plan, firsts: Iterable[PlannedAction]) -> set[ActionId]:
+    """Return these actions and all that wait for them, directly or through others."""
+    followers: dict[ActionId, list[ActionId]] = {}
+    for action in plan.actions:
+        for first in action.after:
+            followers.setdefault(first, []).append(action.id)
+    found: set[ActionId] = set()
+    left = [each.id for each in firsts]
+    while left:
+        found.add(number := left.pop())
+        left += followers.pop(number, ())
+    return found
 
 
 def unrelated_work(

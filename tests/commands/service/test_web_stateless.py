@@ -113,3 +113,15 @@ def test_it_is_refused_for_an_address_that_others_depend_on_and_with_a_disk(clus
 def test_network_without_a_gateway_gets_a_warning(cluster):
     set_routes(cluster.system("node2"), "default via 10.0.0.1 dev eth1\n")
     assert "192.168.222.30 has no gateway on node2." in cluster.run(f"{WEB} --stateless")
+
+
+def test_disabled_fencing_is_a_problem_only_for_what_is_not_stateless(cluster):
+    views = ("overview", "status --full", "stonith coverage")
+    cluster.run(f"{WEB} --stateless")
+    for view in views:
+        assert "encing is disabled" not in cluster.run(f"paceline {view}")
+    said = cluster.run("paceline service add unit cache --unit redis-server")
+    assert "Fencing is disabled, but is now needed for cache:" in said
+    for view in views:
+        assert "encing is disabled" in cluster.run(f"paceline {view}")
+    assert "Fencing is needed for cache." in cluster.run("paceline overview --json")

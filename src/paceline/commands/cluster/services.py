@@ -11,7 +11,7 @@ from contextlib import suppress
 from functools import partial
 
 from paceline.cib.options.node_attributes import SHUTDOWN
-from paceline.commands.peers.dry_run import deed, show_deeds
+from paceline.commands.peers.dry_run import check_can_leave, deed, show_deeds
 from paceline.commands.peers.members import cluster_names, read_cluster_conf, read_conf
 from paceline.commands.peers.readiness import Part, wait_until_ready
 from paceline.commands.peers.running_votes import check_quorum_stays, read_votes
@@ -106,6 +106,8 @@ def stop(request: Request, ports: Ports) -> Outcome:
         keeps_corosync = Service.COROSYNC not in services  # The daemon stops in either case.
         show_deeds(request, ports, deeds, leaving=where, keeps_corosync=keeps_corosync)
         return Outcome()
+    if not request.is_forced:
+        check_can_leave(request, ports, where)
     with saying_obstacles(request, ports):
         if names:
             if Service.PACELINE in services:

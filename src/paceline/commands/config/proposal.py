@@ -24,6 +24,7 @@ from paceline.commands.request.edit import check_may_push, edit_cib, forecast_of
 from paceline.commands.request.output_format import wants_json
 from paceline.commands.request.places import places_of, states_in
 from paceline.commands.request.temporary_change import Naming, temporarily
+from paceline.commands.request.unfenced import check_can_finish, configuring
 from paceline.commands.request.waiting import (
     check_wait,
     is_stopped,
@@ -239,6 +240,7 @@ def _apply(request: Request, ports: Ports, steps: Sequence[Element], result: Res
             _wait_until_stopped(request, ports, result.stopped_first)
             result.epochs = (*made, *_push(request, ports, before, after))
         return
+    check_can_finish(ports, request.waits, [configuring(disabled)], result.stopped_first)
     # Constraints or groups go first. If the command dies, nothing may start again without them.
     with ports.interrupts.deferred():
         first = _push(request, ports, before, disabled, is_first=True)

@@ -12,6 +12,7 @@ from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.running_votes import find_running_here, with_daemons
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.snapshots import cluster_of, timings_of
+from paceline.commands.request.unfenced import check_can_finish
 from paceline.model.corosync.corosync_conf import Section
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.reports import Report
@@ -46,6 +47,22 @@ def show_deeds(
     if starting or leaving or fenced:
         lines += _what_follows(ports, starting, leaving, fenced, keeps_corosync=keeps_corosync)
     request.progress("\n".join(lines))
+
+
+def check_can_leave(request: Request, ports: Ports, names: Sequence[str]) -> None:
+    """Raise InvalidRequestError if the shutdown of these nodes needs a fencing that has failed."""
+
+    def leave(cluster: "Snapshot") -> "Snapshot":
+        from paceline.foresight.events import change_node  # brings the scheduler
+
+        for each in cluster.status.nodes:
+            if each.is_online and find_name(each.name, names):
+                cluster = change_node(cluster, each.name, partial(_leaving, cluster.status.now_ms))
+        return cluster
+
+    with suppress(UnreachableError):  # The cluster is not running on this node.
+        otherwise = "To stop the resources anyway, and then wait, add --force."
+        check_can_finish(ports, request.waits, [leave], otherwise=otherwise)
 
 
 def deed(verb: str, what: str, names: Sequence[str]) -> str:

@@ -2,12 +2,16 @@
 
 import shlex
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import assert_never
+
+from msgspec.structs import replace
 
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.steps import Steps
-from paceline.model.errors import InvalidRequestError, refusal
+from paceline.commands.request.unfenced import is_lost
+from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.reports import Report
 from paceline.ports.host_calls import (
     ChangeHost,
@@ -31,13 +35,14 @@ class Hosts:
     def __init__(self, request: Request, ports: Ports, steps: Steps) -> None:
         """Print changes through `steps`, which skips them in a dry run."""
         self._request, self._steps, self._peers = request, steps, ports.open_peers()
+        self._ports = ports
 
     def inspect(self, nodes: Sequence[str], wanted: InspectHost) -> dict[str, HostInspected]:
         """Look at all nodes at once. Every node must answer."""
         found, reports = {}, []
         for node, answer in self._peers.ask([(node, wanted) for node in nodes], HostInspected):
             if isinstance(answer, PeerProblem):
-                reports.append(report_call_problem(node, answer))
+                reports.append(self._report(node, answer))
             else:
                 found[node] = answer
         if reports:
@@ -60,6 +65,19 @@ class Hosts:
                 raise refusal("step-failed", f"{node}: '{describe(change)}' {how}{said}")
 
         self._steps.do(f"{node}: {describe(change)}", make)
+
+    def _report(self, node: str, problem: PeerProblem) -> Report:
+        """Advice about firewalls does not help with a node that the cluster has lost too."""
+        report = report_call_problem(node, problem)
+        with suppress(UnreachableError):
+            if report.code == "node-unreachable" and is_lost(self._ports, node):
+                advice = (
+                    "  The cluster has lost this node. Repeat the command when it is back.\n"
+                    "  'service add' and 'service update' can leave it out with --nodes.\n"
+                    f"  To see its state:  {self._request.program} why {node}"
+                )
+                return replace(report, advice=advice)
+        return report
 
     def _send(self, node: str, change: HostChange) -> HostChanged:
         wait_ms = CALL_MS_MAX + (change.timeout_ms if isinstance(change, RunProgram) else 0)

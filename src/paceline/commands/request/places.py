@@ -37,7 +37,8 @@ def running_services(read: CibSnapshot, now_ms: int) -> set[str]:
 
 def places_of(states: "tuple[ResourceState, ...]", role: str = "") -> tuple[str, ...]:
     """Return the nodes where any of them is active, in that role if one is given, sorted."""
-    found = {str(on.node) for each in states for on in each.active if role in ("", on.role)}
+    active = (on for each in states for on in each.active if not on.is_given_up)
+    found = {str(on.node) for on in active if role in ("", on.role)}
     return tuple(sorted(found))
 
 

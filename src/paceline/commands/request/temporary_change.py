@@ -11,15 +11,23 @@ from functools import partial
 from typing import NamedTuple
 
 from paceline.cib.edit.temporary import end_changes
-from paceline.cib.tree import Element
+from paceline.cib.tree import Element, parse_cib
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import Change, edit_cib
+from paceline.commands.request.unfenced import (
+    ClusterPorts,
+    check_can_finish,
+    configuring,
+    may_need_fencing,
+)
+from paceline.commands.request.waiting import wait_limit_ms
 from paceline.model.errors import InvalidRequestError, PacelineError
 from paceline.model.findings import Findings
 from paceline.model.temporary_change import Owner, Purpose, TemporaryChange, spelled
 from paceline.ports.cib_store import CibStore
 from paceline.ports.daemon import Daemon
 from paceline.ports.interrupts import Interrupts
+from paceline.ports.waits import Waits
 
 Naming = Callable[[str], TemporaryChange]
 """Returns the change for one subject."""
@@ -50,6 +58,23 @@ class Temporary(NamedTuple):
         return partial(self.begin, Owner("dry-run")), partial(self.end, Owner("dry-run"))
 
 
+def check_can_end(ports: ClusterPorts, waits: Waits, change: Temporary, limit_ms: int) -> None:
+    """Raise InvalidRequestError if the change, or the way back, needs a fencing that has failed."""
+    if not may_need_fencing(read := ports.cib.read()):
+        return
+    subjects: list[str] = []
+
+    def naming(subject: str) -> TemporaryChange:
+        subjects.append(subject)
+        return TemporaryChange(change.purpose, subject, Owner("dry-run"))
+
+    change.add(changed := parse_cib(read.document), naming)
+    steps = [configuring(changed)]
+    if change.purpose not in (Purpose.DELETE, Purpose.COLD):  # These end with their resource.
+        steps.append(configuring(parse_cib(read.document)))
+    check_can_finish(ports, waits, steps, subjects, limit_ms=limit_ms)
+
+
 def find_owner(daemon: Daemon, cib: CibStore) -> Owner:
     """Return this process as the daemon sees it. A daemon of an older release cannot tell."""
     said = daemon.identify()
@@ -76,6 +101,11 @@ def temporarily(
     def begin(step: Change) -> None:
         edit_cib(request, ports, step, sees_temporary=True)
 
+    kept = request.findings.reports
+    check_can_end(ports, request.waits, change, wait_limit_ms(request))
+    request.findings.clear()  # The real edit reports the same as its trial.
+    for report in kept:
+        request.findings.keep(report)
     return keeping(
         change,
         find_owner(ports.daemon, ports.cib),

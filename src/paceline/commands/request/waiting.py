@@ -8,7 +8,7 @@ Where it concerns resources, it says where they run, and fails if that is not as
 
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager
-from functools import cache
+from functools import cache, partial
 from typing import TYPE_CHECKING
 
 from paceline.cib.tree import parse_cib
@@ -21,6 +21,7 @@ from paceline.commands.request.places import (
     where_it_runs,
 )
 from paceline.commands.request.snapshots import cluster_of, with_configuration
+from paceline.commands.request.unfenced import find_end_of_wait
 from paceline.model.identifiers import base_name
 from paceline.model.values.durations import parse_duration_ms
 from paceline.ports.cib_store import CibSnapshot
@@ -58,16 +59,27 @@ def obstacles_of(snapshot: CibSnapshot, now_ms: int) -> Reasons:
 
 
 def wait_until_idle(
-    request: Request, ports: Ports, limit_ms: int, is_done: Callable[[], bool] | None = None
+    request: Request,
+    ports: Ports,
+    limit_ms: int,
+    is_done: Callable[[], bool] | None = None,
+    resource_ids: Sequence[str] = (),
+    *,
+    unrelated: Callable[[], frozenset[str]] | None = None,
+    outlasts_fencing: bool = False,
 ) -> DaemonAnswer:
     """Wait until the cluster has nothing more to do or `is_done`; say meanwhile what it waits for.
 
     The limit of `--wait` counts from the command's begin, however often that waits. Return the
     daemon's last answer: `is_ok`, or `message` says what was still under way.
+
+    A fencing that fails is repeated for ever. Unless the wait `outlasts_fencing`, it ends when
+    nothing else can be done for it. See `find_end_of_wait` for `resource_ids` and `unrelated`.
     """
     waited_ms = min(request.waits.spent_ms(), limit_ms) if request.has("wait") else 0
+    end = None if outlasts_fencing else partial(find_end_of_wait, ports, resource_ids, unrelated)
     with saying_obstacles(request, ports):
-        return ask_until_idle(ports.daemon, limit_ms, is_done, ports.monotonic_ms, waited_ms)
+        return ask_until_idle(ports.daemon, limit_ms, is_done, ports.monotonic_ms, waited_ms, end)
 
 
 def ask_until_idle(
@@ -76,8 +88,12 @@ def ask_until_idle(
     is_done: Callable[[], bool] | None,
     clock_ms: Callable[[], int],
     waited_ms: int = 0,
+    find_end: Callable[[], DaemonAnswer | None] | None = None,
 ) -> DaemonAnswer:
-    """Ask the daemon until the cluster is idle, `is_done` or time is up; return its last answer."""
+    """Ask the daemon until the cluster is idle, `is_done` or time is up; return its last answer.
+
+    An answer from `find_end` also ends the wait.
+    """
     pause_ms = LOOK_MS if is_done else SLICE_MS_MAX
     while True:
         slice_ms = min(limit_ms - waited_ms, pause_ms)
@@ -92,6 +108,8 @@ def ask_until_idle(
             took_ms = max(0, clock_ms() - began_ms)
             waited_ms += took_ms
             pause_ms = min(max(LOOK_MS, LOOK_SHARE * took_ms), SLICE_MS_MAX)
+        if find_end and (end := find_end()):
+            return end
         if waited_ms >= limit_ms:
             return answer
 
@@ -107,7 +125,7 @@ def wait_for_resources(
     def is_done() -> bool:
         return are_settled(ports.cib.read(), ports.now_ms(), resource_ids, is_right)
 
-    return wait_until_idle(request, ports, limit_ms, is_done)
+    return wait_until_idle(request, ports, limit_ms, is_done, resource_ids)
 
 
 def wait_for_change(
@@ -124,8 +142,12 @@ def wait_for_change(
     command names or, where it names none, the change. If `resource_ids` are right when time is up,
     the wait has succeeded.
     """
-    is_done = _done_check(ports, resource_ids, is_right, request.arguments, nodes)
-    answer = wait_until_idle(request, ports, limit_ms, is_done)
+    unrelated = cache(partial(_find_unrelated, ports, (*resource_ids, *request.arguments), nodes))
+
+    def is_done() -> bool:
+        return _is_only_left(ports, unrelated(), resource_ids, is_right)
+
+    answer = wait_until_idle(request, ports, limit_ms, is_done, resource_ids, unrelated=unrelated)
     is_late = answer.code == "timeout" and bool(resource_ids)
     if is_late and are_settled(ports.cib.read(), ports.now_ms(), resource_ids, is_right):
         return DONE
@@ -210,39 +232,32 @@ def warn_of_downtime(request: Request, ports: Ports) -> None:
             request.findings.warn("not-running", message)
 
 
-def _done_check(
-    ports: Ports,
-    resource_ids: Sequence[str],
-    is_right: Check,
-    arguments: Sequence[str],
-    nodes: Sequence[str],
-) -> Callable[[], bool]:
-    """Return the check whether only unrelated work is left."""
+def _find_unrelated(ports: Ports, names: Sequence[str], nodes: Sequence[str]) -> frozenset[str]:
+    """Return the subjects whose work does not concern the command's change."""
+    from paceline.foresight.remaining import unrelated_work  # brings the scheduler
 
-    @cache
-    def unrelated() -> frozenset[str]:
-        from paceline.foresight.remaining import unrelated_work  # brings the scheduler
+    read, now_ms = ports.cib.read(), ports.now_ms()
+    named = _primitive_names(states_in(read, now_ms, names))
+    earlier = ports.read_before_change()
+    if earlier is None and not named and not nodes:
+        return frozenset()  # The change was made before, and any of the work may be its own.
+    before = cluster_of(earlier or read, now_ms)
+    after = with_configuration(before, parse_cib(read.document))
+    return unrelated_work(before, after, named, nodes)
 
-        read, now_ms = ports.cib.read(), ports.now_ms()
-        named = _primitive_names(states_in(read, now_ms, (*resource_ids, *arguments)))
-        earlier = ports.read_before_change()
-        if earlier is None and not named and not nodes:
-            return frozenset()  # The change was made before, and any of the work may be its own.
-        before = cluster_of(earlier or read, now_ms)
-        after = with_configuration(before, parse_cib(read.document))
-        return unrelated_work(before, after, named, nodes)
 
-    def is_done() -> bool:
-        from paceline.foresight.remaining import remaining_work
+def _is_only_left(
+    ports: Ports, unrelated: frozenset[str], resource_ids: Sequence[str], is_right: Check
+) -> bool:
+    """Say whether the resources are right, and only unrelated work is left."""
+    from paceline.foresight.remaining import remaining_work
 
-        if not unrelated():
-            return False
-        read, now_ms = ports.cib.read(), ports.now_ms()
-        if not all(map(is_right, states_in(read, now_ms, resource_ids))):
-            return False
-        return unrelated().issuperset(remaining_work(cluster_of(read, now_ms)))
-
-    return is_done
+    if not unrelated:
+        return False
+    read, now_ms = ports.cib.read(), ports.now_ms()
+    if not all(map(is_right, states_in(read, now_ms, resource_ids))):
+        return False
+    return unrelated.issuperset(remaining_work(cluster_of(read, now_ms)))
 
 
 def _is_as_configured(states: States) -> bool:

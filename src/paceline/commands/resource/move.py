@@ -31,6 +31,7 @@ from paceline.commands.request.lifetime import end_of_lifetime
 from paceline.commands.request.places import places_of, states_of, where_it_runs
 from paceline.commands.request.snapshots import cluster_of, with_configuration
 from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
+from paceline.commands.request.unfenced import check_not_given_up, is_lost
 from paceline.commands.request.waiting import (
     States,
     check_wait,
@@ -208,7 +209,9 @@ def move(request: Request, ports: Ports) -> Outcome:
     check_wait(request, ports)
     if request.has("strict"):
         _refuse_if_others_move(request, ports, resource_id, node)
-    if not node:
+    if node:
+        _refuse_lost_target(request, ports, resource_id, node)
+    else:
         _refuse_if_it_stops(request, ports, resource_id)
     if lifetime_ms is None:
         _refuse_if_it_returns(request, ports, resource_id, node)
@@ -242,6 +245,7 @@ def move(request: Request, ports: Ports) -> Outcome:
     )
     with temporarily(request, ports, constraint):
         answer = wait_for_change(request, ports, wait_limit_ms(request), [resource_id], is_there)
+        check_not_given_up(answer, "the move was cancelled")
         has_settled, states = answer.is_ok, states_of(ports, resource_id)
         has_moved = has_settled and is_there(states)
         back = _find_return(ports, resource_id) if has_moved and lifetime_ms is None else ""
@@ -290,6 +294,15 @@ def _warn_of_target(request: Request, ports: Ports, resource_id: str, node: str)
     if (after := _moved(request, ports, snapshot, resource_id, node)) is not None:
         for text in move_warnings(request, ports, snapshot, serialize(after)):
             request.findings.warn("not-ready", text)
+
+
+def _refuse_lost_target(request: Request, ports: Ports, resource_id: str, node: str) -> None:
+    if is_lost(ports, node):
+        raise refusal(
+            "not-moved",
+            f"Resource '{resource_id}' was not moved to node '{node}', which is offline",
+            advice=f"'{request.program} why {node}' shows what to do.",
+        )
 
 
 def _refuse_if_it_stops(request: Request, ports: Ports, resource_id: str) -> None:

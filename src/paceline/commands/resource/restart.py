@@ -8,6 +8,7 @@ from paceline.commands.request.named_resources import unknown_resource
 from paceline.commands.request.places import places_of, states_of
 from paceline.commands.request.restarting import find_obstacle, temporary_stop
 from paceline.commands.request.temporary_change import temporarily
+from paceline.commands.request.unfenced import check_not_given_up
 from paceline.commands.request.waiting import (
     States,
     wait_for_change,
@@ -92,6 +93,9 @@ def _comes_to(
     # It is kept down no longer than its own stop takes, but what follows its start is awaited.
     wait = wait_for_change if is_running else wait_for_resources
     answer = wait(request, ports, limit_ms, [wanted], is_right)
+    check_not_given_up(
+        answer, f"{wanted} was stopped" if is_running else "the restart was cancelled"
+    )
     return answer.is_ok and is_right(states_of(ports, wanted))
 
 

@@ -6,11 +6,12 @@ from functools import lru_cache, partial
 
 from paceline.cib.names import check_id_form
 from paceline.cib.parse.document import read_configuration
-from paceline.cib.tree import has_id
+from paceline.cib.tree import has_id, parse_cib
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.steps import DRY_RUN_NOTICE
+from paceline.commands.request.unfenced import check_can_finish, configuring
 from paceline.commands.request.waiting import check_wait
 from paceline.commands.service.addresses import with_interfaces
 from paceline.commands.service.answers import NEEDS, NONE, all_options, declaration, read_answers
@@ -158,6 +159,7 @@ def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
     )
     result = job.steps.check_configure(commands)
     plan.check_result(result)
+    check_can_finish(job.ports, job.request.waits, [configuring(parse_cib(result))])
     found = agree_on_units(job, dict.fromkeys(job.nodes, (*plan.units, *plan.timers)))
     offer_ports(job, plan)
     # What can fail comes first: until its units are stopped, the old service is still up.

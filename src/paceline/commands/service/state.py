@@ -24,6 +24,8 @@ from paceline.services.checks.results import results_of, verdict_of
 CHECK_WAIT_MS_MAX = 15_000
 """The API services notice a new check within two seconds; the rest is for a loaded machine."""
 CHECK_POLL_MS = 300
+SETTLE_MS_MAX = 10 * 60_000
+"""Longer than the usual timeouts of a stop and a start."""
 
 
 def retry_failed_starts(steps: Steps, ports: Ports, resources: Sequence[str]) -> None:
@@ -50,6 +52,13 @@ def has_given_up(job: Job, resources: Sequence[str]) -> bool:
     return not is_busy and any(base_name(each.id) in failed for each in parts)
 
 
+def wait_until_settled(job: Job, resources: Sequence[str]) -> None:
+    """Wait until the cluster has done its work for them. Raises InvalidRequestError."""
+    answer = wait_until_idle(job.request, job.ports, SETTLE_MS_MAX, resource_ids=resources)
+    if not answer.is_ok:
+        raise refusal("wait-failed", f"service '{job.name}' has not settled: {answer.message}")
+
+
 def wait_until_running(job: Job, resources: Sequence[str], advice: str = "") -> str:
     """Wait for the resources, and say where they run. Raises InvalidRequestError if they do not."""
     request, ports = job.request, job.ports
@@ -57,7 +66,9 @@ def wait_until_running(job: Job, resources: Sequence[str], advice: str = "") -> 
     def nodes() -> tuple[str, ...]:
         return serving_nodes(view_of_snapshot(ports.cib.read(), ports.now_ms()), resources)
 
-    answer = wait_until_idle(request, ports, wait_limit_ms(request), lambda: bool(nodes()))
+    answer = wait_until_idle(
+        request, ports, wait_limit_ms(request), lambda: bool(nodes()), resources
+    )
     if found := nodes():
         return f"Service '{job.name}' is running on {', '.join(found)}."
     view = view_of_snapshot(ports.cib.read(), ports.now_ms())

@@ -13,6 +13,7 @@ import msgspec
 
 from paceline.cib.options.service_meta import CheckMeta, check_attributes
 from paceline.cib.parse.document import read_configuration
+from paceline.cib.tree import parse_cib
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
@@ -20,6 +21,7 @@ from paceline.commands.request.options import EVERYWHERE, option_name
 from paceline.commands.request.own_reads import OVERTAKEN
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
+from paceline.commands.request.unfenced import check_can_finish, configuring
 from paceline.commands.request.waiting import check_wait
 from paceline.commands.service.addresses import find_network_problem, with_interfaces
 from paceline.commands.service.answers import (
@@ -60,7 +62,7 @@ from paceline.commands.service.recipe import (
     addresses_in,
 )
 from paceline.commands.service.settings import bans, correct_check, failover, planned_check, record
-from paceline.commands.service.state import wait_for_check, wait_until_running
+from paceline.commands.service.state import wait_for_check, wait_until_running, wait_until_settled
 from paceline.commands.service.take_over import Found, agree_on_units, taking_over
 from paceline.commands.service.verify import examine_standbys
 from paceline.display.services import is_disabled, serving_nodes
@@ -107,6 +109,7 @@ def update(request: Request, ports: Ports) -> Outcome:
     )
     result = job.steps.check_configure(commands)
     plan.check_result(result)
+    check_can_finish(job.ports, job.request.waits, [configuring(parse_cib(result))])
     timers = tuple(each for each in plan.timers if each not in old.timers)
     found = agree_on_units(
         job, {node: (*plan.units, *plan.timers) if node in added else timers for node in job.nodes}
@@ -251,7 +254,7 @@ def _finish(job: Job, plan: Plan, *, is_port_new: bool) -> Iterator[str]:
     """Wait until the service serves clients again, and yield lines about it."""
     ports, main = job.ports, plan.resources[0]
     if plan.obsolete_files:
-        job.steps.run("status", "wait", "10min")  # A unit needs its file until it has stopped.
+        wait_until_settled(job, plan.resources)  # A unit needs its file until it has stopped.
         remove_files(job, plan.obsolete_files)
     if is_disabled(view_of_snapshot(ports.cib.read(), ports.now_ms()), main):
         yield f"Service '{job.name}' was updated. It stays stopped."

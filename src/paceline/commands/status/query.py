@@ -309,7 +309,7 @@ def wait(request: Request, ports: Ports) -> Outcome:
         except ValueError as error:
             message = f"'{request.arguments[0]}' is not a valid timeout value, use time interval "
             raise UsageError(f"{message}(e.g. 1, 2s, 3m, 4h, ...)") from error
-    answer = wait_until_idle(request, ports, limit_ms)
+    answer = wait_until_idle(request, ports, limit_ms, outlasts_fencing=True)
     if not answer.is_ok:
         request.findings.error("wait-failed", f"waiting timeout: {answer.message}")
     return Outcome()

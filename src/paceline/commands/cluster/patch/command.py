@@ -39,6 +39,7 @@ from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.lifetime import read_lifetime_ms
 from paceline.commands.request.snapshots import cluster_of, status_of, view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
+from paceline.commands.request.unfenced import check_not_given_up
 from paceline.commands.request.waiting import wait_until_idle
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
@@ -128,7 +129,7 @@ def _check_same_run(run: Run, progress: Mapping[str, Progress], names: Sequence[
 def _check_all(run: Run, names: Sequence[str]) -> None:
     """Refuse at the start what would stop the run in the middle."""
     request, ports = run.request, run.ports
-    wait_until_idle(request, ports, run.wait_ms)
+    check_not_given_up(wait_until_idle(request, ports, run.wait_ms), "nothing was changed")
     examine_nodes(run)
     read = ports.cib.read()
     texts = dict.fromkeys(text for name in names for text in objections_to(run, read, name))

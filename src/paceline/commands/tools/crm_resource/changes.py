@@ -292,7 +292,7 @@ def _settle(
 
     Say whether it came to that.
     """
-    from paceline.commands.request import waiting  # few calls wait
+    from paceline.commands.request import unfenced, waiting  # few calls wait
 
     def is_done() -> bool:
         read, now_ms = ports.cib.read(), ports.now_ms()
@@ -300,7 +300,8 @@ def _settle(
 
     with ports.waits.saying(lambda: waiting.obstacles_of(ports.cib.read(), ports.now_ms())):
         done = is_done if resources else None
-        answer = waiting.ask_until_idle(ports.daemon, limit_ms, done, ports.now_ms)
+        end = partial(unfenced.find_end_of_wait, ports, resources) if resources else None
+        answer = waiting.ask_until_idle(ports.daemon, limit_ms, done, ports.now_ms, find_end=end)
     return answer.is_ok and is_right()
 
 
@@ -317,7 +318,12 @@ def restart(given: Given, ports: ToolPorts) -> Answer:
     With a node, only the instance of a clone or bundle there is restarted.
     """
     from paceline.commands.request.restarting import find_obstacle, temporary_stop  # Slow to load.
-    from paceline.commands.request.temporary_change import Editor, find_owner, keeping
+    from paceline.commands.request.temporary_change import (
+        Editor,
+        check_can_end,
+        find_owner,
+        keeping,
+    )
 
     wanted, limit_ms = resource_name(given, ports), duration_ms(given, "timeout", WAIT_MS_DEFAULT)
     view = view_of_snapshot(ports.cib.read(), ports.now_ms())
@@ -336,7 +342,9 @@ def restart(given: Given, ports: ToolPorts) -> Answer:
     editor = Editor(
         submit, submit, ports.interrupts, lambda text: ports.write_err(f"crm_resource: {text}")
     )
-    with keeping(temporary_stop(name, node), find_owner(ports.daemon, ports.cib), editor):
+    stop = temporary_stop(name, node)
+    check_can_end(ports, ports.waits, stop, limit_ms)
+    with keeping(stop, find_owner(ports.daemon, ports.cib), editor):
         has_stopped = _settle(
             ports, limit_ms, [wanted], lambda: not _is_running(wanted, node, ports)
         )
@@ -354,4 +362,4 @@ def _is_running(wanted: str, node: str, ports: ToolPorts) -> bool:
     """Say whether any part of a resource is active: on the node, or without one anywhere."""
     view = view_of_snapshot(ports.cib.read(), ports.now_ms())
     inside = primitives(tuple(find_states(wanted, view.resources)))
-    return any(node in ("", on.node) for each in inside for on in each.active)
+    return any(node in ("", on.node) for each in inside for on in each.active if not on.is_given_up)

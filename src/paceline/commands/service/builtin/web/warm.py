@@ -23,6 +23,7 @@ from paceline.commands.service.builtin.web.servers import Listen
 from paceline.commands.service.parts import Clone, Colocation, Order, Words, clone_command, render
 from paceline.commands.service.recipe import Check, Job, address_of
 from paceline.commands.service.setups import mount_points
+from paceline.commands.service.state import wait_until_settled
 from paceline.display.services import serving_nodes
 from paceline.model.errors import refusal
 from paceline.model.service.check_settings import PAGE_MISSING
@@ -114,7 +115,7 @@ def switch(job: Job, *, is_warm: bool) -> Sequence[Words]:
     change = Temporary(Purpose.COLD, f"the stop of {server} on the other nodes", add)
     if not job.steps.is_dry_run:
         with temporarily(job.request, job.ports, change, outlasts_block=True):
-            job.steps.run("status", "wait", "10min")
+            wait_until_settled(job, (clone,))
     root = read_cib(job.ports)
     hide_temporary(root)
     ids = (

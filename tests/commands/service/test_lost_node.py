@@ -1,0 +1,151 @@
+"""Everyday commands with an unplugged node: each works, or refuses before it changes anything."""
+
+import json
+
+import pytest
+from tests.commands.examples import example_cluster
+from tests.commands.service import test_postgresql as postgresql
+from tests.commands.service.test_add import NFS, WEB, Cluster
+
+COMMAND_MS_MAX = 120_000
+"""Of virtual time. A command that takes longer waits for the fencing."""
+CONFIRM = "stonith confirm node2"
+UNIT = "paceline service add unit web --unit redis-server"
+WITH_DATA = {"cold": WEB, "warm": f"{WEB} --warm", "unit": UNIT, "disk": f"{NFS} web --format xfs"}
+
+
+@pytest.fixture(autouse=True)
+def _short_waits(monkeypatch):
+    """These clusters are never idle, so each of the daemon's waits runs to its end."""
+    monkeypatch.setattr(example_cluster, "ROUNDS_MAX", 2)
+
+
+class Admin:
+    """Types commands on node1."""
+
+    def __init__(self, cluster):
+        self.cluster, self.replicas = cluster, cluster.replicas
+        self._ask, cluster.ask = cluster.ask, self._ask_in_time
+        self._deadline_ms = 0
+
+    def _ask_in_time(self, request, **options):
+        if self.replicas.now_ms > self._deadline_ms:
+            pytest.fail("the command does not end")
+        return self._ask(request, **options)
+
+    def unplug(self, node="node2"):
+        self.replicas.failing |= {("reboot", node), ("off", node)}
+        self.cluster.lose(node)
+        for _ in range(30):
+            self.replicas.rest()
+
+    def run(self, line, status=0):
+        self._deadline_ms = self.replicas.now_ms + COMMAND_MS_MAX
+        return self.cluster.run(f"paceline {line.removeprefix('paceline ')}", status)
+
+    def refused(self, line):
+        before = self._state()
+        said = self.run(line, 1)
+        assert self._state() == before, said
+        return said
+
+    def _state(self):
+        return len(self.replicas["node1"].cibs), dict(self.replicas.states)
+
+    def running(self):
+        """Return what the agents run of `web` on node1."""
+        active = (place for place, rc in self.replicas.states.items() if not rc)
+        return sorted(name for name, node in active if node == "node1" and name.startswith("web"))
+
+
+def pair(folder, add, holder="node1"):
+    admin = Admin(Cluster(folder))
+    admin.replicas.quorum_votes, admin.replicas.is_two_node = 1, True
+    for line in (*example_cluster.RESOURCES[:2], "property set stonith-enabled=true", add):
+        admin.run(line)
+    if json.loads(admin.run("service show web --json"))["nodes"] != [holder]:
+        admin.run(f"service move web {holder}")
+    return admin
+
+
+@pytest.mark.parametrize("holder", ["node1", "node2"])
+def test_commands_for_a_stateless_service_work(tmp_path, holder):
+    admin, up = pair(tmp_path, f"{WEB} --stateless", holder), ["web-ip", "web-server"]
+    admin.unplug()
+    for line in ("service move web", "service move web node2", "service update web --port 81"):
+        assert "paceline why" in admin.refused(line)
+    assert CONFIRM in admin.refused("cluster patch true")
+    assert CONFIRM in admin.refused("service add unit --unit redis-server --nodes node1")
+    for line, running in (
+        ("service restart web", up),
+        ("resource restart web-server-clone", up),
+        ("resource refresh web-server", up),
+        ("service verify web", up),
+        ("resource ban web node2 --wait", up),
+        ("node standby node2 --wait", up),
+        ("node standby node1 --wait", []),
+        ("node unstandby node1 --wait", up),
+        ("service stop web", []),
+        ("config undo --wait", up),
+        ("resource disable web-server --wait", []),
+        ("service start web", up),
+        ("service update web --nodes node1 --address 192.168.222.35/24", up),
+        ("service remove web", []),
+        (f"{WEB} --stateless --nodes node1", up),
+    ):
+        assert "is fenced" not in admin.run(line), line
+        assert admin.running() == running, line
+
+
+@pytest.mark.parametrize("kind", WITH_DATA)
+def test_service_on_the_survivor_is_not_stopped_if_it_could_not_start_again(tmp_path, kind):
+    admin = pair(tmp_path, WITH_DATA[kind])
+    admin.unplug()
+    for line in ("service restart web", "resource restart web", "cluster stop --all"):
+        assert CONFIRM in admin.refused(line)
+    admin.refused("service move web")
+    admin.run("resource cleanup web")
+    assert admin.running()
+    if kind == "warm":
+        for line in ("service stop web", "service remove web", "node standby node1 --wait"):
+            assert CONFIRM in admin.refused(line)
+    else:
+        assert "cannot start until node2 is fenced" in admin.run("service stop web")
+        assert not admin.running()
+        for line in ("service start web", "config undo"):
+            assert CONFIRM in admin.refused(line)
+        assert CONFIRM in admin.run("resource enable web")
+        assert not admin.running()
+    admin.run(f"{CONFIRM} --force")
+    admin.run("service start web")
+    admin.run("service restart web")
+
+
+def test_service_on_the_lost_node_is_left_as_it_is(tmp_path):
+    admin = pair(tmp_path, WEB, "node2")
+    admin.unplug()
+    for verb in ("restart", "start", "stop", "remove"):
+        assert CONFIRM in admin.refused(f"service {verb} web")
+    for line in ("service move web node1", "node standby node2 --wait"):
+        assert CONFIRM in admin.refused(line)
+    admin.run("property set batch-limit=9 --wait")
+    admin.run("resource disable web")
+    assert not admin.running()
+
+
+def test_server_that_needs_another_service_waits_for_fencing(tmp_path):
+    admin = pair(tmp_path, f"{WEB} --stateless")
+    admin.run("service add unit cache --unit redis-server --nodes node1")
+    admin.run("service update web --needs cache")
+    admin.unplug()
+    assert CONFIRM in admin.refused("service restart web")
+
+
+def test_database_keeps_its_primary_when_a_standby_is_lost(tmp_path):
+    cluster = postgresql.Cluster(tmp_path)
+    cluster.run(postgresql.ADD)
+    admin = Admin(cluster)
+    assert admin.replicas.states["pg", "node1"] == 8
+    admin.unplug()
+    for line in ("restart pg", "switchover pg node3", "stop pg", "remove pg"):
+        assert CONFIRM in admin.refused(f"service {line}")

@@ -1,0 +1,70 @@
+"""The README's cluster after a pulled plug: the lost node cannot be fenced, and nobody confirms."""
+
+import pytest
+from tests.harness.labs import CheckedLab
+from tests.harness.waiting import wait_until
+from tests.lab.test_stateless_under_load import VIRTUAL_IP, holders, set_up_as_in_the_readme
+
+pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.in_order]
+
+SERVER_PID = "cat /var/run/apache2/apache2.pid"
+
+
+@pytest.fixture(scope="module", params=["holder", "standby"])
+def lab(request):
+    with CheckedLab("oneleft", nodes=2, controllers=True) as lab:
+        set_up_as_in_the_readme(lab)
+        holder = "worker2" if request.param == "holder" else "worker1"
+        if holders(lab) != [holder]:
+            run(lab, f"paceline service move web {holder}")
+        lab.cut("bmc2")
+        lab.crash("worker2")
+        wait_until(lambda: "UNCLEAN" in run(lab, "crm_mon -1"), "the loss of worker2")
+        wait_until(lambda: is_served(lab), "the site")
+        yield lab
+
+
+def run(lab, line):
+    return lab.node("worker1").shell(line, timeout_s=180).check().out
+
+
+def is_served(lab):
+    return "the same page" in lab.client.shell(f"curl -s -m 2 --noproxy '*' {VIRTUAL_IP}").out
+
+
+def test_killed_server_is_restarted(lab):
+    before = run(lab, SERVER_PID).strip()
+    run(lab, f"kill -9 {before} $(pgrep -P {before})")
+    wait_until(lambda: run(lab, f"{SERVER_PID} || true").strip() not in ("", before), "a restart")
+    wait_until(lambda: is_served(lab), "the site")
+    run(lab, "paceline service start web")
+
+
+def test_restart_brings_the_site_back(lab):
+    before = run(lab, SERVER_PID)
+    run(lab, "paceline service restart web")
+    assert is_served(lab)
+    assert run(lab, SERVER_PID) != before
+
+
+@pytest.mark.parametrize(
+    ("down", "up"),
+    [("service stop web", "service start web"), ("node standby --wait", "node unstandby --wait")],
+)
+def test_site_stops_and_starts(lab, down, up):
+    run(lab, f"paceline {down}")
+    assert not is_served(lab)
+    run(lab, f"paceline {up}")
+    assert is_served(lab)
+
+
+def test_files_are_synced_and_verified(lab):
+    run(lab, "echo new >/var/www/html/new.html && paceline service sync web --yes")
+    assert "worker1: ready" in run(lab, "paceline service verify web")
+
+
+def test_survivor_shuts_down(lab):
+    assert "UNCLEAN" in run(lab, "crm_mon -1")
+    run(lab, "pcs cluster stop --force")
+    assert not is_served(lab)
+    assert not any("shutdown-escalat" in text for text in lab.logs("worker1").values())
