@@ -13,6 +13,7 @@ def settle_stateless(work: Work) -> None:
     parts = find_stateless_parts(work.snapshot.configuration)
     for rsc in (each for top in work.resources if top.id in parts for each in top.walk()):
         rsc.requires = "nothing" if work.snapshot.status.is_pair else "quorum"
+        rsc.is_stateless = True
     for name, addresses in find_stateless(work.snapshot.configuration).items():
         top = work.by_id.get(name)
         for rsc in top.walk() if top is not None else ():
