@@ -202,3 +202,6 @@ def test_forecast_and_outcome_agree_if_the_holder_dies_while_the_quorum_device_i
         cluster.unplug(holder)
         cluster.wait(45)
         assert (("v1", other) in starts, serving(cluster)) == (True, [other])
+        cluster.world.services.stop("w", other, what="died")
+        cluster.wait(20)
+        assert (serving(cluster), cluster.violations()) == ([other], [])

@@ -20,7 +20,7 @@ from paceline.scheduler.explain.order_names import names_of_order, own_names
 from paceline.scheduler.placement.tickets import ticket_states
 from paceline.scheduler.state.failures import FailCounts
 from paceline.scheduler.state.nodes import faces_reset
-from paceline.scheduler.state.stateless import present_holders
+from paceline.scheduler.state.stateless import needs_no_quorum, present_holders
 from paceline.scheduler.transition.activations import is_awaited
 from paceline.scheduler.transition.ordering import ANY_OF_SET
 from paceline.scheduler.transition.propagate_flags import is_possible, is_required
@@ -131,7 +131,7 @@ def _unwanted(work: Work, rsc: Resource) -> Iterator[Cause]:
 
 
 def _not_permitted(work: Work, rsc: Resource) -> Iterator[Cause]:
-    needs_quorum = rsc.requires != "nothing" and work.options.no_quorum_policy != "ignore"
+    needs_quorum = not needs_no_quorum(rsc) and work.options.no_quorum_policy != "ignore"
     if needs_quorum and not work.has_quorum:
         yield cause("no-quorum", policy=work.options.no_quorum_policy)
     for state in ticket_states(work, own_names(rsc)):

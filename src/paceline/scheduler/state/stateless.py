@@ -22,6 +22,11 @@ def settle_stateless(work: Work) -> None:
             rsc.stateless_address = addresses.get(rsc.id, "")
 
 
+def needs_no_quorum(rsc: Resource) -> bool:
+    """Say whether it belongs to a stateless service of a pair."""
+    return rsc.is_stateless and rsc.requires == "nothing"
+
+
 def has_left(rsc: Resource, node: Node | None) -> bool:
     """Say whether a stateless address has left a lost node: it runs or starts on another."""
     if not rsc.stateless_address or node is None or node.is_online:

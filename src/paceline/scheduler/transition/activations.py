@@ -14,12 +14,12 @@ from collections.abc import Callable, Iterable
 from paceline.model.activation import MIGRATIONS, Activation, ActiveRole
 from paceline.model.identifiers import base_name
 from paceline.model.plan import UNMANAGED
-from paceline.model.stateless import find_without_quorum
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.actions import tie
 from paceline.scheduler.state.op_history_effects import Found, add_running, settle
 from paceline.scheduler.state.op_history_names import HistoryNames
+from paceline.scheduler.state.stateless import needs_no_quorum
 from paceline.scheduler.work import Action, Node, OnFail, Resource, Role, Tie, Work
 
 DONE = OperationOutcome.DONE
@@ -110,7 +110,7 @@ def _read_interruption(work: Work, node: Node, record: Activation) -> None:
             # It counts as active only so that it is stopped. Nothing may start on top of it.
             rsc.dead_on.add(node.name)
     elif is_managed and record.interrupted not in MIGRATIONS:
-        may_repeat = _may_repeat(work) or rsc.top.id in find_without_quorum(work.snapshot)
+        may_repeat = _may_repeat(work) or needs_no_quorum(rsc)
         rsc.start_pending |= record.interrupted == "start" and may_repeat
         if record.role is ActiveRole.PROMOTED:
             add_running(rsc, node, Role.PROMOTED)

@@ -14,6 +14,7 @@ from paceline.scheduler.actions import cluster_action, pseudo, tie
 from paceline.scheduler.state.discovery import is_known_sibling, is_unknown
 from paceline.scheduler.state.nodes import REQUESTED
 from paceline.scheduler.state.remote import is_in_use
+from paceline.scheduler.state.stateless import needs_no_quorum
 from paceline.scheduler.transition.primitives import order_shutdown
 from paceline.scheduler.transition.propagate_flags import asks
 from paceline.scheduler.work import Action, Kind, Node, OnFail, Resource, Role, Tie, Work
@@ -56,6 +57,7 @@ def make_fence_actions(work: Work) -> None:
         if node.is_unclean and has_managed:
             if not can_fence(work, node):
                 work.is_blocked = True
+                _give_up_stateless(node)
                 continue
             fence = fence_action(work, node, work.options.fencing_action, node.fence_reason)
             fence.fence_delay_ms = delays.get(node.name, 0)
@@ -213,6 +215,13 @@ def _imply_stops(work: Work, node: Node, fence: Action) -> None:
                 tie(fence, action, Tie.ORDER)
             elif action.task in ("start", "promote") and action.node is not None:
                 _wait_for_fence(work, rsc, action, node, fence)
+
+
+def _give_up_stateless(node: Node) -> None:
+    """Count a lost partner's stateless services as stopped, although it cannot be fenced."""
+    for rsc in filter(needs_no_quorum, () if node.is_online else node.running):
+        if rsc.is_managed and (stop := rsc.find_action("stop", node)) is not None:
+            stop.is_pseudo = stop.is_runnable = True
 
 
 def _imply(action: Action, fence: Action) -> None:
