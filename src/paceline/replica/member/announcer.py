@@ -23,6 +23,7 @@ from paceline.replica.log.log import Log
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.own_activations import OwnActivations
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.stateless.pair import is_pair
 
 REPEATS_MS = (200, 800, 1_000)
 """The first one can be lost, or be overtaken by the last announcements of another holder."""
@@ -73,8 +74,9 @@ class Announcer:
         position, now_ms = self._state.core.value.position, self._outlet.now_ms
         if position == self._position or self._outlet.has_timer(self._gap):
             return
-        records = self._own.addresses()
-        if records and not self._may_keep_addresses(is_quorate=is_quorate):
+        own = self._own.addresses()
+        records = [each for each in own if self._may_keep(each, is_quorate=is_quorate)]
+        if own and not records:
             self._held = {}
             return
         self._position, self._held = position, self._find_held(records) if records else {}
@@ -104,10 +106,13 @@ class Announcer:
     def _look_again(self) -> None:
         self._position = None
 
-    def _may_keep_addresses(self, *, is_quorate: bool) -> bool:
+    def _may_keep(self, record: Activation, *, is_quorate: bool) -> bool:
         view, run = self._log.view, self._log.plans.run
         if view is None or (run is not None and self._node in run.fence_targets):
             return False
+        is_stateless = record.resource in self._log.plans.limits.stateless
+        if is_stateless and is_pair(view, self._settings.read()):
+            return True
         has_quorum = view.is_quorate and is_quorate
         return has_quorum or self._settings.read().no_quorum_policy in ("ignore", "freeze")
 

@@ -1,22 +1,31 @@
-"""Phase: stateless addresses do not wait for fencing, and a second copy is merely stopped.
+"""Phase: stateless services do not wait for fencing, and a second address is merely stopped.
 
-The daemon's probe of the network protects them instead (`replica.member.stateless`).
+The daemon's probe of the network protects the addresses instead (`replica.member.stateless`).
 """
 
 from paceline.model.address_probe import UNHEARD_PREFIX
-from paceline.model.stateless import find_stateless
+from paceline.model.stateless import find_stateless, find_stateless_parts
 from paceline.model.status import OperationOutcome
 from paceline.scheduler.work import Node, OnFail, Resource, Work
 
 
 def settle_stateless(work: Work) -> None:
-    """Give the stateless addresses their rules of recovery."""
+    """Give the stateless services their rules of recovery."""
+    parts = find_stateless_parts(work.snapshot.configuration)
+    for rsc in (each for top in work.resources if top.id in parts for each in top.walk()):
+        rsc.requires = "nothing" if work.snapshot.status.is_pair else "quorum"
+        rsc.is_stateless = True
     for name, addresses in find_stateless(work.snapshot.configuration).items():
         top = work.by_id.get(name)
         for rsc in top.walk() if top is not None else ():
-            rsc.requires, rsc.multiple_active = "quorum", "stop_unexpected"
+            rsc.multiple_active = "stop_unexpected"
             rsc.is_ordered = False  # Or the stop of a surplus copy would restart those after it.
             rsc.stateless_address = addresses.get(rsc.id, "")
+
+
+def needs_no_quorum(rsc: Resource) -> bool:
+    """Say whether it belongs to a stateless service of a pair."""
+    return rsc.is_stateless and rsc.requires == "nothing"
 
 
 def has_left(rsc: Resource, node: Node | None) -> bool:

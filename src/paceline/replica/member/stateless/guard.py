@@ -18,6 +18,7 @@ from paceline.replica.events import AddressProbed
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_activations import is_lost
 from paceline.replica.log.log import Log
+from paceline.replica.log.tables import Presence
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.stateless.unheard import UnheardAddresses
 
@@ -80,7 +81,10 @@ class AddressGuard:
         self._outlet.emit(ClaimAddress(address=start.probed_address, lasts_ms=0))
 
     def has_rival(self, resource: str) -> bool:
-        """Say whether another node has a record, or is lost and may have taken the address."""
+        """Say whether another node has a record, or may have taken the address unnoticed."""
+        view, rows = self._log.view, self._state.nodes.values()
+        if view is None or not view.is_quorate or any(x.presence is Presence.UNSEEN for x in rows):
+            return True
         return bool(self._other_holders(resource)) or bool(self._lost_nodes())
 
     def find_lasting_obstacle(self, start: PlannedAction) -> str:
