@@ -19,7 +19,7 @@ VIRTUAL_IP = "192.168.222.30"
 MINUTES = 10
 
 
-def set_up_as_in_the_readme(lab):
+def set_up_as_in_the_readme(lab, fencing):
     first, names = lab.nodes[0], lab.spec.node_names
     set_password(lab)
     lab.shell_everywhere(f"ip route replace default via {address(CLIENT, PUBLIC)}")
@@ -28,13 +28,15 @@ def set_up_as_in_the_readme(lab):
     first.write_text("/root/password", PASSWORD)
     first.write_text("/root/bmc", controller.PASSWORD)
     bmcs = ",".join(f"{name}={controller_of(name)}" for name in names)
+    if fencing == "ipmi":
+        fencing += f" --fence-address {bmcs} --fence-user {controller.USER}"
+        fencing += " --fence-password-file /root/bmc"
     first.shell(
-        f"paceline init {' '.join(names)} --password-file /root/password --fencing ipmi"
-        f" --fence-address {bmcs} --fence-user {controller.USER} --fence-password-file /root/bmc"
+        f"paceline init {' '.join(names)} --password-file /root/password --fencing {fencing}"
         f" && paceline service add web --address {VIRTUAL_IP}/24 --stateless",
         timeout_s=600,
     ).check()
-    assert "consensus: 2200" in first.read_text("/etc/corosync/corosync.conf")
+    assert fencing == "none" or "consensus: 2200" in first.read_text("/etc/corosync/corosync.conf")
 
 
 def holders(lab):
@@ -47,9 +49,10 @@ def count_starts(lab):
 
 
 @pytest.mark.timeout(60 * (MINUTES + 15))
-def test_busy_processors_and_packet_loss_move_nothing():
-    with CheckedLab("busy", nodes=2, controllers=True) as lab, ExitStack() as stack:
-        set_up_as_in_the_readme(lab)
+@pytest.mark.parametrize("fencing", ["ipmi", "none"])
+def test_busy_processors_and_packet_loss_move_nothing(fencing):
+    with CheckedLab("busy", nodes=2, controllers=fencing == "ipmi") as lab, ExitStack() as stack:
+        set_up_as_in_the_readme(lab, fencing)
         (holder,), starts = holders(lab), count_starts(lab)
         assert starts
         lab.spoil(holder, loss_percent=1)

@@ -15,6 +15,7 @@ class LifetimeKeeper:
         """Look at once: the process may have been killed together with the last daemon."""
         self._renewer, self._notes, self._loop = AddressRenewer(runtime), notes, loop
         self._addresses: tuple[str, ...] | None = None
+        """A choice that has not been written yet."""
         self._timer: asyncio.TimerHandle | None = None
         self._problem = ""
         self._look()
@@ -30,6 +31,7 @@ class LifetimeKeeper:
         try:
             if self._addresses is not None:
                 self._renewer.choose(self._addresses)
+                self._addresses = None
             has_work, self._problem = self._renewer.keep_running(), ""
         except OSError as error:
             if str(error) != self._problem:

@@ -10,7 +10,7 @@ FOREVER = 0xFFFFFFFF
 _NEW_ADDRESS, _DELETE_ADDRESS = 20, 21
 _FIXED_BYTES = 8
 _IFA_CACHEINFO, _IFA_FLAGS = 6, 8
-_IFA_F_NOPREFIXROUTE = 0x200
+_IFA_F_DEPRECATED, _IFA_F_NOPREFIXROUTE = 0x20, 0x200
 _TIMES = struct.Struct("4I")
 """The preferred and the valid lifetime, and the times of the creation and of the last change."""
 
@@ -22,33 +22,31 @@ def set_lifetime(address: Address, lifetime_s: int) -> None:
         if own.address != address:
             continue
         values = netlink.attributes(row, _FIXED_BYTES)
-        preferred_s, valid_s, created, _ = _TIMES.unpack(values[_IFA_CACHEINFO])
-        is_deprecated = not preferred_s and valid_s
+        created, flags = _read_created(row), _read_flags(row)
+        is_deprecated = flags & _IFA_F_DEPRECATED
         values[_IFA_CACHEINFO] = _TIMES.pack(0 if is_deprecated else lifetime_s, lifetime_s, 0, 0)
         shares_route = any(
-            (other.device, other.network) == (own.device, own.network) and _has_route(other_row)
+            (other.device, other.network) == (own.device, own.network)
             for other, other_row in rows
-            if other != own
+            if other != own and not _read_flags(other_row) & _IFA_F_NOPREFIXROUTE
         )
         if address.version == 6 and shares_route:  # The route would expire with this address.
-            flags = netlink.number(values.get(_IFA_FLAGS)) | _IFA_F_NOPREFIXROUTE
-            values[_IFA_FLAGS] = struct.pack("I", flags)
+            values[_IFA_FLAGS] = struct.pack("I", flags | _IFA_F_NOPREFIXROUTE)
         request = row[:_FIXED_BYTES] + netlink.pack_attributes(values)
         netlink.change(socket.NETLINK_ROUTE, _NEW_ADDRESS, request, flags=netlink.REPLACE)
         _remove_if_created(address, own.device, created)
 
 
-def _has_route(row: bytes) -> bool:
-    flags = netlink.number(netlink.attributes(row, _FIXED_BYTES).get(_IFA_FLAGS))
-    return not flags & _IFA_F_NOPREFIXROUTE
+def _read_flags(row: bytes) -> int:
+    return netlink.number(netlink.attributes(row, _FIXED_BYTES).get(_IFA_FLAGS))
 
 
-def _read_times(row: bytes) -> tuple[int, ...]:
-    return _TIMES.unpack(netlink.attributes(row, _FIXED_BYTES)[_IFA_CACHEINFO])
+def _read_created(row: bytes) -> int:
+    return int(_TIMES.unpack(netlink.attributes(row, _FIXED_BYTES)[_IFA_CACHEINFO])[2])
 
 
 def _remove_if_created(address: Address, device: int, created: int) -> None:
     """The kernel adds an address that it is asked to change, if it was stopped or has expired."""
     for own, row in read_address_rows(address.version):
-        if (own.address, own.device) == (address, device) and _read_times(row)[2] != created:
+        if (own.address, own.device) == (address, device) and _read_created(row) != created:
             netlink.change(socket.NETLINK_ROUTE, _DELETE_ADDRESS, row)

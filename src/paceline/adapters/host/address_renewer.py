@@ -38,7 +38,8 @@ class AddressRenewer:
                 path.replace(path.with_suffix(_RELEASE))
         for address in addresses:
             self._folder.mkdir(mode=0o700, exist_ok=True)
-            (self._folder / f"{address}{_RENEW}").touch()
+            with open(self._folder / f"{address}{_RENEW}", "wb") as file:
+                os.fsync(file.fileno())
 
     def keep_running(self) -> bool:
         """Start the process if it is missing, and say whether it has work. Raises OSError."""
