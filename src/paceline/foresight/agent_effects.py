@@ -9,6 +9,12 @@ from paceline.cib.parse.attributes import number_or
 from paceline.foresight.events import change_node
 from paceline.foresight.world import Step
 from paceline.model.plan import ActionKind, PlannedAction
+from paceline.model.service.server_answer import (
+    ANSWER_PREFIX,
+    ServerAnswer,
+    find_call_id,
+    parse_server_answer,
+)
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import NodeStatus
 
@@ -45,6 +51,7 @@ def with_agent_effects(snapshot: Snapshot, steps: Sequence[Step], promotion_scor
 
     A promotable instance that starts without a score gets `promotion_score`, unless that is empty.
     """
+    points = _best_answers(snapshot)
     for step in steps:
         action = step.action
         if action.kind is not ActionKind.RESOURCE or action.agent is None or step.lines:
@@ -55,7 +62,27 @@ def with_agent_effects(snapshot: Snapshot, steps: Sequence[Step], promotion_scor
             own[f"master-{action.resource}"] = promotion_score
         if own and action.task in ("start", "stop"):
             snapshot = change_node(snapshot, action.node, partial(_after, action, own))
+        if action.task == "start" and ANSWER_PREFIX + action.resource in points:
+            best = points[ANSWER_PREFIX + action.resource]
+            snapshot = change_node(
+                snapshot, action.node, partial(_answering, action.resource, best)
+            )
     return snapshot
+
+
+def _best_answers(snapshot: Snapshot) -> dict[str, int]:
+    pairs = (pair for node in snapshot.status.nodes for pair in node.attributes)
+    found = (
+        (x, parse_server_answer(text).points) for x, text in pairs if x.startswith(ANSWER_PREFIX)
+    )
+    return dict(sorted(found))
+
+
+def _answering(server: str, points: int, node: NodeStatus) -> NodeStatus:
+    """A warm server that starts is expected to answer as those of the other nodes do."""
+    answer = ServerAnswer(points, find_call_id(node.history, server))
+    values = dict(node.attributes) | {ANSWER_PREFIX + server: answer.text}
+    return replace(node, attributes=tuple(sorted(values.items())))
 
 
 def _after(action: PlannedAction, own: Mapping[str, str], node: NodeStatus) -> NodeStatus:

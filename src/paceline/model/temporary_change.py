@@ -30,6 +30,7 @@ class Purpose(StrEnum):
     COLD = "cold"
     PERMIT = "permit"
     TEST = "test"
+    RESUME = "resume"
 
 
 _DOINGS = {
@@ -40,6 +41,7 @@ _DOINGS = {
     Purpose.COLD: "is being stopped on its standby nodes",
     Purpose.PERMIT: "has a permission for its agent",
     Purpose.TEST: "is in standby for a fencing test",
+    Purpose.RESUME: "is being taken out of maintenance",
 }
 _ID = re.compile(rf"{PREFIX}({'|'.join(Purpose)})-(.+)\.pid(\d{{1,10}})-([0-9a-f]{{8}})\.(.+)")
 

@@ -30,6 +30,7 @@ from paceline.scheduler.state.resources import (
     sort_resources,
     wanted_role,
 )
+from paceline.scheduler.state.warm_servers import find_warm_addresses
 from paceline.scheduler.transition.activations import find_unheard, order_after_activations
 from paceline.scheduler.transition.anti_colocation import order_anti_colocations
 from paceline.scheduler.transition.cleanup import make_cleanup_actions
@@ -67,6 +68,7 @@ from paceline.scheduler.transition.remote_unknown_state import (
 )
 from paceline.scheduler.transition.unconfirmed import hold_dependents_of_unconfirmed
 from paceline.scheduler.transition.unfencing import make_unfence_actions
+from paceline.scheduler.transition.warm_moves import order_warm_moves
 from paceline.scheduler.work import Kind, Resource, Role, Work
 
 
@@ -111,7 +113,8 @@ def _decide(work: Work, reader: HistoryReader) -> Work:
     if settled.assumed is not None:
         placed = _place(*read_state(snapshot, with_reasons=with_reasons), settled.assumed)
         work.discard()
-    placed.work.is_unsettled = settled.has_more
+    is_waiting = any(each.awaited for each in placed.work.warm_addresses.values())
+    placed.work.is_unsettled = settled.has_more or is_waiting
     _make_actions(*placed)
     return placed.work
 
@@ -137,6 +140,7 @@ def _place(work: Work, reader: HistoryReader, assumed: Layout | None) -> _Placed
     doubts = find_doubts(work)
     unheard = find_unheard(work)
     read_colocations(work)
+    find_warm_addresses(work)
     sort_resources(work)
     with assuming(work, assumed):
         sort_by_wishes(work)
@@ -174,6 +178,7 @@ def _make_actions(
     families = find_families(work)
     order_former_names(work, families)
     hold_for_fencing(work)
+    order_warm_moves(work)
     spread(work)
     reload_agents(work)
     spread_with_migrations(work)

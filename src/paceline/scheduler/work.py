@@ -6,7 +6,7 @@ Phases fill and change it in the order that `scheduler/__init__` lists.
 
 from collections.abc import Iterator
 from enum import IntEnum
-from typing import Final, Protocol
+from typing import Final, NamedTuple, Protocol
 
 from msgspec import Struct
 
@@ -601,6 +601,16 @@ class Action:
         return True
 
 
+class WarmAddress(NamedTuple):
+    """A working address of a warm service. `ready` are the nodes whose server answers."""
+
+    clone: Resource
+    holder: Node
+    ready: frozenset[str]
+    awaited: Node | None = None
+    """The node that it would have gone to, if that were ready."""
+
+
 class Work:
     """One run of the scheduler: its input and everything it has made so far."""
 
@@ -638,6 +648,8 @@ class Work:
         self.is_blocked = False
         self.is_unsettled = False
         """Carrying this placement out will lead to another one."""
+        self.warm_addresses: dict[Resource, WarmAddress] = {}
+        """By the first primitive of each service, which chooses the node for all."""
         self.to_forget: list[Resource] = []
         """Removed resources whose history goes with a later plan, once they were stopped."""
         self.anon_ids: dict[str, Resource] = {}

@@ -8,6 +8,7 @@ from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.service.services import Service
 from paceline.model.serving import Service as Offer
 from paceline.services.databases import database_in
+from paceline.services.maintenance import is_in_maintenance
 from paceline.services.records import is_timer
 
 
@@ -18,6 +19,7 @@ class Need:
     name: str
     resource: str
     parts: tuple[Offer, ...]
+    is_in_maintenance: bool = False
 
 
 def all_needs(services: Mapping[str, Service], name: str) -> list[str]:
@@ -61,5 +63,12 @@ def read_needs(
             for each in primitives_in((top,))
             if not is_timer(each)
         )
-        found.append(Need(name=service.name, resource=service.resources[0], parts=parts))
+        found.append(
+            Need(
+                name=service.name,
+                resource=service.resources[0],
+                parts=parts,
+                is_in_maintenance=is_in_maintenance(configuration, service),
+            )
+        )
     return tuple(found)

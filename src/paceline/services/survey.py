@@ -14,6 +14,7 @@ from paceline.model.service.check_result import CheckResult, runs_checks
 from paceline.model.service.check_settings import ServiceCheck, parse_target
 from paceline.model.service.decision import AVOID_PREFIX, Decision, find_decision
 from paceline.model.service.observation import OBSERVATION_PREFIX
+from paceline.model.service.server_answer import find_call_id
 from paceline.model.serving import CHANGING_TASKS, serving_in
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import NodeKind, NodeStatus, OperationOutcome
@@ -22,6 +23,7 @@ from paceline.services.checks.results import results_of, verdict_of
 from paceline.services.databases import Database, database_in, outlasts_restart, read_databases
 from paceline.services.failover.handover import Failures
 from paceline.services.failover.rule import find_failover_rules
+from paceline.services.maintenance import find_resuming
 from paceline.services.needs import Need, read_needs
 from paceline.services.readiness import find_avoided, find_obstacles
 from paceline.services.records import is_timer, read_services
@@ -43,6 +45,8 @@ class Watched:
     needs: tuple[Need, ...] = ()
     timers: tuple[str, ...] = ()
     """The `parts` that run timers."""
+    server: str = ""
+    """The primitive of a warm server."""
 
 
 def read_watched(configuration: Configuration) -> list[Watched]:
@@ -58,6 +62,8 @@ def read_watched(configuration: Configuration) -> list[Watched]:
         members = service.resources if service else (name,)
         own = _keep_addresses(*virtual_ips(resources[each] for each in members).values())
         parts = primitives_in((resources[name],))
+        is_warm = service is not None and service.is_warm and len(members) > 1
+        servers = primitives_in((resources[members[-1]],)) if is_warm else []
         watched = Watched(
             resource=name,
             parts=tuple(each.id for each in parts),
@@ -71,6 +77,7 @@ def read_watched(configuration: Configuration) -> list[Watched]:
             may_move=name in rules,
             needs=read_needs(configuration, by_name, service.name) if service else (),
             timers=tuple(each.id for each in parts if is_timer(each)),
+            server=servers[-1].id if servers else "",
         )
         found.append(watched)
     return found
@@ -174,12 +181,21 @@ class Survey:
             failures={each.name: _read_failures(each, database) for each in self._members},
         )
 
+    def find_own_call(self, server: str) -> int | None:
+        """Return the call that has started or found a server here; None unless it runs."""
+        if self.node not in self._serving.get((server, False), ()):
+            return None
+        rows = (row for each in self._members if each.name == self.node for row in each.history)
+        return find_call_id(rows, server)
+
     def why_down(self, need: Need) -> str:
         """Return a clause that says how a needed service is down; "" if it is up."""
         if not all(self._serving.get(each) for each in need.parts):
             return "is not running"
         results = [each for each in self._snapshot.status.checks if each.resource == need.resource]
         verdict = verdict_of(results)
+        if verdict is None and need.is_in_maintenance:
+            return "is in maintenance"  # Nothing would notice that it is stopped.
         return "does not answer" if verdict and verdict.is_outage else ""
 
     def _has_address(self, database: Database) -> bool:
@@ -190,6 +206,8 @@ class Survey:
 
     def is_managed(self, watched: Watched, node: str) -> bool:
         """Say whether the cluster may stop a service on a node. The first call is slow."""
+        if watched.resource in find_resuming(self._snapshot.configuration):
+            return False
         resources, nodes = self._unmanaged
         return node not in nodes and resources.isdisjoint(watched.parts)
 

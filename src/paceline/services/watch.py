@@ -13,10 +13,12 @@ from paceline.model.resource_tree import virtual_ips
 from paceline.model.service.check_result import RESULT_PREFIX
 from paceline.model.service.decision import AVOID_PREFIX, DECISION_PREFIX
 from paceline.model.service.observation import OBSERVATION_PREFIX, Passes
+from paceline.model.service.server_answer import ANSWER_PREFIX
 from paceline.model.snapshot import Snapshot
 from paceline.services.observer import Interfaces
 from paceline.services.questions import (
     AbortConnections,
+    AskServer,
     Effect,
     Publish,
     Question,
@@ -25,6 +27,7 @@ from paceline.services.questions import (
 )
 from paceline.services.service_watch import ServiceWatch, Wanted
 from paceline.services.survey import Survey, read_watched
+from paceline.services.warm_server import OWN_SERVER, WarmServer
 
 RESEND_MS = 2_000
 """A change that the cluster's state does not show by then is sent again."""
@@ -44,6 +47,7 @@ class NodeWatch:
         self._configuration: Configuration | None = None
         self._survey: Survey | None = None
         self._services: dict[str, ServiceWatch] = {}
+        self._servers: dict[str, WarmServer] = {}
         self._leftovers: list[str] = []
         self._sent: dict[tuple[str, str], tuple[str | None, int]] = {}
         self._aborted: dict[str, set[str]] = {}
@@ -51,9 +55,9 @@ class NodeWatch:
     @property
     def due_ms(self) -> int | None:
         """When `step` has work without any news; None if nothing is watched."""
-        return min(
-            (min(each.look_ms, each.ask_ms) for each in self._services.values()), default=None
-        )
+        looks = (min(each.look_ms, each.ask_ms) for each in self._services.values())
+        asks = (each.due_ms for each in self._servers.values() if each.due_ms is not None)
+        return min((*looks, *asks), default=None)
 
     def follow(self, snapshot: Snapshot, now_ms: int) -> None:
         """Take the cluster's state, with the private attributes among the others.
@@ -72,6 +76,8 @@ class NodeWatch:
             self.follow_interfaces(self._interfaces, now_ms)
         for service in self._services.values():
             service.follow(survey, now_ms)
+        for server in self._servers.values():
+            server.follow(survey)
         self._leftovers = [
             name
             for name in survey.attributes.get(survey.node, ())
@@ -90,10 +96,24 @@ class NodeWatch:
         for service in self._services.values():
             service.observer.follow_interfaces(replace(interfaces, addresses=fixed), now_ms)
             service.look_ms = now_ms
+        self._servers = dict(self._find_servers(now_ms))
+
+    def _find_servers(self, now_ms: int) -> Iterator[tuple[str, WarmServer]]:
+        for name, service in self._services.items():
+            watched, address = service.watched, service.observer.observation(now_ms).address
+            if watched.server and watched.checks and address and self._survey:
+                server = self._servers.get(name)
+                if server is None or server.subject != (watched, address):
+                    server = WarmServer(watched, address)
+                    server.follow(self._survey)
+                yield name, server
 
     def take(self, question: Question, reply: Reply, *, now_ms: int, wall_ms: int) -> None:
         """Take the reply to a question. Every question must get one."""
-        if service := self._services.get(question.resource):
+        if isinstance(question, AskServer) and question.place == OWN_SERVER:
+            if server := self._servers.get(question.resource):
+                server.take(question, reply)
+        elif service := self._services.get(question.resource):
             service.take(question, reply, now_ms, wall_ms)
 
     def step(self, *, now_ms: int, wall_ms: int) -> list[Effect]:
@@ -114,7 +134,16 @@ class NodeWatch:
             *(question for each in due for question in each.ask(now_ms)),
             *effects,
             *self._publish(survey, survey.node, own, now_ms, is_private=True),
+            *(question for each in self._servers.values() for question in each.ask(now_ms)),
+            *self._publish(survey, survey.node, self._answers(survey), now_ms, is_private=False),
         ]
+
+    def _answers(self, survey: Survey) -> dict[str, str | None]:
+        """Return the attributes of the warm servers. Those that nobody asks any more go."""
+        asked = {each.attribute for each in self._servers.values()}
+        present = (x for x in survey.attributes.get(survey.node, ()) if x.startswith(ANSWER_PREFIX))
+        wanted = {name: x for each in self._servers.values() for name, x in each.wanted.items()}
+        return {name: None for name in present if name not in asked} | wanted
 
     def _act(self, survey: Survey, name: str, wanted: Wanted, now_ms: int) -> Iterator[Effect]:
         for node, mark in wanted.marks.items():

@@ -26,6 +26,7 @@ from paceline.model.service.check_result import RESULT_PREFIX
 from paceline.model.service.decision import AVOID_PREFIX, DECISION_PREFIX, Decision
 from paceline.model.service.observation import OBSERVATION_PREFIX
 from paceline.model.service.readiness import READINESS_PREFIX
+from paceline.model.service.server_answer import ANSWER_PREFIX
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, TicketStatus
 from paceline.model.text.plain_text import as_plain_record
 
@@ -97,10 +98,9 @@ class StatusView:
             if attribute.startswith(prefix):
                 resource = attribute.removeprefix(prefix)
                 return resource in self._denied_checks or self._is_denied(resource)
-        if attribute.startswith(READINESS_PREFIX):
-            return self._is_denied(attribute.removeprefix(READINESS_PREFIX))
-        if attribute.startswith(AVOID_PREFIX):
-            return self._is_denied(attribute.removeprefix(AVOID_PREFIX))
+        for prefix in (READINESS_PREFIX, AVOID_PREFIX, ANSWER_PREFIX):
+            if attribute.startswith(prefix):
+                return self._is_denied(attribute.removeprefix(prefix))
         if resource := resource_of(attribute):
             return self._is_denied(resource)
         # The second search is slow, and only tells `db-2-problem` from `db-problem`.

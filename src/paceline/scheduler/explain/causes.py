@@ -44,6 +44,7 @@ def causes_of(work: Work, counts: FailCounts, rsc: Resource) -> tuple[Cause, ...
         *_not_permitted(work, rsc),
         *_failed(work, counts, rsc),
         *_several(rsc),
+        *_awaited(work, rsc),
         *_moved(work, rsc),
         *_restarted(work, rsc),
         *_hindered(work, rsc),
@@ -230,6 +231,12 @@ def _why_left_alone(node: Node) -> str:
     if node.status is None or not node.status.is_silent:
         return "maintenance"
     return "restarting" if node.status.is_restarting else "silent"
+
+
+def _awaited(work: Work, rsc: Resource) -> Iterator[Cause]:
+    warm = work.warm_addresses.get(rsc)
+    if warm is not None and warm.awaited is not None:
+        yield cause("awaits-server", node=warm.awaited.name, server=warm.clone.id)
 
 
 def _moved(work: Work, rsc: Resource) -> Iterator[Cause]:

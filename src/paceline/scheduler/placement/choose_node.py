@@ -9,7 +9,7 @@ from paceline.scheduler.placement.colocation import (
     this_with,
     with_this,
 )
-from paceline.scheduler.placement.node_order import find_best_node
+from paceline.scheduler.placement.node_order import find_best_node, sort_nodes
 from paceline.scheduler.placement.utilization import consume, filter_by_capacity, release
 from paceline.scheduler.state.remote import expect_connected
 from paceline.scheduler.work import Colocation, Node, Place, Resource, Role, Work
@@ -91,9 +91,23 @@ def _decide(work: Work, rsc: Resource, prefer: Node | None, *, is_tentative: boo
         assign(work, rsc, None)
         return
     node = choose(work, rsc, prefer)
+    if node is not None and rsc in work.warm_addresses:
+        node = _choose_answering(work, rsc, node)
     if node is None and is_tentative:
         return
     assign(work, rsc, node)
+
+
+def _choose_answering(work: Work, rsc: Resource, best: Node) -> Node:
+    """Keep a working address off a node whose warm server is not ready, if it has another."""
+    warm = work.warm_addresses[rsc]
+    if best.name in warm.ready:
+        return best
+    usable = [x for x in sort_nodes(work, rsc) if x.can_run() and rsc.scores[x.name] >= 0]
+    if not (ready := [each for each in usable if each.name in warm.ready]):
+        return best
+    work.warm_addresses[rsc] = warm._replace(awaited=best)
+    return max(ready, key=lambda each: (rsc.scores[each.name], each is warm.holder))
 
 
 def choose(work: Work, rsc: Resource, prefer: Node | None) -> Node | None:

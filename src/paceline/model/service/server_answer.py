@@ -1,0 +1,41 @@
+"""How well a warm server answers at its node's own address, as the node tells the scheduler.
+
+Some sites exist only at the virtual IP, so no fixed result can be demanded. A server is compared
+with the one on the node that has the address.
+"""
+
+import re
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from paceline.model.identifiers import base_name
+from paceline.model.status import HistoryEntry
+
+ANSWER_PREFIX = "#answers-"
+"""Followed by the id of the server's primitive, this is the name of a transient attribute."""
+POINTS_PASSED, POINTS_MISSING = 2, 1
+"""For a check that passes, and for one that gets a 403 or a 404. Any other result has none."""
+
+
+class ServerAnswer(NamedTuple):
+    """The points of all checks. They are outdated as soon as the server has another `call_id`."""
+
+    points: int
+    call_id: int | None
+
+    @property
+    def text(self) -> str:
+        """The value of the attribute."""
+        return f"{self.points}-{self.call_id}"
+
+
+def parse_server_answer(text: str | None) -> ServerAnswer:
+    """Return the answer in an attribute. One that is missing or unreadable has no points."""
+    found = re.fullmatch(r"([0-9]{1,9})-([0-9]{1,18})", text or "")
+    return ServerAnswer(int(found[1]), int(found[2])) if found else ServerAnswer(0, None)
+
+
+def find_call_id(history: Iterable[HistoryEntry], server: str) -> int | None:
+    """Return the call that last started or probed a server, from the history of one node."""
+    rows = (x for x in history if x.task in ("start", "monitor") and not x.interval_ms)
+    return max((x.call_id for x in rows if base_name(x.resource) == server), default=None)
