@@ -95,6 +95,18 @@ def test_chart_tells_a_failure_from_a_planned_stop(lab: Lab, browser: Browser) -
     assert browser.value("location.hash") == link
 
 
+def test_service_page_begins_and_ends_a_maintenance(lab: Lab, browser: Browser) -> None:
+    browser.go("#services/shop")
+    browser.click("#view button", "Maintenance")
+    confirm(browser, "shop")
+    browser.sees(".facts", "in maintenance on worker")
+    browser.check_view("service-maintenance")
+    assert "service unmaintenance shop" in lab.nodes[0].shell("paceline overview").out
+    browser.click("#view button", "End maintenance")
+    confirm(browser, "shop")
+    browser.sees(".facts", "running on")
+
+
 def test_service_page_has_its_actions_and_every_page_the_health(lab: Lab, browser: Browser) -> None:
     run(lab, "pcs resource cleanup")
     browser.go("#services/shop")

@@ -7,6 +7,7 @@ from paceline.model.identifiers import base_name
 from paceline.model.service.services import TIMER_PREFIX
 from paceline.model.serving import is_serving
 from paceline.model.state import ResourceState
+from paceline.model.values.booleans import is_true
 
 
 def serving_nodes(view: StatusView, resources: Sequence[str]) -> tuple[str, ...]:
@@ -34,6 +35,23 @@ def is_disabled(view: StatusView, resource: str) -> bool:
     """Say whether a resource, or part of it, was stopped on purpose."""
     states = find_resources(view.resources, resource)
     return any(each.is_disabled for each in _essential_parts(states))
+
+
+def is_worked_on(view: StatusView, resources: Sequence[str], node: str) -> bool:
+    """Say whether a service's server on a node is under any kind of maintenance.
+
+    A node whose daemon is silent only counts as in maintenance: nobody has asked for that.
+    """
+    parts = _essential_parts(
+        [x for name in resources for x in find_resources(view.resources, name)]
+    )
+    servers = [each for each in parts if not each.agent_type.startswith("IPaddr")] or parts
+    if node in view.silent or node in view.restarting:
+        return is_true(view.option("maintenance-mode"))
+    here = (
+        x for x in servers if not (node and x.active) or any(on.node == node for on in x.active)
+    )
+    return any(each.is_in_maintenance for each in here)
 
 
 def _essential_parts(states: Sequence[ResourceState]) -> list[ResourceState]:

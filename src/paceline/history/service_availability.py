@@ -3,6 +3,7 @@
 A service is down while the cluster lacks one of its parts, and while its end-to-end check fails.
 """
 
+import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple
@@ -19,12 +20,14 @@ from paceline.model.history import Episode, Span
 from paceline.model.identifiers import base_name
 from paceline.model.serving import Service
 from paceline.model.state import ResourceState
+from paceline.model.values.booleans import is_true
 
 Need = frozenset[Service]
 """Parts that can stand in for each other, such as the instances of a clone."""
 EARLIER_MS = 1_000
 """A request that began this long before a command may have failed because of it."""
 _WORST_FIRST = tuple(State)
+_MAINTENANCE = re.compile(r"resource (\S+) (?:.*, )?meta maintenance(?:=(\w+)| unset)")
 _BEST_FIRST = (State.UP, State.NO_DATA, State.UNPLANNED, State.PLANNED, State.ABSENT)
 
 
@@ -97,6 +100,8 @@ def availability_of(
         failed = sorted(period for each in subject.ids for period in checks.get(each, ()))
         if subject.failing_since_ms:
             failed.append(Period(subject.failing_since_ms, window.ended_ms, State.UNPLANNED))
+        planned = list(_maintenances(subject, recordings, window))
+        failed = [each for period in failed for each in _as_planned(period, planned)]
         layers = [_combine(needs, window, _worst), failed]
         found[name] = _join_outages(_combine(layers, window, _with_check))
     return found
@@ -117,6 +122,38 @@ def percent_text(periods: Sequence[Period]) -> str:
         return ""
     thousandths = 100_000 * total_ms(periods, (State.UP,)) // whole_ms
     return f"{thousandths // 1000}.{thousandths % 1000:03}".rstrip("0").rstrip(".") + " %"
+
+
+def _maintenances(
+    subject: Subject, recordings: Sequence[Recording], window: Span
+) -> Iterator[Span]:
+    """Yield the times in which all of a service was in maintenance, with the starts after them."""
+    episodes = sorted(
+        (x for each in recordings for _, x in each.incidents), key=lambda x: x.began_ms
+    )
+    since_ms: dict[str, int] = {}
+    for episode, cause in ((each, one) for each in episodes for one in each.causes):
+        for found in filter(None, map(_MAINTENANCE.match, cause.changes)):
+            if found[1] in subject.ids and is_true(found[2]):
+                since_ms.setdefault(found[1], cause.time_ms)
+            elif found[1] in since_ms:
+                if since_ms.keys() == subject.ids:
+                    ended_ms = (episode.ended_ms or window.ended_ms) + EARLIER_MS
+                    yield Span(began_ms=max(since_ms.values()), ended_ms=ended_ms)
+                del since_ms[found[1]]
+    if since_ms and since_ms.keys() == subject.ids:
+        yield Span(began_ms=max(since_ms.values()), ended_ms=window.ended_ms)
+
+
+def _as_planned(failed: Period, maintenances: Sequence[Span]) -> Iterator[Period]:
+    """A failure that began in a maintenance is planned until that ends."""
+    ends = (x.ended_ms for x in maintenances if x.began_ms <= failed.began_ms < x.ended_ms)
+    until_ms = min(max(ends, default=failed.began_ms), failed.ended_ms)
+    parts = (
+        failed._replace(ended_ms=until_ms, state=State.PLANNED),
+        failed._replace(began_ms=until_ms),
+    )
+    return (each for each in parts if each.began_ms < each.ended_ms)
 
 
 def _failed_checks(recordings: Sequence[Recording]) -> dict[str, list[Period]]:

@@ -20,6 +20,7 @@ from paceline.problems import (
 from paceline.problems.beginnings import with_beginning
 from paceline.problems.incidents import group_by_cause
 from paceline.problems.known import Check, Known
+from paceline.problems.maintenance import with_maintenance
 from paceline.problems.past_fencing import past_fencing_problems
 from paceline.problems.stateless import stateless_problems
 
@@ -52,7 +53,7 @@ def find_problems(known: Known) -> tuple[Problem, ...]:
     """Return one problem for each root cause, the worst first, with its consequences inside."""
     found = [with_beginning(known, problem) for check in CHECKS for problem in check(known)]
     # The checks name causes. If they know none, the forecast still decides whether all is well.
-    found = found or list(readiness.failover_problems(known))
+    found = with_maintenance(known, found) or list(readiness.failover_problems(known))
     return group_by_cause(found, known.acknowledgements, known.now_ms)
 
 

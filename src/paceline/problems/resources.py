@@ -22,7 +22,7 @@ from paceline.model.health.problem import (
 from paceline.model.identifiers import base_name
 from paceline.model.resource_tree import own_meta, with_inner
 from paceline.model.state import ResourceState
-from paceline.model.temporary_change import temporary_changes
+from paceline.model.temporary_change import Purpose, temporary_changes
 from paceline.problems.beginnings import down_since_ms, faults_behind
 from paceline.problems.known import Known
 from paceline.problems.nodes import ABSENT, ids_of
@@ -64,6 +64,8 @@ def service_problems(known: Known) -> Iterator[Problem]:
 def temporary_problems(known: Known) -> Iterator[Problem]:
     """Yield each resource that a running command stops or places."""
     for name, change in temporary_changes(known.snapshot.configuration):
+        if change.purpose is Purpose.RESUME:  # See `maintenance`.
+            continue
         yield Problem(
             code="temporary-change",
             severity=Severity.BUSY,

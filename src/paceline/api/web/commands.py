@@ -52,6 +52,8 @@ ACTIONS: Mapping[str, tuple[str, ...]] = {
     "service update": _RECIPE,
     "service start": (),
     "service stop": (),
+    "service maintenance": (),
+    "service unmaintenance": (),
     "service restart": (),
     "service move": (),
     "service verify": (),

@@ -9,7 +9,7 @@ from copy import deepcopy
 
 from paceline.cib.access.acl import Access, Permission, View
 from paceline.cib.edit.resources import find_resource
-from paceline.cib.edit.temporary import META, TARGET_ROLE, find_temporary, is_plain_stop
+from paceline.cib.edit.temporary import META, TARGET_ROLE, find_temporary, is_marker, is_plain_stop
 from paceline.cib.tree import Element, remove
 
 
@@ -23,7 +23,8 @@ def without_permitted_stops(
     for root in copies:
         for element, _ in find_temporary(root):
             holder = find_resource(old, next(element.iterancestors()).get("id", ""))
-            if holder is not None and is_plain_stop(element) and _may_disable(view, holder):
+            is_plain = is_plain_stop(element) or is_marker(element)
+            if holder is not None and is_plain and _may_disable(view, holder):
                 remove(element)
     return copies
 

@@ -1,6 +1,6 @@
 """Add, end and protect the elements of temporary changes (`model.temporary_change`).
 
-There are four kinds: a set of meta attributes that stops a resource, a location constraint, the
+There are four kinds: meta attributes that stop or mark a resource, a location constraint, the
 standby of a fencing test, and a permission that an agent removes when it has used it. No other edit
 sees the first three. So a `disable` during a restart is stored beside the restart's stop, and no
 copy of the configuration brings an ended change back.
@@ -41,6 +41,16 @@ def add_stop(root: Element, resource: Element, change: TemporaryChange) -> None:
             nvset = add_element(each, META, (("id", set_id), ("score", "INFINITY")))
             pair = (("id", f"{set_id}-role"), ("name", TARGET_ROLE), ("value", "Stopped"))
             add_element(nvset, "nvpair", pair)
+
+
+def add_marker(resource: Element, change: TemporaryChange) -> None:
+    """Add an empty set, whose id says that a command is at work on the resource."""
+    add_element(resource, META, (("id", change.id),))
+
+
+def is_marker(element: Element) -> bool:
+    """Say whether a temporary element has nothing but what `add_marker` gives it."""
+    return element.tag == META and set(element.attrib) == {"id"} and not len(element)
 
 
 def _has_target_role(resource: Element) -> bool:

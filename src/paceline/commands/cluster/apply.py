@@ -9,6 +9,9 @@ from paceline.cib.access.masking import secrets_of_document
 from paceline.cib.diff.compare import Difference, difference_records, differences, things_of
 from paceline.cib.edit.option_messages import bad_value
 from paceline.cib.edit.resources import find_resource, is_stonith
+from paceline.cib.edit.temporary import META
+from paceline.cib.nvsets import set_values, update_first_set
+from paceline.cib.parse.document import read_configuration
 from paceline.cib.parse.legacy_syntax import UPGRADED, has_old_words, in_todays_words, upgrade
 from paceline.cib.tree import Element, find_section, parse_cib, serialize
 from paceline.commands.cluster.declarative.commands import (
@@ -45,6 +48,8 @@ from paceline.model.rights import Right
 from paceline.model.text.file_text import unpacked_name
 from paceline.model.values.json import JsonRecord
 from paceline.ports.cib_store import CibSnapshot
+from paceline.services.maintenance import MAINTENANCE, is_in_maintenance
+from paceline.services.records import read_services
 
 YAML_ENDINGS = (".yaml", ".yml")
 FILE_ENDINGS = (".pcs", ".sh", *YAML_ENDINGS)
@@ -121,7 +126,24 @@ def _wanted(
         request.findings.error("description-wrong", f"in the configuration file: {problem}")
     request.findings.stop_if_errors()
     keep_records(request, wanted, current)
+    _keep_maintenance(request, wanted, current)
     return wanted
+
+
+def _keep_maintenance(request: Request, wanted: Element, current: Element) -> None:
+    """As with a node, a file that does not mention a service's maintenance does not end it."""
+    configuration = read_configuration(current)
+    for name, service in read_services(configuration).items():
+        if not is_in_maintenance(configuration, service):
+            continue
+        tops = [x for each in service.resources if (x := find_resource(wanted, each)) is not None]
+        if tops and not any(MAINTENANCE in set_values(each, META) for each in tops):
+            for each in tops:
+                update_first_set(wanted, each, META, {MAINTENANCE: "true"})
+            end = f"{request.program} service unmaintenance {name}"
+            message = f"Service '{name}' stays in maintenance. To end that: {end}"
+            if all(each.message != message for each in request.findings.reports):
+                request.findings.inform("maintenance-kept", message)
 
 
 def _differences(

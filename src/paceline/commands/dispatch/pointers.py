@@ -79,6 +79,7 @@ POINTERS: Mapping[str, Pointer] = {
     "maintenance, unmanage, freeze, pause, cluster maintenance, resource maintenance": (
         ("property set maintenance-mode=true", "Stop managing all resources; they keep running."),
         ("node maintenance NODE", "Do the same for the resources of one node."),
+        ("service maintenance NAME", "Do the same for all parts of one service."),
         ("resource unmanage RESOURCE", "Do the same for one resource."),
         _STANDBY,
     ),

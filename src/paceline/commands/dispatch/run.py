@@ -399,11 +399,13 @@ def _look_after_services(
     if SERVICE.encode() not in after or request.words[0] == "service":
         return []
     from paceline.commands.request.service_changes import move_warnings, restore_files  # slow
+    from paceline.commands.request.service_parts import part_warnings
 
     try:
         if not request.has("dry-run"):
             restore_files(request, ports, before.document, after)
-        return move_warnings(request, ports, before, after)
+        parts = part_warnings(request.program, before.document, after)
+        return [*parts, *move_warnings(request, ports, before, after)]
     except InvalidRequestError:  # A damaged configuration may be replaced.
         return []
 

@@ -200,6 +200,8 @@ MODULES: Mapping[str, str] = {
     "service check": "service.check",
     "service delete": "service.remove",
     "service files": "service.sync.files",
+    "service maintenance": "service.maintenance",
+    "service unmaintenance": "service.maintenance",
     "service move": "service.control",
     "service restart": "service.control",
     "service start": "service.control",

@@ -14,7 +14,7 @@ from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps, step_failure
 from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
 from paceline.commands.service.kinds import find_recipe
-from paceline.commands.service.lookup import find_job, unknown_service
+from paceline.commands.service.lookup import check_no_maintenance, find_job, unknown_service
 from paceline.commands.service.marks import clear_mark, read_marks
 from paceline.commands.service.needs import check_needs_run, find_needing
 from paceline.commands.service.state import retry_failed_starts
@@ -37,7 +37,7 @@ _FIX_OR_FORCE = "  Correct that, and repeat this command. To restart it anyway, 
 
 def start(request: Request, ports: Ports) -> Outcome:
     """Enable all resources of a service, and wait until they run."""
-    service = _find(request, ports)
+    service = find_service(request, ports)
     check_managed(request, ports, service)
     check_needs_run(request, ports, service.needs, service.name)
     retry_failed_starts(Steps(request, ports), ports, service.resources)
@@ -46,7 +46,7 @@ def start(request: Request, ports: Ports) -> Outcome:
 
 def stop(request: Request, ports: Ports) -> Outcome:
     """Disable all resources of a service, and wait until they have stopped."""
-    service = _find(request, ports)
+    service = find_service(request, ports)
     check_managed(request, ports, service)
     for each in find_needing(ports, service.name):
         if serving_nodes(view_of_snapshot(ports.cib.read(), ports.now_ms()), each.resources):
@@ -60,7 +60,8 @@ def restart(request: Request, ports: Ports) -> Outcome:
 
     A service without either is held there by a temporary constraint.
     """
-    service = _find(request, ports)
+    service = find_service(request, ports)
+    check_no_maintenance(request, ports, service)
     check_needs_run(request, ports, service.needs, service.name)
     if (recipe := find_recipe(service.kind)) and recipe.restart:
         if request.is_forced:
@@ -148,7 +149,7 @@ def _check_answers(
 
 def move(request: Request, ports: Ports) -> Outcome:
     """Move a service, also to a node on which its check has failed."""
-    service = _find(request, ports, more=1)
+    service = find_service(request, ports, more=1)
     check_managed(request, ports, service)
     main, target, read = service.resources[0], request.arguments[1:], ports.cib.read()
     view = view_of_snapshot(read, ports.now_ms())
@@ -184,6 +185,7 @@ def _choose_ready(request: Request, ports: Ports, service: Service) -> tuple[str
 
 def check_managed(request: Request, ports: Ports, service: Service) -> None:
     """Refuse a change that would take effect only later, when nobody expects it."""
+    check_no_maintenance(request, ports, service)
     view = view_of_snapshot(ports.cib.read(), ports.now_ms())
     states = tuple(x for name in service.resources for x in find_resources(view.resources, name))
     if unmanaged := [each.id for each in primitives(states) if not each.is_managed]:
@@ -194,7 +196,7 @@ def check_managed(request: Request, ports: Ports, service: Service) -> None:
         )
 
 
-def _find(request: Request, ports: Ports, more: int = 0) -> Service:
+def find_service(request: Request, ports: Ports, more: int = 0) -> Service:
     """Return the named service, or a resource with a check as `service list` shows it."""
     if not 1 <= len(request.arguments) <= 1 + more:
         raise UsageError()

@@ -15,6 +15,7 @@ from paceline.model.configuration import Configuration, Primitive
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.resource_tree import primitives_in
 from paceline.model.service.services import Service
+from paceline.services.maintenance import is_in_maintenance
 from paceline.services.records import check_unambiguous, present_answers, read_services
 
 
@@ -58,6 +59,16 @@ def find_job(request: Request, ports: Ports, name: str) -> tuple[Job, Service]:
     service = services[name]
     answers = present_answers(configuration, service)
     return make_job(request, ports, name, answers, is_configured=True), service
+
+
+def check_no_maintenance(request: Request, ports: Ports, service: Service) -> None:
+    """Raise InvalidRequestError if the service is in maintenance."""
+    if is_in_maintenance(_read_configuration(ports.cib.read().document), service):
+        raise refusal(
+            "not-managed",
+            f"service '{service.name}' is in maintenance, so nothing was changed",
+            advice=f"  To end that: {request.program} service unmaintenance {service.name}",
+        )
 
 
 def unknown_service(request: Request, name: str) -> InvalidRequestError:

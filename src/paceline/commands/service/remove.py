@@ -13,7 +13,7 @@ from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.kinds import find_recipe, why_unavailable
-from paceline.commands.service.lookup import find_job
+from paceline.commands.service.lookup import check_no_maintenance, find_job
 from paceline.commands.service.needs import check_unneeded
 from paceline.commands.service.recipe import Job
 from paceline.commands.service.sync.configured import forget_generation
@@ -29,6 +29,7 @@ def remove(request: Request, ports: Ports) -> Outcome:
         raise UsageError()
     job, service = find_job(request, ports, request.arguments[0])
     check_unneeded(job)
+    check_no_maintenance(request, ports, service)
     _check_can_stop(job, service)
     is_asked = request.is_terminal and not job.steps.is_dry_run
     question = f"Stop service '{service.name}' and delete its resources? Its data is kept."

@@ -44,6 +44,7 @@ from paceline.model.stateless import find_stateless
 from paceline.model.values.json import Json
 from paceline.services.checks.configured import read_all_checks
 from paceline.services.checks.results import results_of, verdict_of
+from paceline.services.maintenance import is_in_maintenance
 from paceline.services.records import present_answers, read_services
 from paceline.services.survey import find_down_needs
 
@@ -62,6 +63,7 @@ class Shown:
     decision: Decision | None
     lacking: tuple[str, ...] = ()
     """A sentence for each service that it needs and that is down."""
+    is_in_maintenance: bool = False
     failover: Failover | None = None
     takeover: Takeover | None = None
     """Set if its addresses are stateless."""
@@ -133,6 +135,7 @@ def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict
             lacking=tuple(f"It needs {need.name}, which {why}." for need, why in lacking.items()),
             service=replace(service, answers=present_answers(configuration, service)),
             state="running" if nodes else "disabled" if is_disabled(view, main) else "down",
+            is_in_maintenance=is_in_maintenance(configuration, service),
             nodes=nodes,
             states=tuple(s for r in service.resources for s in find_resources(view.resources, r)),
             primitives=tuple((each.id, _agent_name(each.agent)) for each in primitives_in(own)),
@@ -169,6 +172,7 @@ def service_record(shown: Shown) -> dict[str, Json]:
         "name": service.name,
         "kind": service.kind or None,
         "state": shown.state,
+        "is_in_maintenance": shown.is_in_maintenance,
         "nodes": list(shown.nodes),
         "resources": list(service.resources),
         "is_replicated": any(x.is_promotable for x in shown.states if x.id == service.resources[0]),
@@ -212,7 +216,8 @@ def list_services(request: Request, ports: Ports) -> Outcome:
         )
     rows = [("NAME", "KIND", "STATE", "NODE", "CHECK", "URL")]
     rows += [
-        (each.service.name, each.service.kind or "-", each.state, ",".join(each.nodes) or "-",
+        (each.service.name, each.service.kind or "-",
+         "maintenance" if each.is_in_maintenance else each.state, ",".join(each.nodes) or "-",
          each.check_state, " ".join(dict.fromkeys(check.shown_url for check in each.checks)))
         for each in found
     ]  # fmt: skip
@@ -248,7 +253,10 @@ def show(request: Request, ports: Ports) -> Outcome:
     if is_json:
         return as_json({**service_record(shown), **(details.json if details else {})})
     state = f"running on {', '.join(shown.nodes)}" if shown.nodes else shown.state
-    if shown.state == "down":
+    if shown.is_in_maintenance:
+        end = f"{request.program} service unmaintenance {service.name}"
+        state = f"in maintenance, last seen {state} (to end that: {end})"
+    elif shown.state == "down":
         state += f" (to see why: {request.program} why {service.resources[0]})"
     lines = [f"Service: {service.name} ({service.kind or 'made by hand'})", f"State: {state}"]
     if shown.failover:

@@ -42,7 +42,12 @@ from paceline.commands.service.kinds import (
     get_recipe,
     installed_kinds,
 )
-from paceline.commands.service.lookup import configured_primitives, find_job, make_job
+from paceline.commands.service.lookup import (
+    configured_primitives,
+    find_job,
+    make_job,
+    read_configured,
+)
 from paceline.commands.service.needs import check_needs, check_needs_run, order_changes
 from paceline.commands.service.parts import Words
 from paceline.commands.service.plugins import Kinds
@@ -70,6 +75,7 @@ from paceline.model.service.check_settings import ServiceCheck, parse_target
 from paceline.model.service.services import Service
 from paceline.ports.host_calls import InspectHost
 from paceline.services.checks.configured import make_check, read_all_checks
+from paceline.services.maintenance import is_in_maintenance
 
 _COMMON = ("check=<url>", "take-over[=yes|no]", "open-ports[=yes|no]", "wait", "dry-run", "force")
 """The options that are no answers of a recipe."""
@@ -83,7 +89,10 @@ def update(request: Request, ports: Ports) -> Outcome:
     check_wait(request, ports)
     before, service = find_job(request, ports, request.arguments[0])
     recipe = _find_recipe(request, service)
-    check_managed(request, ports, service)
+    is_paused = is_in_maintenance(read_configured(before), service)
+    # A new check or need is the only change that the cluster need not carry out.
+    if not is_paused or {*_changed_options(request)} - {NEEDS.name}:
+        check_managed(request, ports, service)
     answers = read_answers(request, all_options(recipe), cluster_names(ports), before.answers)
     job = make_job(request, ports, service.name, answers, is_configured=True)
     _check_needs(job, service)
@@ -115,6 +124,8 @@ def update(request: Request, ports: Ports) -> Outcome:
     if job.steps.is_dry_run:
         lines = (*describe_result(job, result), *job.steps.forecast(), DRY_RUN_NOTICE)
         return Outcome(text="\n".join(lines))
+    if is_paused:
+        return Outcome(text=f"Service '{job.name}' was updated. It stays in maintenance.")
     return Outcome(text="\n".join(filter(None, _finish(job, plan, is_port_new=is_port_new))))
 
 

@@ -14,7 +14,13 @@ from paceline.commands.service.answers import plan_recorded
 from paceline.commands.service.examination_round import examine_services
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.kinds import find_recipe, get_recipe, why_unavailable
-from paceline.commands.service.lookup import find_job, make_job, narrow_job, unknown_service
+from paceline.commands.service.lookup import (
+    find_job,
+    make_job,
+    narrow_job,
+    read_configured,
+    unknown_service,
+)
 from paceline.commands.service.preparing import disable_units, write_files
 from paceline.commands.service.recipe import Job
 from paceline.commands.service.settings import add_missing_failover
@@ -28,6 +34,7 @@ from paceline.model.service.services import Service
 from paceline.model.status import ClusterStatus
 from paceline.services.failover.marks import Mark, marks_of
 from paceline.services.failover.rule import find_failover_rules
+from paceline.services.maintenance import is_in_maintenance
 from paceline.services.reachability import judge_port
 from paceline.services.readiness import (
     find_avoided,
@@ -159,6 +166,9 @@ def _obstacle_lines(obstacle: Obstacle, label: str = "") -> Iterator[str]:
 def repair(request: Request, ports: Ports) -> Outcome:
     """Write the missing files of services, and keep their units from starting at boot."""
     for service, whole in _with_recipes(request, list(_services(request, ports))):
+        is_periodic = request.has("local") and not request.arguments
+        if is_periodic and is_in_maintenance(read_configured(whole), service):
+            continue
         add_missing_failover(whole, service)
         for job in (for_one_node(whole, node) for node in whole.nodes):
             try:

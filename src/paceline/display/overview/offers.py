@@ -37,6 +37,7 @@ _REMEDIES = {
     "pcs stonith enable ": START,
     "pcs resource manage ": "Manage",
     "pcs node unstandby ": END_STANDBY,
+    "paceline service unmaintenance ": END_MAINTENANCE,
     "pcs node unmaintenance ": END_MAINTENANCE,
 }
 

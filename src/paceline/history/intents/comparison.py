@@ -16,7 +16,15 @@ from paceline.model.temporary_change import Purpose
 
 Setting = tuple[Thing, str]
 """A thing, and the path of one of its values."""
-_PAST = {"add": "added", "keep": "kept", "let": "let", "make": "made", "sync": "synced"}
+_PAST = {
+    "add": "added",
+    "end": "ended",
+    "keep": "kept",
+    "let": "let",
+    "make": "made",
+    "put": "put",
+    "sync": "synced",
+}
 _REQUESTS = ("start", "stop", "restart", "move")
 """The configuration only asks for these. Whether they succeed is the rest of the incident."""
 _REFERENCES = ("rsc", "with-rsc", "first", "then")

@@ -20,8 +20,10 @@ from paceline.history.intents.updates import (
     only_nodes,
 )
 from paceline.model.temporary_change import Purpose, parse_temporary_id
+from paceline.model.values.booleans import is_true
 
 _ROLE = "meta target-role"
+_MAINTENANCE = "meta maintenance"
 _TEMPORARY_ROLE = f"{_ROLE} (score INFINITY)"
 
 
@@ -36,6 +38,7 @@ def find_intents(before: Configured, after: Configured) -> Comparison:
         if old and new and (old.main, old.record.kind) == (new.main, new.record.kind):
             Update(found, old, new).tell()
             _tell_start_or_stop(found, old, new)
+            _tell_maintenance(found, old, new)
             _tell_temporary_stops(found, new)
             _tell_temporary_constraints(found, new, {*old.parts, *new.parts})
         elif new and not old and new.main not in before.things:
@@ -77,6 +80,18 @@ def _tell_start_or_stop(found: Comparison, old: ConfiguredService, new: Configur
         found.tell("stop", name, roles)
     elif was_stopped and all(new.parts[x].get(_ROLE, "Started") == "Started" for x in tops):
         found.tell("start", name, roles)
+
+
+def _tell_maintenance(found: Comparison, old: ConfiguredService, new: ConfiguredService) -> None:
+    was, now = (
+        [is_true(each.parts[x].get(_MAINTENANCE)) for x in each.record.resources]
+        for each in (old, new)
+    )
+    settings = [(resource(each), _MAINTENANCE) for each in new.parts]
+    if all(now) and not all(was):
+        found.tell("put", f"{new.record.name} in maintenance", settings)
+    elif all(was) and not any(now):
+        found.tell("end", f"the maintenance of {new.record.name}", settings)
 
 
 def _tell_temporary_stops(found: Comparison, service: ConfiguredService) -> None:

@@ -64,6 +64,7 @@ PROBLEM_KINDS = {
     "checker-failed": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "address-unreachable": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "temporary-change": ProblemKind(Alert.NEVER, InStatus.HINTED),
+    "service-maintenance": ProblemKind(Alert.NEVER, InStatus.EVIDENT),
     "part-disabled": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "check-moved": ProblemKind(Alert.FAULT, InStatus.HINTED, is_reminder=True),
     "check-invalid": ProblemKind(Alert.SETTING, InStatus.HINTED),

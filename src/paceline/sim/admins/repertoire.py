@@ -331,6 +331,9 @@ EXCEPTIONS: Mapping[str, tuple[str, ...]] = {
     "only runs a `resource` command of the repertoire": (
         "service start", "service stop", "service restart", "service move",
     ),
+    "does what `resource meta` and `resource refresh` of the repertoire do": (
+        "service maintenance", "service unmaintenance",
+    ),
     "is played by the fault `release`, with a made-up next release": ("upgrade",),
 }  # fmt: skip
 """Reason -> the commands, or their first words, that change a cluster and are never run."""

@@ -10,16 +10,18 @@ from msgspec import structs
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.snapshots import status_of
+from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.lookup import find_job
 from paceline.commands.service.sync.configured import open_site
 from paceline.commands.service.sync.lines import name_lines, plan_lines
 from paceline.commands.service.sync.syncing import Prepared, carry_out, catch_up, prepare
+from paceline.display.services import is_worked_on
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
 from paceline.ports.file_calls import BROKEN_BEFORE
 from paceline.services.files.merge import Choice
+from paceline.services.maintenance import is_in_maintenance
 from paceline.services.records import read_services
 
 _NOT_FOR_CATCHING_UP = ("from", "overwrite", "force", "yes", "dry-run")
@@ -151,8 +153,15 @@ def _waiting_services(ports: Ports, node: str) -> list[str]:
     read = ports.cib.read()
     results = status_of(read, ports.now_ms()).readiness
     waiting = {each.resource for each in results if each.node == node and each.may_catch_up}
-    services = read_services(read_configuration(read.document))
-    return [name for name, each in services.items() if each.resources[0] in waiting]
+    configuration = read_configuration(read.document)
+    services = read_services(configuration)
+    view = view_of_snapshot(read, ports.now_ms())
+    return [
+        name
+        for name, each in services.items()
+        if each.resources[0] in waiting
+        and not (is_in_maintenance(configuration, each) or is_worked_on(view, each.resources, node))
+    ]
 
 
 COMMANDS = (

@@ -1,6 +1,7 @@
 """Make the `Site` of a configured service, from its recipe and the cluster's state."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 from urllib.parse import urlsplit
 
 from paceline.cib.features.synced_files import read_generations, write_generations
@@ -22,6 +23,7 @@ from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.ports.file_calls import Activation
 from paceline.services.checks.configured import read_all_checks
+from paceline.services.maintenance import is_in_maintenance
 from paceline.services.readiness import find_result
 
 
@@ -40,6 +42,11 @@ def open_site(job: Job, service: Service, node: str) -> Site:
     active = serving_nodes(view, service.resources[:1])
     running = serving_nodes(view, (files.server,)) if files.server else active
     current = read_generations(now.configuration.options).get(job.name)
+    if is_in_maintenance(now.configuration, service):
+        if files.reload and job.request.words[1] == "sync":
+            message = f"service '{job.name}' is in maintenance, so no server is reloaded"
+            job.request.findings.warn("not-reloaded", f"{message}. Reload or restart each by hand.")
+        files, running = replace(files, reload=None), ()
     activations = {
         each: Activation(
             test=files.test,

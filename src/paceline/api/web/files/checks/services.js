@@ -21,6 +21,7 @@ import { setting } from "./setting.js";
  * @property {string} name
  * @property {string | null} kind null for one that was made by hand.
  * @property {"running" | "disabled" | "down"} state
+ * @property {boolean} is_in_maintenance
  * @property {string[]} nodes
  * @property {string[]} resources
  * @property {boolean} is_replicated Its main resource is promotable.
@@ -73,7 +74,8 @@ export function open(place, { name, query }, signal) {
 }
 
 /** @type {(service: Service) => Level} */
-function levelOf({ state, check, condition }) {
+function levelOf({ state, check, condition, is_in_maintenance }) {
+  if (is_in_maintenance) return "warning";
   if (state === "disabled") return "off";
   if (state === "down" || check?.finding === "failing" || CUT_OFF.includes(condition ?? ""))
     return "broken";
@@ -81,7 +83,8 @@ function levelOf({ state, check, condition }) {
 }
 
 /** @param {Service} service */
-function stateText({ state, nodes, check, condition }) {
+function stateText({ state, nodes, check, condition, is_in_maintenance }) {
+  if (is_in_maintenance) return `in maintenance${nodes.length ? ` on ${nodes.join(", ")}` : ""}`;
   if (!nodes.length) return state;
   const where = `running on ${nodes.join(", ")}`;
   if (condition === "maintenance") return `showing a maintenance page, ${where}`;
@@ -182,7 +185,8 @@ function openOne(place, name, words, tabs) {
     isDatabase = service.is_replicated;
     title.hidden = false;
     tabs.toggleAttribute("hidden", false);
-    show(actions, [service.kind, service.state, !service.check], () => serviceButtons(service));
+    const shape = [service.kind, service.state, !service.check, service.is_in_maintenance];
+    show(actions, shape, () => serviceButtons(service));
     show(facts, report.until_ms, () => factsOf(service));
     show(check, [service.check?.url], () => checkSetting(service));
     return [warnings(notes), availabilityOf(service, report)];

@@ -18,8 +18,9 @@ import { duration } from "../core/time.js";
  * @property {string[]} warnings
  */
 
-/** @param {{name: string, kind: string | null, state: string, nodes: string[], check: unknown, is_replicated: boolean}} service */
-export function serviceButtons({ name, kind, state, nodes, check, is_replicated }) {
+/** @param {{name: string, kind: string | null, state: string, nodes: string[], check: unknown, is_replicated: boolean, is_in_maintenance: boolean}} service */
+export function serviceButtons(service) {
+  const { name, kind, state, nodes, check, is_replicated } = service;
   if (!mayChange() || !(kind || check)) return null;
   /** @type {(label: string, verb: string, isHarsh?: boolean, ...more: string[]) => HTMLElement} */
   const button = (label, verb, isHarsh = true, ...more) => {
@@ -27,13 +28,17 @@ export function serviceButtons({ name, kind, state, nodes, check, is_replicated 
     const click = () => runNow({ title: `${label}: ${name}`, words, isHarsh, verb: label });
     return make("button", { click, "aria-haspopup": "dialog" }, `${label}…`);
   };
+  const examine = kind && button("Examine nodes", "verify", false);
+  if (service.is_in_maintenance)
+    return [button("End maintenance", "unmaintenance", false), examine];
   const isUp = state === "running";
   return [
     state === "disabled" && button("Start", "start", false),
     isUp && button("Restart", "restart"),
     isUp && !is_replicated && nodes.length === 1 && button("Move", "move"),
     state !== "disabled" && button("Stop", "stop"),
-    kind && button("Examine nodes", "verify", false),
+    button("Maintenance", "maintenance", false),
+    examine,
     kind && make("a.button", { href: linkTo("add-service", kind, { change: name }) }, "Change"),
     kind && removeButton(name),
   ];

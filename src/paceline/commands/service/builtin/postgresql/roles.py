@@ -21,7 +21,7 @@ from paceline.commands.service.builtin.postgresql.replication import (
     wait_for,
     wait_for_standbys,
 )
-from paceline.commands.service.lookup import find_job
+from paceline.commands.service.lookup import check_no_maintenance, find_job
 from paceline.commands.service.marks import check_connected, clear_mark, read_marks
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import refusal
@@ -188,6 +188,7 @@ def find_database_job(request: Request, ports: Ports, name: str) -> Job:
             f"{job.name} is a {service.kind} service, and this command is for postgresql",
             advice=f"  To move or change it: {request.program} service move|update {job.name}",
         )
+    check_no_maintenance(request, ports, service)
     return job
 
 
