@@ -54,6 +54,9 @@ def test_address_leaves_frozen_programs_for_good_without_fencing(is_partitioned)
     with web(2, NO_FENCING, "pcs resource disable data") as cluster:
         count = len(cluster.events("v1", "v2"))
         if is_partitioned:
+            # The first new view adds the cluster's own properties to a simulated configuration.
+            cluster.machine("node2").kill_daemon()
+            cluster.wait(10)
             cluster.world.engine.cut([frozenset({1})])
             cluster.wait(15)
         freeze_programs(cluster)
