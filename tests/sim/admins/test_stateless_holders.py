@@ -3,6 +3,8 @@
 import pytest
 from test_stateless import TAKEN_S, clients_at, holders, most_holders, web
 
+from paceline.model.address_probe import LIFETIME_S
+
 NO_FENCING = "pcs property set stonith-enabled=false"
 
 
@@ -60,7 +62,7 @@ def test_address_leaves_frozen_programs_for_good_without_fencing(is_partitioned)
             cluster.world.engine.cut([frozenset({1})])
             cluster.wait(15)
         freeze_programs(cluster)
-        assert (most_holders(cluster, 12), holders(cluster)) == (1, ["node2"])
+        assert (most_holders(cluster, LIFETIME_S + 7), holders(cluster)) == (1, ["node2"])
         cluster.machine("node1").thaw()
         cluster.world.engine.heal()
         assert (most_holders(cluster, 30), clients_at(cluster)) == (1, "node2")
@@ -81,5 +83,5 @@ def test_address_does_not_expire_after(change):
         cluster.change(change)
         cluster.world.devices.unplugged.add("node1")
         freeze_programs(cluster)
-        cluster.wait(5 + TAKEN_S)
+        cluster.wait(LIFETIME_S + TAKEN_S)
         assert "node1" in holders(cluster)
