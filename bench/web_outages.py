@@ -11,7 +11,7 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from functools import partial
 
-from alternatives import Comparison, Contender, lab_name
+from alternatives import Comparison, Contender
 from keepalived import Keepalived, active_and_other
 from readme_cluster import GATEWAY, Paceline, Product, bring_up, pull_plug, watch
 from scenarios import PAGE, VIRTUAL_IP, Row
@@ -73,7 +73,7 @@ class Site:
             self._lab.down()
 
     def _make_lab(self) -> Lab:
-        name = f"{lab_name()}-{threading.get_native_id()}"
+        name = f"outages-{threading.get_native_id()}"
         lab = self._lab = Lab(name, nodes=2, controllers=self._product.has_fencing)
         bring_up(lab, self._product)
         if self._has_one_link:
