@@ -297,6 +297,8 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     """There is quorum only until the members that are shutting down have left."""
     is_quorum_exclusive: bool = False
     """Corosync is known to give quorum to one partition at most, which `two_node` does not."""
+    is_pair: bool = False
+    """There are two nodes, and either may run the stateless services without quorum."""
     dc_version: str = ""
     feature_set: str = ""
     awaited: tuple[NodeName, ...] = ()

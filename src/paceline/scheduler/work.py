@@ -6,7 +6,7 @@ Phases fill and change it in the order that `scheduler/__init__` lists.
 
 from collections.abc import Iterator
 from enum import IntEnum
-from typing import Final, Protocol
+from typing import Final, NamedTuple, Protocol
 
 from msgspec import Struct
 
@@ -245,8 +245,9 @@ class ResourceAsConfigured:
         "clone_node_max", "configured", "container", "critical", "discovery",
         "exclusive_discovery", "extra_meta", "failure_timeout_ms", "fillers", "id",
         "in_maintenance", "instance_number", "is_fence_device", "is_interleaved", "is_managed",
-        "is_notified", "is_ordered", "is_promotable", "is_remote_connection", "is_unique", "kind",
-        "known_this_with", "known_with_this", "location_list", "meta", "migration_threshold",
+        "is_notified", "is_ordered", "is_promotable", "is_remote_connection", "is_stateless",
+        "is_unique", "kind", "known_this_with", "known_with_this", "location_list", "meta",
+        "migration_threshold",
         "multiple_active", "operations", "parameter_sets", "parent", "priority", "promoted_max",
         "promoted_node_max", "provides_unfencing", "remote_node", "replica", "replicas",
         "requires", "stateless_address", "stickiness", "target_role_word", "this_with", "tickets",
@@ -273,6 +274,7 @@ class ResourceAsConfigured:
         self.failure_timeout_ms = 0
         self.multiple_active = "stop_start"
         self.requires = "fencing"
+        self.is_stateless = False
         self.stateless_address = ""
         self.target_role_word = ""
         self.is_managed = True
@@ -601,6 +603,16 @@ class Action:
         return True
 
 
+class WarmAddress(NamedTuple):
+    """A working address of a warm service. `ready` are the nodes whose server answers."""
+
+    clone: Resource
+    holder: Node
+    ready: frozenset[str]
+    awaited: Node | None = None
+    """The node that it would have gone to, if that were ready."""
+
+
 class Work:
     """One run of the scheduler: its input and everything it has made so far."""
 
@@ -638,6 +650,8 @@ class Work:
         self.is_blocked = False
         self.is_unsettled = False
         """Carrying this placement out will lead to another one."""
+        self.warm_addresses: dict[Resource, WarmAddress] = {}
+        """By the first primitive of each service, which chooses the node for all."""
         self.to_forget: list[Resource] = []
         """Removed resources whose history goes with a later plan, once they were stopped."""
         self.anon_ids: dict[str, Resource] = {}

@@ -20,7 +20,7 @@ from paceline.scheduler.explain.order_names import names_of_order, own_names
 from paceline.scheduler.placement.tickets import ticket_states
 from paceline.scheduler.state.failures import FailCounts
 from paceline.scheduler.state.nodes import faces_reset
-from paceline.scheduler.state.stateless import present_holders
+from paceline.scheduler.state.stateless import needs_no_quorum, present_holders
 from paceline.scheduler.transition.activations import is_awaited
 from paceline.scheduler.transition.ordering import ANY_OF_SET
 from paceline.scheduler.transition.propagate_flags import is_possible, is_required
@@ -44,6 +44,7 @@ def causes_of(work: Work, counts: FailCounts, rsc: Resource) -> tuple[Cause, ...
         *_not_permitted(work, rsc),
         *_failed(work, counts, rsc),
         *_several(rsc),
+        *_awaited(work, rsc),
         *_moved(work, rsc),
         *_restarted(work, rsc),
         *_hindered(work, rsc),
@@ -131,7 +132,8 @@ def _unwanted(work: Work, rsc: Resource) -> Iterator[Cause]:
 
 
 def _not_permitted(work: Work, rsc: Resource) -> Iterator[Cause]:
-    if not work.has_quorum and work.options.no_quorum_policy != "ignore":
+    needs_quorum = not needs_no_quorum(rsc) and work.options.no_quorum_policy != "ignore"
+    if needs_quorum and not work.has_quorum:
         yield cause("no-quorum", policy=work.options.no_quorum_policy)
     for state in ticket_states(work, own_names(rsc)):
         if state.is_missing or state.is_standby:
@@ -230,6 +232,12 @@ def _why_left_alone(node: Node) -> str:
     if node.status is None or not node.status.is_silent:
         return "maintenance"
     return "restarting" if node.status.is_restarting else "silent"
+
+
+def _awaited(work: Work, rsc: Resource) -> Iterator[Cause]:
+    warm = work.warm_addresses.get(rsc)
+    if warm is not None and warm.awaited is not None:
+        yield cause("awaits-server", node=warm.awaited.name, server=warm.clone.id)
 
 
 def _moved(work: Work, rsc: Resource) -> Iterator[Cause]:
