@@ -96,7 +96,8 @@ def _warn_without_fence_device(request: Request, ports: Ports, resource_id: str)
         request.findings.warn(
             "no-fence-device",
             f"'{resource_id}' will not start: fencing is enabled, but there is no fence device. "
-            f"Create one with '{request.program} stonith create', or for a test cluster only, "
+            f"Create one with '{request.program} stonith create', or, for a test or if all "
+            "services are stateless, "
             f"run '{request.program} property set stonith-enabled=false'",
         )
 
