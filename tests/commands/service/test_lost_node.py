@@ -35,8 +35,9 @@ class Admin:
 
     def unplug(self, node="node2"):
         self.replicas.failing |= {("reboot", node), ("off", node)}
+        self.replicas.do_waits_last = True
         self.cluster.lose(node)
-        for _ in range(30):
+        for _ in range(15):
             self.replicas.rest()
 
     def run(self, line, status=0):
