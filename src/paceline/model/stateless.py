@@ -24,10 +24,12 @@ from paceline.model.configuration import (
     Primitive,
     TicketConstraint,
 )
-from paceline.model.identifiers import ResourceId
+from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import Agent
 from paceline.model.resource_tree import own_meta, primitives_in, with_inner
 from paceline.model.service.services import OTHER_RESOURCES
+from paceline.model.snapshot import Snapshot
+from paceline.model.status import ClusterStatus, NodeKind
 from paceline.model.values.booleans import is_true
 
 STATELESS = "paceline-stateless"
@@ -86,6 +88,22 @@ def find_needing_fencing(configuration: Configuration) -> tuple[ResourceId, ...]
             isinstance(top, Bundle)
             or any(each.agent.agent_class != "stonith" for each in primitives_in((top,)))
         )
+    )
+
+
+def find_without_quorum(snapshot: Snapshot) -> frozenset[ResourceId]:
+    """Return what a pair runs although it has no quorum; nothing while it has quorum."""
+    is_alone = snapshot.status.is_pair and not snapshot.status.is_quorate
+    return find_stateless_parts(snapshot.configuration) if is_alone else frozenset()
+
+
+def find_possible_holders(status: ClusterStatus) -> tuple[NodeName, ...]:
+    """Return the absent nodes that may hold an address. One of a pair may have booted alone."""
+    return tuple(
+        node.name
+        for node in status.nodes
+        if node.kind is NodeKind.MEMBER and not node.is_online
+        if node.is_lost or not node.is_seen or status.is_pair
     )
 
 

@@ -22,7 +22,7 @@ from paceline.model.health.problem import (
 from paceline.model.identifiers import base_name
 from paceline.model.resource_tree import own_meta, with_inner
 from paceline.model.state import ResourceState
-from paceline.model.temporary_change import temporary_changes
+from paceline.model.temporary_change import Purpose, temporary_changes
 from paceline.problems.beginnings import down_since_ms, faults_behind
 from paceline.problems.known import Known
 from paceline.problems.nodes import ABSENT, ids_of
@@ -64,6 +64,8 @@ def service_problems(known: Known) -> Iterator[Problem]:
 def temporary_problems(known: Known) -> Iterator[Problem]:
     """Yield each resource that a running command stops or places."""
     for name, change in temporary_changes(known.snapshot.configuration):
+        if change.purpose is Purpose.RESUME:  # See `maintenance`.
+            continue
         yield Problem(
             code="temporary-change",
             severity=Severity.BUSY,
@@ -232,13 +234,15 @@ def _changing(known: Known, top: ResourceState, part: Part, *, is_down: bool = F
     """Return a start, stop or move. It is an outage if a fault made it necessary."""
     faults = faults_behind(known, top) if is_down else ()
     since_ms = down_since_ms(known, top) if is_down else 0
+    # A node that has booted alone cannot know whether its partner serves.
+    state = ServiceState.UNKNOWN if top.id in known.view.without_quorum else ServiceState.DOWN
     return Problem(
         code="service-down" if faults else "resource-changing",
         severity=Severity.OUTAGE if faults else Severity.BUSY,
         subject=resource(top.id),
         title=f"{part.name} is {_doing(part)}",
         cause=_reasons(part),
-        affected=(Impact(service=top.id, since_ms=since_ms),) if is_down else (),
+        affected=(Impact(service=top.id, state=state, since_ms=since_ms),) if is_down else (),
         since_ms=since_ms,
         caused_by=faults,
     )

@@ -11,6 +11,7 @@ from typing import TypeVar, assert_never
 
 from msgspec.structs import replace
 
+from paceline.model.client_network import VirtualAddress
 from paceline.model.status import ClusterStatus
 from paceline.replica.effects import Effect, Leave
 from paceline.replica.events import (
@@ -50,6 +51,7 @@ from paceline.replica.log.log import Log
 from paceline.replica.log.tables import State
 from paceline.replica.log.views import holds_votes
 from paceline.replica.log.volatile_state import restore_volatile
+from paceline.replica.member.announcer import TEST_PREFIX, Announcer
 from paceline.replica.member.answering import Answering
 from paceline.replica.member.cib_root import EMPTY_CIB
 from paceline.replica.member.coordinator import Coordinator
@@ -57,6 +59,7 @@ from paceline.replica.member.disk import Disk
 from paceline.replica.member.execution import Execution
 from paceline.replica.member.fencing.orders import FenceOrders
 from paceline.replica.member.fencing.self_fencing import SelfFencing
+from paceline.replica.member.fencing.timing import find_active_addresses
 from paceline.replica.member.fencing.watchdog import OwnWatchdog
 from paceline.replica.member.fencing.watchdog_fencing import find_watchdog
 from paceline.replica.member.history_feed import Witness
@@ -73,6 +76,7 @@ from paceline.replica.member.presumed import as_connected, with_presumed_rows
 from paceline.replica.member.progress import ProgressWatch
 from paceline.replica.member.recovery import recover
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.stateless.lifetimes import Lifetimes
 from paceline.replica.member.stateless.successor import Successor
 from paceline.replica.member.status import (
     RowsOf,
@@ -114,10 +118,19 @@ class Replica:
         self._disk = disk = Disk(identity.node, log, outlet, settings, stored, recovered)
         inherited = InheritedFailures(identity, self._state, kept_rows)
         self._execution = Execution(identity, log, outlet, settings, stored.started, inherited)
+        own = self._execution.activations
+        self._announcer = Announcer(identity.node, log, outlet, self._settings, own)
         self._successor = Successor(identity, log, outlet, self._execution)
+        self._lifetimes = Lifetimes(identity.node, log, outlet, settings, own)
         self._restarts = PlannedRestarts(identity, log, outlet)
         self._membership = Membership(
-            identity, log, outlet, self._liveness, disk, self._execution.activations.all
+            identity,
+            log,
+            outlet,
+            self._liveness,
+            disk,
+            self._execution.activations.all,
+            self._execution.lone,
         )
         self._fencing = FenceOrders(identity, log, outlet, settings)
         self._answering = Answering(identity, log, outlet, settings, disk)
@@ -178,6 +191,10 @@ class Replica:
             status = with_presumed_rows(status, self._restarts.holds, self._settings.whole)
         return with_private_attributes(status, self._state) if with_private else status
 
+    def active_addresses(self) -> tuple[VirtualAddress, ...]:
+        """Return the virtual IPs that are active on any node."""
+        return find_active_addresses(self._state)
+
     def shared_reports(self) -> SharedReports:
         """Return what the members have reported about their hosts."""
         return read_shared_reports(self._state, self._log.view)
@@ -193,7 +210,7 @@ class Replica:
         """Return the status in which quorum and remote nodes outlast a planned restart."""
         status = as_connected(self._read_status(rows_of), self._restarts.holds)
         view = self._log.view
-        if status.is_quorate or view is None or not self._has_quorum():
+        if status.is_quorate or view is None or status.awaited or not self._has_quorum():
             return status
         return replace(status, is_quorate=holds_votes_after_restarts(view, status))
 
@@ -333,6 +350,7 @@ class Replica:
             case EngineConnected():
                 self._outlet.switch(is_engine_up=True)
                 self._membership.engine_connected(event)
+                self._execution.lone.engine_connected()
                 self._regroup(())
             case EngineLost():
                 self._outlet.switch(is_engine_up=False)
@@ -351,6 +369,8 @@ class Replica:
                 self._execution.links.heard(event)
             case LineClosed():
                 self._execution.links.closed(event)
+            case NetworkProbed() if event.operation_id.startswith(TEST_PREFIX):
+                self._announcer.tested(event)
             case FenceDelayOver() | FenceFinished() | NetworkProbed():
                 self._fencing.hear(event)
             case AddressProbed():
@@ -387,7 +407,9 @@ class Replica:
             self._fencing.go_on(is_quorate=is_quorate)
             yield from self._execution.release(is_quorate=is_quorate)
             self._successor.go_on(is_quorate=is_quorate)
-            self._execution.guard.announce(self._settings)
+            self._announcer.go_on(is_quorate=is_quorate)
+        self._execution.guard.unheard.tell(self._execution.activations)
+        self._lifetimes.go_on()
 
     # Entries, and what they meant
 
