@@ -94,7 +94,7 @@ def test_commands_for_a_stateless_service_work(tmp_path, holder):
         ("service remove web", []),
         (f"{WEB} --stateless --nodes node1", up),
     ):
-        assert "is fenced" not in admin.run(line), line
+        assert CONFIRM not in admin.run(line), line
         assert admin.running() == running, line
 
 
@@ -102,7 +102,7 @@ def test_commands_for_a_stateless_service_work(tmp_path, holder):
 def test_service_on_the_survivor_is_not_stopped_if_it_could_not_start_again(tmp_path, kind):
     admin = pair(tmp_path, WITH_DATA[kind])
     admin.unplug()
-    for line in ("service restart web", "resource restart web", "cluster stop --all"):
+    for line in ("service restart web --force", "resource restart web", "cluster stop --all"):
         assert CONFIRM in admin.refused(line)
     admin.refused("service move web")
     admin.run("resource cleanup web")
@@ -119,7 +119,7 @@ def test_service_on_the_survivor_is_not_stopped_if_it_could_not_start_again(tmp_
         assert not admin.running()
     admin.run(f"{CONFIRM} --force")
     admin.run("service start web")
-    admin.run("service restart web")
+    admin.run("resource restart web")
 
 
 def test_service_on_the_lost_node_is_left_as_it_is(tmp_path):

@@ -59,7 +59,7 @@ def test_restart_goes_on_if_the_fencing_succeeds(with_data):
     job = with_data.world.operators.type(Line(argv=argv), with_data.machine("node1"))
     with_data.wait(3)
     assert with_data.events("data") == ["start data node1"]
-    with_data.do(f"pcs {CONFIRM} --force")
+    with_data.world.devices.unplugged.clear()
     with_data.wait(60)
     assert job.end.status == 0, job.end.err
 
@@ -68,7 +68,8 @@ def test_restart_ends_and_names_the_next_command(with_data):
     job = unplug_during(with_data, "pcs resource restart data")
     with_data.wait(90)
     assert job.end.status == 1 and CONFIRM in job.end.err
-    with_data.change(f"pcs {CONFIRM} --force")
+    with_data.world.devices.unplugged.clear()
+    with_data.change()
     assert with_data.nodes_of("data") == ["node1"]
 
 

@@ -10,9 +10,11 @@ from paceline.cib.tree import Element
 from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
+from paceline.commands.request.restarting import temporary_stop
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps, step_failure
-from paceline.commands.request.temporary_change import Naming, Temporary, temporarily
+from paceline.commands.request.temporary_change import Naming, Temporary, check_can_end, temporarily
+from paceline.commands.request.waiting import wait_limit_ms
 from paceline.commands.service.kinds import find_recipe
 from paceline.commands.service.lookup import check_no_maintenance, find_job, unknown_service
 from paceline.commands.service.marks import clear_mark, read_marks
@@ -84,6 +86,7 @@ def restart(request: Request, ports: Ports) -> Outcome:
     def hold(root: Element, naming: Naming) -> None:
         add_location(root, naming(main.id), main.id, nodes[0], str(BONUS))
 
+    check_can_end(ports, request.waits, temporary_stop(server, ""), wait_limit_ms(request))
     request.progress(f"Keeping {main.id} on {nodes[0]} during the restart.")
     what = f"the constraint that keeps {main.id} on {nodes[0]}"
     with temporarily(request, ports, Temporary(Purpose.HOLD, what, hold)):

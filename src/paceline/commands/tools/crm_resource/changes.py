@@ -38,6 +38,7 @@ from paceline.commands.tools.exit_statuses import (
 from paceline.commands.tools.iso8601 import parse_duration
 from paceline.commands.tools.options import Given, ToolError, duration_ms
 from paceline.display.status.view import StatusView, primitives
+from paceline.model.errors import InvalidRequestError
 from paceline.model.identifiers import base_name
 from paceline.model.state import ActiveOn, ResourceState
 
@@ -343,7 +344,10 @@ def restart(given: Given, ports: ToolPorts) -> Answer:
         submit, submit, ports.interrupts, lambda text: ports.write_err(f"crm_resource: {text}")
     )
     stop = temporary_stop(name, node)
-    check_can_end(ports, ports.waits, stop, limit_ms)
+    try:
+        check_can_end(ports, ports.waits, stop, limit_ms)
+    except InvalidRequestError as error:  # The exit status is that of the wait that it replaces.
+        raise failed(EXIT_TIMEOUT, f"{error}\n{error.reports[0].advice}") from error
     with keeping(stop, find_owner(ports.daemon, ports.cib), editor):
         has_stopped = _settle(
             ports, limit_ms, [wanted], lambda: not _is_running(wanted, node, ports)
