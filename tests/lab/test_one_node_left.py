@@ -1,13 +1,13 @@
 """The README's cluster after a pulled plug: the lost node cannot be fenced, and nobody confirms."""
 
+import re
+
 import pytest
 from tests.harness.labs import CheckedLab
 from tests.harness.waiting import wait_until
 from tests.lab.test_stateless_under_load import VIRTUAL_IP, holders, set_up_as_in_the_readme
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.in_order]
-
-SERVER_PID = "cat /var/run/apache2/apache2.pid"
 
 
 @pytest.fixture(scope="module", params=["holder", "standby"])
@@ -28,23 +28,27 @@ def run(lab, line):
     return lab.node("worker1").shell(line, timeout_s=180).check().out
 
 
+def server_pids(lab):
+    return set(re.findall(r"pid=(\d+)", run(lab, "ss -ltnp 'sport = :80'")))
+
+
 def is_served(lab):
     return "the same page" in lab.client.shell(f"curl -s -m 2 --noproxy '*' {VIRTUAL_IP}").out
 
 
 def test_killed_server_is_restarted(lab):
-    before = run(lab, SERVER_PID).strip()
-    run(lab, f"kill -9 {before} $(pgrep -P {before})")
-    wait_until(lambda: run(lab, f"{SERVER_PID} || true").strip() not in ("", before), "a restart")
+    before = server_pids(lab)
+    run(lab, f"kill -9 {' '.join(before)}")
+    wait_until(lambda: server_pids(lab) - before, "a restart")
     wait_until(lambda: is_served(lab), "the site")
     run(lab, "paceline service start web")
 
 
 def test_restart_brings_the_site_back(lab):
-    before = run(lab, SERVER_PID)
+    before = server_pids(lab)
     run(lab, "paceline service restart web")
     assert is_served(lab)
-    assert run(lab, SERVER_PID) != before
+    assert before and before.isdisjoint(server_pids(lab))
 
 
 @pytest.mark.parametrize(
