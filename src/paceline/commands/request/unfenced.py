@@ -135,13 +135,17 @@ def find_end_of_wait(
 
     now = cluster_of(read, ports.now_ms())
     found, own = find_fence_waits(now), primitives_of(now.configuration, resources)
-    is_stateless = bool(own) and own <= find_stateless_parts(now.configuration)
-    if not (found.targets if is_stateless else found.failed) or found.busy & (own or found.busy):
+    stateless = find_stateless_parts(now.configuration)
+    if own and own <= stateless:
+        # No outcome of the fencing matters to them. An address may still follow its server.
+        is_done = found.targets and found.busy.isdisjoint(stateless)
+        return DaemonAnswer({"ok": True}) if is_done else None
+    if not found.failed or found.busy & (own or found.busy):
         return None
     awaited = own or {x.subject for x in found.waiting}.difference(unrelated() if unrelated else ())
     found = found._replace(waiting=tuple(x for x in found.waiting if x.subject in awaited))
     if (own or unrelated) and not found.waiting:
-        return DaemonAnswer({"ok": True}) if is_stateless or not found.busy else None
+        return None if found.busy else DaemonAnswer({"ok": True})
     return DaemonAnswer({"code": NEEDS_FENCING, "message": f"{_reason(found)}\n{_advice(found)}"})
 
 
