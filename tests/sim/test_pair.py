@@ -17,7 +17,7 @@ def violations(seed, faults=None):
 
 
 @pytest.mark.parametrize(
-    "seed", [1, 2, 26, 32, *(pytest.param(x, marks=pytest.mark.long) for x in range(50, 100))]
+    "seed", [2, 26, 109, 110, *(pytest.param(x, marks=pytest.mark.long) for x in range(50, 100))]
 )
 def test_clients_are_served_whenever_one_node_could(seed):
     assert violations(seed) == set()

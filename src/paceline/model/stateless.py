@@ -112,6 +112,15 @@ def is_all_stateless(configuration: Configuration) -> bool:
     return bool(find_stateless(configuration)) and not find_needing_fencing(configuration)
 
 
+def may_leave_unfenced(configuration: Configuration, *, is_pair: bool) -> bool:
+    """Say whether a node shuts down without waiting for the fencing of a lost one.
+
+    The wait would keep a stateless service down in a reboot. The last node of a pair leaves nobody
+    who needs the result, and starts nothing with data before it has met or fenced its partner.
+    """
+    return bool(find_stateless(configuration)) if is_pair else is_all_stateless(configuration)
+
+
 def why_not_stateless(configuration: Configuration, resource: ConfiguredResource) -> str:
     """Return why a resource has to wait for fencing even if it is marked; "" if it need not."""
     if not isinstance(resource, Primitive | Group) or resource not in configuration.resources:

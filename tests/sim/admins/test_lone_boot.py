@@ -205,3 +205,13 @@ def test_forecast_and_outcome_agree_if_the_holder_dies_while_the_quorum_device_i
         cluster.world.services.stop("w", other, what="died")
         cluster.wait(20)
         assert (serving(cluster), cluster.violations()) == ([other], [])
+
+
+def test_survivor_with_data_shuts_down_and_then_starts_only_what_is_stateless():
+    with web() as cluster:
+        cluster.unplug("node2")
+        cluster.wait(40)
+        cluster.do("pcs cluster stop --force")
+        cluster.machine("node1").start_stack()
+        cluster.wait(SERVED_S)
+        assert (serving(cluster), cluster.nodes_of("data")) == (["node1"], [])

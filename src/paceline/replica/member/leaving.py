@@ -9,7 +9,7 @@ any --fenced, and alive--> gone, and said so
 """
 
 from paceline.model.identifiers import NodeId, NodeName, RequestId
-from paceline.model.stateless import is_all_stateless
+from paceline.model.stateless import may_leave_unfenced
 from paceline.replica.effects import EXIT_STAYS_DOWN, KeepVolatile, Leave, Reply
 from paceline.replica.events import Submitted
 from paceline.replica.identity import Identity
@@ -37,6 +37,7 @@ from paceline.replica.member.needed_votes import find_need_for_vote
 from paceline.replica.member.node_waits import NodeWaits
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.stateless.pair import is_pair
 from paceline.replica.requests import Outcome, RequestAnswer
 from paceline.scheduler.state.nodes import remote_names
 
@@ -162,8 +163,10 @@ class Leaving:
         need = ""
         if not self._has_waited_enough:
             configuration = self._settings.whole()
-            is_stateless = configuration is not None and is_all_stateless(configuration)
-            need = find_need_for_vote(self._log, self._let_go, is_stateless=is_stateless)
+            may_leave = configuration is not None and may_leave_unfenced(
+                configuration, is_pair=is_pair(self._log.view, self._settings.read())
+            )
+            need = find_need_for_vote(self._log, self._let_go, ignores_lost=may_leave)
         if need and need != self._waited_for:
             self._limit_vote_wait()
             text = f"this node stays in the cluster to keep its quorum: {need}"

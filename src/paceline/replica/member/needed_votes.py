@@ -42,21 +42,21 @@ def is_losing_quorum(log: Log) -> bool:
     return not holds_votes(said or list(view.proposal.hellos), staying)
 
 
-def find_need_for_vote(log: Log, let_go: Container[NodeName], *, is_stateless: bool = False) -> str:
+def find_need_for_vote(log: Log, let_go: Container[NodeName], *, ignores_lost: bool = False) -> str:
     """Return what a member that the plan has let go must wait for; an empty text if nothing.
 
-    `let_go` are the members whose shutdown the newest plan has reached. If the whole cluster
-    `is_stateless`, nothing depends on the fencing of a lost node.
+    `let_go` are the members whose shutdown the newest plan has reached. With `ignores_lost`, the
+    fencing of a lost node is no reason to stay.
     """
     state, run = log.state, log.plans.run
     if not is_losing_quorum(log):
         return ""
     for flight in state.flights.values():
         is_member = log.view is not None and flight.action.node in log.view.nodes
-        if flight.action.kind is ActionKind.FENCE and (is_member or not is_stateless):
+        if flight.action.kind is ActionKind.FENCE and (is_member or not ignores_lost):
             return f"{flight.action.node} is being fenced"
     has_lost = any(row.presence is Presence.LOST for row in state.nodes.values())
-    if run is None and has_lost and not is_stateless:
+    if run is None and has_lost and not ignores_lost:
         return "a lost node may have to be fenced"
     is_working = log.plans.is_wanted or len(state.flights) or run is None or not run.is_complete
     busy = [

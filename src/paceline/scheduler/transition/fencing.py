@@ -8,7 +8,7 @@ coordinator's own node comes last.
 import itertools
 
 from paceline.cib.options.node_attributes import TERMINATE_BY
-from paceline.model.stateless import is_all_stateless
+from paceline.model.stateless import may_leave_unfenced
 from paceline.model.status import Reach
 from paceline.scheduler.actions import cluster_action, pseudo, tie
 from paceline.scheduler.state.discovery import is_known_sibling, is_unknown
@@ -290,9 +290,10 @@ def _order_fences(work: Work, fences: list[Action], dc_fence: Action | None) -> 
     shutdowns = [a for a in work.actions if a.task == "do_shutdown" and a.kind == "cluster"]
     for shutdown in shutdowns:
         if shutdown.node is dc:
-            is_stateless = is_all_stateless(work.snapshot.configuration)
+            now = work.snapshot
+            may_leave = may_leave_unfenced(now.configuration, is_pair=now.status.is_pair)
             for fence in fences:
-                if not is_stateless or (fence.node is not None and fence.node.is_online):
+                if not may_leave or (fence.node is not None and fence.node.is_online):
                     tie(fence, shutdown, Tie.ORDER)
             for other in shutdowns:
                 if other is not shutdown:
