@@ -8,7 +8,7 @@ import pytest
 
 from paceline.adapters.process.stamps import stamp_of_process
 from paceline.cib.edit.resources import find_resource
-from paceline.cib.edit.temporary import add_stop, find_temporary
+from paceline.cib.edit.temporary import add_marker, add_stop, find_temporary
 from paceline.cib.tree import parse_cib, serialize
 from paceline.daemon.abandoned_changes import AbandonedChanges, is_gone
 from paceline.daemon.permissions import find_refusal
@@ -82,6 +82,13 @@ def test_user_may_stop_temporarily_only_what_they_may_disable():
     assert "no permission" in refusal(stopped("db"), RUNNING)
     other = stopped("web").replace(b'"target-role" value="Stopped"', b'"priority" value="1"')
     assert "no permission" in refusal(RUNNING, other)
+
+
+def test_user_may_mark_only_what_they_may_disable():
+    for name, is_refused in (("web", False), ("db", True)):
+        root = parse_cib(RUNNING)
+        add_marker(find_resource(root, name), TemporaryChange(Purpose.RESUME, name, OWNER))
+        assert ("no permission" in refusal(RUNNING, serialize(root))) == is_refused
 
 
 class Cluster:

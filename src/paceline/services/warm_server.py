@@ -2,6 +2,9 @@
 
 The result is a public attribute (`model.service.server_answer`), and each change of it costs a
 plan. So it is left alone while the server does not run: the next start outdates it anyway.
+
+A node that watches the service without having the attribute runs 0.5.0, and could never prove an
+answer. The others then claim no points, so that a finished start is enough.
 """
 
 from dataclasses import replace
@@ -23,6 +26,7 @@ OWN_SERVER = "(own server)"
 """The place of these requests."""
 BEHIND_MS, ROUTINE_MS = 2_000, 30_000
 """The pause between two requests while another node's server does better, and otherwise."""
+_NO_ANSWER = ServerAnswer(0, 0).text
 
 
 class WarmServer:
@@ -49,8 +53,13 @@ class WarmServer:
         self._call_id: int | None = None
         self._is_holder = self._is_silent = False
         self._best = self._rounds = 0
-        self.wanted: dict[str, str | None] = {}
-        """The attribute as it should be. Empty until there is a result."""
+        self._text = self._published = ""
+        self._has_older_node = False
+
+    @property
+    def value(self) -> str:
+        """The attribute as it should be. Until there is a result, it stays as it is."""
+        return _NO_ANSWER if self._has_older_node else self._text or self._published or _NO_ANSWER
 
     def follow(self, survey: Survey) -> None:
         """Take a new state of the cluster. An examination, as before a move, is news too."""
@@ -60,10 +69,12 @@ class WarmServer:
         self._is_holder = node in standing.holders
         if (call_id, is_silent) != (self._call_id, self._is_silent):
             self._asked_ms, self._rounds = None, 0
-            self.wanted = {self.attribute: None} if is_silent and not self._is_holder else {}
+            self._text = _NO_ANSWER if is_silent and not self._is_holder else ""
         self._call_id, self._is_silent = call_id, is_silent
-        texts = (each.get(self.attribute) for each in survey.attributes.values())
-        self._best = max((parse_server_answer(each).points for each in texts), default=0)
+        texts = {name: each.get(self.attribute, "") for name, each in survey.attributes.items()}
+        self._published = texts.pop(node, "")
+        self._best = max((parse_server_answer(each).points for each in texts.values()), default=0)
+        self._has_older_node = any(standing.published.get(x) and not texts[x] for x in texts)
 
     @property
     def due_ms(self) -> int | None:
@@ -95,4 +106,4 @@ class WarmServer:
             self._questions[question] = POINTS_MISSING if outcome is Outcome.MISSING else 0
         if not self._open and self._asked_ms is not None:
             answer = ServerAnswer(sum(self._questions.values()), self._call_id)
-            self.wanted = {self.attribute: answer.text if answer.points else None}
+            self._text = answer.text if answer.points else _NO_ANSWER

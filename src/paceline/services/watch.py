@@ -133,17 +133,15 @@ class NodeWatch:
         return [
             *(question for each in due for question in each.ask(now_ms)),
             *effects,
-            *self._publish(survey, survey.node, own, now_ms, is_private=True),
             *(question for each in self._servers.values() for question in each.ask(now_ms)),
             *self._publish(survey, survey.node, self._answers(survey), now_ms, is_private=False),
+            *self._publish(survey, survey.node, own, now_ms, is_private=True),
         ]
 
     def _answers(self, survey: Survey) -> dict[str, str | None]:
         """Return the attributes of the warm servers. Those that nobody asks any more go."""
-        asked = {each.attribute for each in self._servers.values()}
         present = (x for x in survey.attributes.get(survey.node, ()) if x.startswith(ANSWER_PREFIX))
-        wanted = {name: x for each in self._servers.values() for name, x in each.wanted.items()}
-        return {name: None for name in present if name not in asked} | wanted
+        return dict.fromkeys(present) | {x.attribute: x.value for x in self._servers.values()}
 
     def _act(self, survey: Survey, name: str, wanted: Wanted, now_ms: int) -> Iterator[Effect]:
         for node, mark in wanted.marks.items():

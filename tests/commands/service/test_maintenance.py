@@ -102,3 +102,15 @@ def test_service_that_needs_it_raises_only_its_own_alarms(cluster):
     assert not alarms(both, 60_000) and not any(map(both.mark, NODES))
     alone = watch(cluster, "web")
     assert (alarms(alone), alarms(alone, 60_000)) == ([], ["check-failed:web"])
+
+
+@pytest.mark.long
+def test_files_from_before_and_during_it_do_not_end_it(cluster):
+    cluster.run(f"{WEB} --warm")
+    cluster.run("paceline cluster export before.yaml --output-format=yaml")
+    cluster.run(f"{BEGIN} web")
+    cluster.run("paceline cluster export during.yaml --output-format=yaml")
+    versions = cluster.versions
+    assert "stays in maintenance" in cluster.run("paceline cluster apply before.yaml")
+    cluster.run("paceline cluster apply during.yaml")
+    assert (managed(cluster), cluster.versions) == ({False}, versions)

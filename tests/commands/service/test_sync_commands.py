@@ -163,6 +163,13 @@ def test_standby_is_reloaded_if_its_server_has_started_meanwhile(nginx):
         assert ("systemctl reload nginx" in nginx.changes("node2")) == (status == 0)
 
 
+def test_sync_in_maintenance_reloads_no_server(nginx):
+    nginx.run("paceline service maintenance web")
+    assert "no server is reloaded" in nginx.run(SYNC)
+    assert new_file(nginx, "node2").exists()
+    assert not any("systemctl reload nginx" in nginx.changes(each) for each in NODES)
+
+
 def test_reload_that_starts_no_new_worker_has_failed(nginx, monkeypatch):
     monkeypatch.setattr("paceline.adapters.service_files.trial.WORKERS_S_MAX", 0)
     workers = ["7 8", "8", "8", "8 9"]

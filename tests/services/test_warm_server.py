@@ -1,0 +1,64 @@
+"""The real watches and the real scheduler agree on when a failback may begin."""
+
+import pytest
+from msgspec.structs import replace
+from tests.commands.service.test_add import WEB, Cluster
+from tests.services.still_cluster import StillCluster
+
+from paceline.commands.request.snapshots import cluster_of
+from paceline.model.service.observation import Outcome
+from paceline.scheduler import schedule
+from paceline.services.observer import Interfaces
+from paceline.services.warm_server import OWN_SERVER
+
+
+@pytest.fixture(scope="module")
+def snapshot(tmp_path_factory):
+    """The service runs on node1, and prefers node2."""
+    cluster = Cluster(tmp_path_factory.mktemp("warm"))
+    cluster.run(f"{WEB} --warm")
+    status = cluster_of(cluster.replicas.pcs.read(), 0).status
+    cluster.run("pcs constraint location web prefers node2")
+    return replace(cluster_of(cluster.replicas.pcs.read(), 0), status=status)
+
+
+def watch(snapshot, own):
+    still = StillCluster(snapshot)
+    still.answer = lambda node, x: own[node] if x.place == OWN_SERVER else Outcome.SERVED
+    for number, each in enumerate(still.watches.values(), 1):
+        each.follow_interfaces(Interfaces(addresses=(f"192.168.222.{number}/24",)), 0)
+    return still.wait(3)
+
+
+def moves(still):
+    plan = schedule(replace(still.snapshot, status=still.status))
+    return any((each.task, each.resource) == ("stop", "web-ip") for each in plan.actions)
+
+
+@pytest.mark.parametrize(
+    ("active", "standby", "is_moved"),
+    [
+        (Outcome.SERVED, Outcome.ERROR, False),
+        (Outcome.SERVED, Outcome.MISSING, False),
+        (Outcome.MISSING, Outcome.REFUSED, False),
+        (Outcome.MISSING, Outcome.MISSING, True),
+        (Outcome.REFUSED, Outcome.REFUSED, True),
+    ],
+)
+def test_standby_must_answer_as_well_as_the_active_node(snapshot, active, standby, is_moved):
+    assert moves(watch(snapshot, {"node1": active, "node2": standby})) == is_moved
+
+
+def test_busy_server_keeps_the_address_until_the_late_one_answers(snapshot):
+    own = {"node1": Outcome.SERVED, "node2": Outcome.REFUSED}
+    still = watch(snapshot, own)
+    own["node1"] = Outcome.NO_ANSWER
+    assert not moves(still.wait(35))
+    own["node2"] = Outcome.SERVED
+    assert moves(still.wait(3))
+
+
+def test_node_of_an_older_release_needs_no_proof(snapshot):
+    still = watch(snapshot, {"node1": Outcome.SERVED, "node2": Outcome.REFUSED})
+    del still.watches["node2"], still.attributes["node2"]["#answers-web-server"]
+    assert moves(still.wait(1))
