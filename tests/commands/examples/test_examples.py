@@ -255,6 +255,8 @@ BEFORE: Mapping[str, tuple[Step, ...]] = {
         "service add web",
         "service add unit",
     ),
+    "service maintenance": SHOP[:-1],
+    "service unmaintenance": (*SHOP[:-1], "service maintenance"),
     "service sync": (*SHOP, change_page),
     "service files": (*SHOP, change_page, "service sync shop"),
     "service files remove": (*SHOP, "service files exclude"),

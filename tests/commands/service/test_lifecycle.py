@@ -140,7 +140,8 @@ def test_outage_in_maintenance_is_blamed_on_it(cluster: Cluster) -> None:
     cluster.run(WEB)
     cluster.run("paceline property set maintenance-mode=true")
     first = json.loads(fail_check(cluster, "http://192.168.222.30:80/"))["concerns"][0]
-    assert (first["impact"], first["code"]) == ("web is DOWN", "maintenance-mode")
+    assert (first["impact"], first["code"]) == ("", "maintenance-mode")
+    assert first["consequences"][0]["title"] == "web is in maintenance, and does not serve clients"
 
 
 def test_overview_calls_a_move_a_move_and_leaves_out_the_bookkeeping(cluster: Cluster) -> None:

@@ -10,8 +10,10 @@ from tests.commands.service.test_intents import told
 from tests.commands.service.test_needs import DB, publish, watch
 
 from paceline.commands.request.snapshots import cluster_of
+from paceline.daemon.permissions import find_refusal
 from paceline.display.alerts.troubles import critical_of
 from paceline.display.status.view import primitives, view_of
+from paceline.ports.daemon_protocol import AskConfigure
 from paceline.problems.finder import find_problems, known_from
 
 BEGIN, END = "paceline service maintenance", "paceline service unmaintenance"
@@ -48,6 +50,7 @@ def test_all_parts_enter_and_leave_it_and_other_commands_respect_it(cluster):
     cluster.run("paceline service update web --check http://192.168.222.30/up --force")
     assert managed(cluster) == {False}
     assert told(cluster, "unmaintenance web") == ["ended the maintenance of web"]
+    assert "resumed the alerts for web" in " ".join(cluster.run("paceline history").split())
     assert managed(cluster) == {True}
     assert "no maintenance of its own" in cluster.run(f"{END} web")
     assert "does not exist" in cluster.refused(f"{BEGIN} shop")
@@ -114,3 +117,19 @@ def test_files_from_before_and_during_it_do_not_end_it(cluster):
     assert "stays in maintenance" in cluster.run("paceline cluster apply before.yaml")
     cluster.run("paceline cluster apply during.yaml")
     assert (managed(cluster), cluster.versions) == ({False}, versions)
+
+
+@pytest.mark.long
+def test_it_needs_write_permission_on_all_parts(cluster):
+    cluster.run(f"{WEB} --warm")
+    for user, more in (("ann", "write id web-server-clone"), ("bob", "")):
+        cluster.run(f"pcs acl role create {user}-role read xpath /cib write id web {more}")
+        cluster.run(f"pcs acl user create {user} {user}-role")
+    cluster.run("pcs acl enable")
+    for command in (BEGIN, END):
+        before = cluster.replicas.pcs.read().document
+        cluster.run(f"{command} web")
+        after = cluster.replicas.pcs.read().document
+        change = AskConfigure(configuration=after.decode(), based_on="1")
+        assert find_refusal("ann", before, change) == ""
+        assert "no permission" in find_refusal("bob", before, change)

@@ -40,6 +40,8 @@ class Configured(NamedTuple):
 
     things: dict[Thing, Facts]
     stops: Mapping[str, Purpose]
+    resuming: frozenset[str] = frozenset()
+    """The main resources of the services whose maintenance a command is ending."""
 
     def value(self, thing: Thing, path: str) -> str:
         """Return a value, or "" if it is not set."""
@@ -48,8 +50,10 @@ class Configured(NamedTuple):
 
 def configured_in(root: Element, things: dict[Thing, Facts] | None = None) -> Configured:
     """Return a version of the configuration; `things` saves reading those again."""
-    stops = {x.subject: x.purpose for _, x in find_temporary(root) if x.is_stop}
-    return Configured(things_of(root) if things is None else things, stops)
+    changes = [each for _, each in find_temporary(root)]
+    stops = {each.subject: each.purpose for each in changes if each.is_stop}
+    resuming = frozenset(each.subject for each in changes if each.purpose is Purpose.RESUME)
+    return Configured(things_of(root) if things is None else things, stops, resuming)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -30,6 +30,8 @@ _TEMPORARY_ROLE = f"{_ROLE} (score INFINITY)"
 def find_intents(before: Configured, after: Configured) -> Comparison:
     """Return the comparison, with all that can be said about services."""
     found = Comparison(before, after)
+    for name in sorted(before.resuming - after.resuming):
+        found.tell("resume", f"the alerts for {name}")
     if not found.changed:
         return found
     were, are = services_in(before), services_in(after)
