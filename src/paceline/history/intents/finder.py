@@ -5,6 +5,7 @@ from collections.abc import Collection
 from paceline.cib.diff.compare import Facts, Thing
 from paceline.cib.features.synced_files import parse_generations
 from paceline.cib.options.cluster_options import SYNCED
+from paceline.cib.options.service_meta import SERVICE
 from paceline.history.intents.comparison import (
     Comparison,
     Configured,
@@ -30,7 +31,8 @@ _TEMPORARY_ROLE = f"{_ROLE} (score INFINITY)"
 def find_intents(before: Configured, after: Configured) -> Comparison:
     """Return the comparison, with all that can be said about services."""
     found = Comparison(before, after)
-    for name in sorted(before.resuming - after.resuming):
+    for main in sorted(before.resuming - after.resuming):
+        name = before.value(resource(main), f"meta {SERVICE}") or main
         found.tell("resume", f"the alerts for {name}")
     if not found.changed:
         return found
