@@ -2,7 +2,8 @@
 
 import argparse
 import traceback
-from collections.abc import Sequence
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 
 from paceline.sim.failover.run import Result, run_seed
 from paceline.sim.options import seed_range
@@ -14,7 +15,7 @@ def main(arguments: Sequence[str]) -> int:
         chosen = _parser().parse_args(list(arguments))
     except SystemExit as error:
         return 2 if error.code else 0
-    failed, moves, downtime_ms, without_ms = [], 0, 0, 0
+    failed, results = [], {}
     for seed in chosen.seeds:
         try:
             result = run_seed(seed)
@@ -22,24 +23,43 @@ def main(arguments: Sequence[str]) -> int:
             print(f"seed {seed}: raised\n{traceback.format_exc()}", flush=True)
             failed.append(seed)
             continue
-        moves += len(result.moves)
-        downtime_ms += result.downtime_ms
-        without_ms += result.downtime_without_ms
+        results[seed] = replace(result, story=())
         kinds = " ".join(dict.fromkeys(each.kind for each in result.troubles))
         shape = f"{result.layout.size} nodes, {'warm' if result.layout.is_warm else 'cold'}"
         verdict = "; ".join(map(str, result.violations)) or "passed"
-        print(f"seed {seed} ({shape}, {kinds}): {verdict}", flush=True)
+        cost = f"{result.failed} failed requests, {result.failed_without} without failover"
+        print(f"seed {seed} ({shape}, {kinds}): {verdict}; {cost}", flush=True)
         if result.violations:
             failed.append(seed)
         if chosen.story:
             print(format_story(result))
+    moves = sum(len(each.moves) for each in results.values())
+    downtime_ms = sum(each.downtime_ms for each in results.values())
+    without_ms = sum(each.downtime_without_ms for each in results.values())
     print(
         f"{len(failed)} of {len(chosen.seeds)} seeds violated a rule; {moves} moves;"
         f" {downtime_ms // 1000} s of downtime with failover, {without_ms // 1000} s without"
     )
+    if results:
+        print(_format_costs(results))
     if failed:
         print("failing seeds:", *failed)
     return 1 if failed else 0
+
+
+def _format_costs(results: Mapping[int, Result]) -> str:
+    def worst(measure: Callable[[Result], int]) -> str:
+        seed = max(results, key=lambda each: measure(results[each]))
+        return f"{measure(results[seed])} (seed {seed})"
+
+    return (
+        f"failed requests with failover: {sum(x.failed for x in results.values())},"
+        f" at most {worst(lambda x: x.failed)}\n"
+        f"failed requests without: {sum(x.failed_without for x in results.values())},"
+        f" at most {worst(lambda x: x.failed_without)}\n"
+        f"most requests that failover added: {worst(lambda x: x.failed - x.failed_without)}\n"
+        f"longest outage beside a working warm standby, in ms: {worst(lambda x: x.warm_wait_ms)}"
+    )
 
 
 def format_story(result: Result) -> str:

@@ -40,6 +40,10 @@ class Layout:
     """The kernel does not show the connections, as those of a container."""
     proxy_timeout_ms: int | None = None
     """After this long without an answer from its backend, the server answers 504."""
+    long_polls: int = 0
+    """So many clients wait for a push server behind the same proxy, which answers now and then."""
+    websockets: int = 0
+    """So many clients get a message from that push server each second."""
     shed_status: int = 503
     """What the server answers if it has no room for a request."""
     first: str = "node1"
@@ -93,6 +97,9 @@ def draw_layout(seed: int) -> Layout:
         start_ms=chance.weighted([(0, 7), (5_000, 2), (40_000, 1)]),
         lag_ms=chance.pick([20, 20, 80, 200]),
         shed_status=chance.pick([503, 502]),
+        long_polls=15 if chance.percent(20) else 0,
+        websockets=chance.pick([1, 15]) if chance.percent(20) else 0,
+        proxy_timeout_ms=chance.pick([10_000, 30_000, 60_000]) if chance.percent(50) else None,
     )
 
 

@@ -4,6 +4,8 @@ from collections import defaultdict
 from collections.abc import Callable
 from functools import partial
 
+from msgspec.structs import replace
+
 from paceline.model.health.node_report import DeadInterface
 from paceline.model.service.check_result import NO_ANSWER, REFUSED
 from paceline.model.service.check_settings import CONNECT_MS_MAX, Target
@@ -11,7 +13,14 @@ from paceline.model.service.observation import Answer, Hearing, NewClient, Outco
 from paceline.model.service.readiness import SERVER_SILENT, Obstacle, Readiness
 from paceline.sim.chance import Chance
 from paceline.sim.failover.layout import ADDRESSES, NETWORKS, PAGES, SERVICE
-from paceline.sim.failover.site import BACKLOG, REQUESTS_PER_S, WORKERS, Response, Site
+from paceline.sim.failover.site import (
+    BACKLOG,
+    CLIENTS_PER_S,
+    REQUESTS_PER_S,
+    WORKERS,
+    Response,
+    Site,
+)
 from paceline.sim.failover.troubles import Kind
 
 RESEND_MS = 1_000
@@ -20,8 +29,6 @@ HEARD_MS, UNHEARD_MS = 100, 1_200
 """How long it takes to ask the neighbors: if all answer, and if not."""
 RATE_MAX, RATE_WINDOW_MS = 20, 10_000
 """A limit for each source that many published haproxy configurations have."""
-CLIENTS_PER_S = 5
-"""Of a busy site without a spike."""
 FIRST_REPLY_MS, FORGET_MS = 4_000, 5_000
 """Without keep-alive, a slow reply shows only after this long of measuring without such a gap."""
 
@@ -37,6 +44,7 @@ _ANSWERS = {
     Response.REFUSAL: Answer(outcome=Outcome.REFUSED, text=REFUSED),
     Response.SILENCE: Answer(outcome=Outcome.NO_ANSWER, text=f"{NO_ANSWER} the timeout"),
     Response.BAD_GATEWAY: _error(502),
+    Response.ONLY_SIGNED_IN: _error(500),
     Response.NOT_FOUND: Answer(outcome=Outcome.MISSING, text="HTTP status 404"),
     Response.MAINTENANCE: Answer(outcome=Outcome.MAINTENANCE, text="HTTP status 503"),
 }
@@ -90,7 +98,11 @@ class Replies:
         if response is Response.REFUSAL:
             return _ANSWERS[response], 0
         if queued > BACKLOG:
-            return _UNREACHABLE, None
+            # The visitors who found no room try again each second, and compete for each free place.
+            rank = self._chance.between(0, queued - BACKLOG + REQUESTS_PER_S)
+            if response is Response.SILENCE or rank > REQUESTS_PER_S:
+                return _UNREACHABLE, None
+            queued = BACKLOG
         if response is Response.SILENCE:
             if layout.proxy_timeout_ms and not site.has(node, Kind.FROZEN):
                 return _error(504), layout.proxy_timeout_ms
@@ -140,6 +152,17 @@ class Replies:
         site, node = self._site, self._node
         if site.layout.hides_traffic:
             return None
+        traffic, layout = self._traffic_of_pages(), site.layout
+        if site.is_pushing(node) and layout.websockets:
+            traffic = replace(traffic, reply_age_ms=self._chance.between(0, 1_000))
+        if site.is_pushing(node) and layout.long_polls:
+            age_ms = self._chance.between(0, 2_000)
+            working = traffic.working + layout.long_polls
+            traffic = replace(traffic, reply_age_ms=age_ms, awaited_age_ms=age_ms, working=working)
+        return traffic
+
+    def _traffic_of_pages(self) -> Traffic:
+        site, node = self._site, self._node
         server, is_frozen = site.servers[node], site.has(node, Kind.FROZEN)
         if site.clock.now_ms - self._measured_ms > FORGET_MS:
             self._measuring_since_ms = site.clock.now_ms

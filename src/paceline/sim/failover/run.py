@@ -11,8 +11,15 @@ from paceline.sim.clock import MS, Clock
 from paceline.sim.failover.cluster import Cluster
 from paceline.sim.failover.judge import ALL, TICK_MS, Judge, Move, Rule, Violation, find_moves
 from paceline.sim.failover.layout import SERVICE, Layout, draw_layout
-from paceline.sim.failover.site import Sample, Site
-from paceline.sim.failover.troubles import EVERYWHERE, SETTINGS, Kind, Trouble, draw_troubles
+from paceline.sim.failover.site import CLIENTS_PER_S, Sample, Site
+from paceline.sim.failover.troubles import (
+    EVERYWHERE,
+    SETTINGS,
+    Kind,
+    Trouble,
+    draw_application_troubles,
+    draw_troubles,
+)
 from paceline.sim.failover.watchers import Watcher, WatchMaker, real_watch
 
 START_MS = 4_000
@@ -33,15 +40,19 @@ class Result:
     moves: tuple[Move, ...]
     downtime_ms: int
     downtime_without_ms: int
-    dropped: int
-    """Requests of a spike that were in progress when the service left their node."""
+    failed: int
+    failed_without: int
+    """The requests during the downtime, and those that were in progress at a stop."""
+    warm_wait_ms: int
+    """The longest outage during which one warm standby could have served all clients."""
     story: tuple[tuple[int, str, str], ...]
 
 
 def run_seed(seed: int, make_watch: WatchMaker = real_watch) -> Result:
     """Run the random history of a seed."""
     layout = draw_layout(seed)
-    return run_history(layout, draw_troubles(seed, layout), seed, make_watch)
+    troubles = draw_troubles(seed, layout) + draw_application_troubles(seed, layout)
+    return run_history(layout, troubles, seed, make_watch)
 
 
 def run_history(
@@ -66,13 +77,19 @@ def run_history(
         moves=tuple(find_moves(samples)),
         downtime_ms=_downtime_ms(samples),
         downtime_without_ms=_downtime_ms(others),
-        dropped=play.site.dropped,
+        failed=_count_failed(samples),
+        failed_without=_count_failed(others),
+        warm_wait_ms=judge.longest_wait_ms() if layout.is_warm else 0,
         story=play.story(),
     )
 
 
 def _downtime_ms(samples: Sequence[Sample]) -> int:
     return sum(ALL - each.served for each in samples) * TICK_MS // ALL
+
+
+def _count_failed(samples: Sequence[Sample]) -> int:
+    return _downtime_ms(samples) * CLIENTS_PER_S // 1000 + samples[-1].dropped
 
 
 class _Play:

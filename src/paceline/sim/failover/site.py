@@ -10,6 +10,8 @@ from paceline.sim.failover.troubles import EVERYWHERE, FILTERS, PATHS, SPIKES, K
 
 WORKERS, BACKLOG, REQUESTS_PER_S = 150, 511, 50
 """Debian's Apache, with a page that takes three seconds."""
+CLIENTS_PER_S = 5
+"""The requests of a busy site without a spike."""
 LOAD_TICK_MS = 500
 RISE_MS, RETURN_MS = 5_000, 30_000
 """How long the visitors of a spike take to arrive, and to try again after a move."""
@@ -26,6 +28,7 @@ class Response(Enum):
     BAD_GATEWAY = auto()
     NOT_FOUND = auto()
     MAINTENANCE = auto()
+    ONLY_SIGNED_IN = auto()
 
 
 _RESPONSES = {
@@ -33,9 +36,12 @@ _RESPONSES = {
     Kind.FROZEN: Response.SILENCE,
     Kind.STUCK: Response.SILENCE,
     Kind.BACKEND: Response.BAD_GATEWAY,
+    Kind.DEPLOY: Response.BAD_GATEWAY,
     Kind.MAINTENANCE: Response.MAINTENANCE,
     Kind.CONTENT: Response.NOT_FOUND,
+    Kind.SIGN_ON: Response.ONLY_SIGNED_IN,
 }
+_SERVED_PERCENT = {Response.PAGE: 100, Response.ONLY_SIGNED_IN: 80}
 
 
 @dataclass(slots=True)
@@ -153,6 +159,11 @@ class Site:
         """Return what a node's server does now, apart from its load."""
         return self._if_started(node, page) if self.servers[node].is_started else Response.REFUSAL
 
+    def is_pushing(self, node: str) -> bool:
+        """Say whether long polls and WebSockets work on a node. They do not need the backend."""
+        is_open = self.response(node, 0) is not Response.REFUSAL and not self.has(node, Kind.FROZEN)
+        return node == self.holders[0] and is_open and self._is_reached(node, 0)
+
     def record(self) -> None:
         """Note what clients get from now on."""
         layout = self.layout
@@ -174,8 +185,8 @@ class Site:
         offers = {node: self._offer(node) for node in allowed}
         sample = Sample(
             holder=self.holders[0],
-            served=100 * responses.count(Response.PAGE) // groups,
-            possible={node: 100 * x.count(Response.PAGE) // groups for node, x in offers.items()},
+            served=_percent_served(responses, groups),
+            possible={node: _percent_served(x, groups) for node, x in offers.items()},
             intact=frozenset(
                 node
                 for node, each in offers.items()
@@ -210,6 +221,8 @@ class Site:
         return [self._if_started(node, each) for each in range(layout.pages)] * networks
 
     def _drop_requests(self, node: str) -> None:
+        if self.is_pushing(node):
+            self.dropped += self.layout.long_polls + self.layout.websockets
         if self.holders[0] == node and (requests := self.servers[node].requests):
             self.dropped += requests
             self._dropped_ms = self.clock.now_ms
@@ -228,3 +241,7 @@ class Site:
             elif server.requests > WORKERS and self.response(node, 0) is not Response.PAGE:
                 server.requests = 0  # Errors take no time.
         self.clock.after_ms(LOAD_TICK_MS, self._follow_load)
+
+
+def _percent_served(responses: list[Response], groups: int) -> int:
+    return sum(_SERVED_PERCENT.get(each, 0) for each in responses) // groups

@@ -61,6 +61,10 @@ class Kind(StrEnum):
     """The API service exists, and does nothing."""
     DATABASE = "database"
     """An administrator stops the database that the site needs."""
+    DEPLOY = "deploy"
+    """The backend restarts, on one node after the other."""
+    SIGN_ON = "sign-on"
+    """The sign-on provider is down. The first page fails, except for users who are signed in."""
 
 
 PATHS = (Kind.CABLE, Kind.DEAD_PATH, Kind.ISLAND)
@@ -68,7 +72,8 @@ FILTERS = (Kind.PORT_DROPS, Kind.PORT_REJECTS, Kind.FIREWALL)
 SPIKES = (Kind.SPIKE, Kind.SHEDDING)
 SETTINGS = (Kind.STANDBY, Kind.BAN, Kind.UNMANAGED, Kind.DATABASE)
 _ONLY_SCRIPTED = (Kind.FIREWALL, Kind.MTU, Kind.ALLOW_LIST, Kind.STALL, Kind.DATABASE)
-"""The judge has no allowances for these. Their stories state what they may cost."""
+"""Seeds do not draw these. Their stories state what they may cost."""
+_OF_APPLICATION = (Kind.DEPLOY, Kind.SIGN_ON)
 _WEIGHTS = {Kind.BACKEND: 6, Kind.CABLE: 4, Kind.SPIKE: 3, Kind.NOT_READY: 3, Kind.API_DOWN: 2}
 _NEED_GATEWAY = (Kind.ISLAND, Kind.GATEWAY, Kind.NO_ROUTE)
 _MAY_BE_SHARED = (
@@ -109,7 +114,8 @@ def draw_troubles(seed: int, layout: Layout) -> list[Trouble]:
     """Return the troubles of a seed. Most of them overlap."""
     chance, found, at_ms = Chance(seed, "troubles"), list[Trouble](), 0
     kinds = [each for each in Kind if layout.has_gateway or each not in _NEED_GATEWAY]
-    weighted = [(each, _WEIGHTS.get(each, 1)) for each in kinds if each not in _ONLY_SCRIPTED]
+    kinds = [each for each in kinds if each not in (*_ONLY_SCRIPTED, *_OF_APPLICATION)]
+    weighted = [(each, _WEIGHTS.get(each, 1)) for each in kinds]
     # With only a few kinds, the same trouble often strikes several nodes.
     chosen = [chance.weighted(weighted) for _ in range(chance.pick([1, 2, 2, 3, 5]))]
     for kind in (*chosen, *(chance.pick(chosen) for _ in range(chance.between(0, 2)))):
@@ -123,6 +129,22 @@ def draw_troubles(seed: int, layout: Layout) -> list[Trouble]:
             begins_ms = at_ms + turn * period_ms
             found.append(replace(trouble, at_ms=begins_ms, until_ms=begins_ms + length_ms))
         at_ms += chance.between(0, chance.pick([1_000, 10_000, 40_000]))
+    return found
+
+
+def draw_application_troubles(seed: int, layout: Layout) -> list[Trouble]:
+    """Return the rolling deploy and the outage of the sign-on provider that some seeds add."""
+    chance, found = Chance(seed, "application"), []
+    if chance.percent(20):
+        at_ms, restart_ms = chance.between(0, 90_000), chance.between(2_000, 20_000)
+        for node in chance.pick([layout.nodes, layout.nodes[::-1]]):
+            until_ms = at_ms + restart_ms
+            found.append(Trouble(kind=Kind.DEPLOY, node=node, at_ms=at_ms, until_ms=until_ms))
+            at_ms = until_ms + chance.between(1_000, 10_000)
+    if chance.percent(10):
+        at_ms = chance.between(0, 60_000)
+        until_ms = at_ms + chance.between(*chance.weighted(_LENGTHS_MS))
+        found.append(Trouble(kind=Kind.SIGN_ON, at_ms=at_ms, until_ms=until_ms, part=0))
     return found
 
 
