@@ -12,6 +12,7 @@ from paceline.cib.fencing.devices import devices_for
 from paceline.cib.options import meta_attributes as meta
 from paceline.cib.options.cluster_options import CLUSTER_OPTIONS
 from paceline.cib.options.service_meta import (
+    FAILOVER_AFTER,
     FAILOVER_CHOSEN,
     KIND,
     OPTIONS,
@@ -124,7 +125,7 @@ def names(options) -> list[str]:
 
 
 def places() -> Iterator[Place]:
-    of_services = {SERVICE, KIND, RESOURCES, OPTIONS, FAILOVER_CHOSEN}
+    of_services = {SERVICE, KIND, RESOURCES, OPTIONS, FAILOVER_CHOSEN, FAILOVER_AFTER}
     of_services |= {*check_attributes(), *check_attributes("blog")}
     of_resources = [*names(meta.RESOURCE_OPTIONS), *names(of_services)]
     sets = {

@@ -2,12 +2,12 @@
 
 import pytest
 from tests.released.old_watch import old_watch_maker
-from tests.sim.test_service_failover import path, read_script
+from tests.sim.test_service_failover import path, play_seed, read_script
 
 from paceline.sim.failover.cli import format_story
 from paceline.sim.failover.judge import Rule
 from paceline.sim.failover.layout import Layout
-from paceline.sim.failover.run import run_history, run_seed
+from paceline.sim.failover.run import run_history
 from paceline.sim.failover.watchers import real_watch
 
 pytestmark = pytest.mark.long
@@ -28,7 +28,7 @@ def old_watch():
     ],
 )
 def test_seed_fails_only_with_the_old_decision(old_watch, seed, kinds, rule, old_path, new_path):
-    old, new = run_seed(seed, old_watch), run_seed(seed)
+    old, new = play_seed(seed, old_watch), play_seed(seed)
     assert {each.kind for each in old.troubles} == set(kinds.split())
     assert rule in {each.rule for each in old.violations}
     assert path(old).startswith(old_path)
@@ -36,7 +36,7 @@ def test_seed_fails_only_with_the_old_decision(old_watch, seed, kinds, rule, old
 
 
 def test_old_decision_restarts_the_server_again_and_again_when_both_nodes_have_a_mark(old_watch):
-    old, new = (format_story(run_seed(187, each)) for each in (old_watch, real_watch))
+    old, new = (format_story(play_seed(187, each)) for each in (old_watch, real_watch))
     assert old.count("stop web-server") > 10
     assert new.count("stop web-server") == 1
 

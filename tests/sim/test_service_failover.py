@@ -1,5 +1,7 @@
 """Stories of a service's failover, with the real watch and scheduler. The judge sees each too."""
 
+from dataclasses import replace
+
 import pytest
 
 from paceline.model.service.observation import Observation, Outcome, Sighting, Streak
@@ -11,10 +13,11 @@ from paceline.sim.clock import Clock
 from paceline.sim.failover.cli import format_story
 from paceline.sim.failover.cluster import Cluster
 from paceline.sim.failover.judge import Rule
-from paceline.sim.failover.layout import Layout
+from paceline.sim.failover.layout import Layout, draw_layout
 from paceline.sim.failover.run import run_history, run_seed
 from paceline.sim.failover.site import Site
-from paceline.sim.failover.troubles import Kind, Trouble
+from paceline.sim.failover.troubles import Kind, Trouble, draw_troubles
+from paceline.sim.failover.watchers import real_watch
 
 COLD = {"is_warm": False}
 
@@ -40,6 +43,12 @@ def play(script, *, visitors=600, beyond=(), **layout):
     print(format_story(result))
     assert not [each for each in result.violations if each.rule not in beyond]
     return result
+
+
+def play_seed(seed, make_watch=real_watch):
+    """Play a seed as it was when it found its bug: without the application's troubles."""
+    layout = replace(draw_layout(seed), long_polls=0, websockets=0, proxy_timeout_ms=None)
+    return run_history(layout, draw_troubles(seed, layout), seed, make_watch)
 
 
 def path(result):
@@ -302,13 +311,13 @@ def test_api_service_that_restarts_in_an_old_alarm_changes_no_mark(node):
 
 @pytest.mark.long
 def test_move_that_is_decided_during_a_restart_in_place_is_finished():
-    result = run_seed(92)
+    result = play_seed(92)
     assert {Kind.CRASH, Kind.NO_ROUTE} <= {each.kind for each in result.troubles}
     assert (len(result.moves), result.violations) == (1, ())
 
 
 def test_clients_that_got_error_pages_do_not_excuse_a_blocked_port():
-    result = run_seed(2376)
+    result = play_seed(2376)
     assert {Kind.BACKEND, Kind.PORT_REJECTS} <= {each.kind for each in result.troubles}
     assert result.downtime_ms < 8_000
 
@@ -363,4 +372,4 @@ def test_more_seeds_pass():
     ],
 )
 def test_seed_that_found_a_wrong_decision_passes(seed):
-    assert run_seed(seed).violations == ()
+    assert play_seed(seed).violations == ()

@@ -20,7 +20,7 @@ import msgspec
 
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clients.resolver import resolve_all
-from paceline.adapters.clients.service_probe import probe
+from paceline.adapters.clients.service_probe import Overtime, probe
 from paceline.adapters.host.system import LocalSystem
 from paceline.adapters.host.traffic import TrafficMeter
 from paceline.adapters.interfaces import InterfaceMemory, InterfaceWatch
@@ -33,6 +33,7 @@ from paceline.model.configuration import Configuration
 from paceline.model.errors import UnreachableError
 from paceline.model.resource_tree import virtual_ips
 from paceline.model.service.decision import AVOID_PREFIX
+from paceline.model.service.observation import Answer
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
 from paceline.ports.daemon import Daemon
@@ -43,6 +44,7 @@ from paceline.services.questions import (
     AskNetwork,
     AskServer,
     Effect,
+    LateAnswer,
     Publish,
     Question,
     Reply,
@@ -195,17 +197,21 @@ class WatchDriver:
                 assert_never(effect)
 
     def _ask(self, watch: NodeWatch, question: Question) -> None:
+        def deliver(reply: Reply) -> None:
+            take = partial(watch.take, question, reply, now_ms=_now_ms(), wall_ms=_wall_ms())
+            self._news.put(take)
+
         reply = None
         try:
-            reply = self._reply_to(question)
+            reply = self._reply_to(question, deliver)
         except Exception:  # The border: a question without a reply would never be asked again.
             LOG.exception("a question about %s failed", question.resource)
-        self._news.put(partial(watch.take, question, reply, now_ms=_now_ms(), wall_ms=_wall_ms()))
+        deliver(reply)
 
-    def _reply_to(self, question: Question) -> Reply:
+    def _reply_to(self, question: Question, deliver: Callable[[Reply], None]) -> Reply:
         match question:
             case AskServer():
-                return probe(question.target, question.timeout_ms)
+                return _ask_server(question, deliver)
             case AskNetwork():
                 return self._system.neighbors.hear(ip_address(question.address))
             case AskKernel():
@@ -215,6 +221,20 @@ class WatchDriver:
                 return next((each for each in found if not ip_address(each).is_loopback), None)
             case _:
                 assert_never(question)
+
+
+def _ask_server(question: AskServer, deliver: Callable[[Reply], None]) -> Reply:
+    """Return the last reply. If the request goes into overtime, `deliver` gets the first."""
+    asked_ms, is_late = _now_ms(), False
+
+    def report(answer: Answer) -> None:
+        nonlocal is_late
+        is_late = True
+        deliver(answer)
+
+    overtime = Overtime(question.overtime_ms, report) if question.overtime_ms else None
+    answer = probe(question.target, question.timeout_ms, overtime)
+    return LateAnswer(answer=answer, took_ms=_now_ms() - asked_ms) if is_late else answer
 
 
 def _now_ms() -> int:

@@ -14,7 +14,7 @@ from paceline.services.checks.configured import read_checked
 from paceline.services.checks.results import results_of, verdict_of
 
 _DOUBTS: dict[Condition | None, str] = {
-    Condition.OVERLOADED: ": the server is overloaded, and still completes requests",
+    Condition.OVERLOADED: ": the server is overloaded, and answers only after the timeout",
     Condition.NEVER_PASSED: ": it has never passed, so it may ask the wrong thing",
     Condition.CHECKER_FAILS: ": the fault seems to affect only that node's requests",
 }

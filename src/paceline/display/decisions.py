@@ -1,5 +1,6 @@
 """The decision whether to move a service, and the marks of its nodes, in sentences."""
 
+from paceline.model.service.check_settings import DEADLINE_MS
 from paceline.model.service.decision import Condition, Decision, Prospect, Reason, State
 from paceline.model.snapshot import Snapshot
 from paceline.services.failover.marks import BONUS, Mark, marks_of
@@ -13,7 +14,7 @@ _TROUBLES = {
     Condition.BLOCKED: "The network works, but connections do not reach the server on {}.",
     Condition.REFUSING: "The server on {} refuses connections.",
     Condition.ERRORS: "The server on {} answers with errors.",
-    Condition.HUNG: "The server on {} completes no requests.",
+    Condition.HUNG: "The server on {} does not answer the check.",
     Condition.CRASHED: "The database on {} has crashed or hung.",
 }
 _REASONS = {
@@ -21,8 +22,8 @@ _REASONS = {
     Reason.TURNED_OFF: "Failover by the check is off, so the cluster does not move it.",
     Reason.UNMANAGED: "It is unmanaged or in maintenance, so the cluster does not move it.",
     Reason.UNOBSERVED: "The API service of {holder} reports no observations. If it is down, "
-    "nothing moves; if it is of an earlier release, it decides by itself.",
-    Reason.NEEDS_DOWN: "It stays, because it needs {needs}, which is down or has just come back.",
+    "no primary moves; if it is of an earlier release, it decides by itself.",
+    Reason.NEEDS_DOWN: "It stays, because it needs {needs}, which is down.",
     Reason.TOO_EARLY: "The cluster moves it if this lasts and another node may do better.",
     Reason.NO_BETTER_NODE: "It stays until another node could serve the clients.",
     Reason.BACKING_OFF: "Moving it has not helped. The cluster tries again after a pause.",
@@ -32,6 +33,10 @@ _REASONS = {
     Reason.TRIAL: "The cluster {moves} it to {targets}, to see whether it works there.",
     Reason.TAKING_BACK: "Moving it has not helped, so the cluster {moves} it back to {targets}.",
 }
+_LOAD = (
+    "Load may be the cause, so it stays at least until the check has got no right answer for "
+    f"{DEADLINE_MS // 1000} seconds."
+)
 _PROSPECTS = {
     Prospect.FAILED_EARLIER: "The service has failed on {} before.",
     Prospect.DOUBTFUL: "{} is not ready, or cannot be asked.",
@@ -61,6 +66,8 @@ def action_text(decision: Decision) -> str:
         targets=" or ".join(decision.targets),
         moves="is moving" if decision.state is State.MOVING else "wants to move",
     )
+    if decision.reason is Reason.TOO_EARLY and decision.may_be_load:
+        return f"{action} {_LOAD}"
     prospects = decision.prospects if decision.reason is Reason.NO_BETTER_NODE else ()
     return " ".join((action, *(_PROSPECTS[x].format(n) for n, x in prospects if x in _PROSPECTS)))
 

@@ -91,9 +91,9 @@ CONFIGURATION_BYTES_MAX = 32 * 1024 * 1024
 WAIT_MS_MAX = 3_600_000
 """The longest wait on one request: `pcs resource create --wait=3600`."""
 VALUES_MAX = 1000
+"""Attributes set by one request."""
 INCREMENT_LENGTH_MAX = 1000
 """Every replica converts the N of `+=N`, and Python refuses more than 4300 digits."""
-"""Attributes set by one request."""
 
 
 class Part(StrEnum):

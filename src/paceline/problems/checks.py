@@ -92,16 +92,14 @@ def _of_service(known: Known, checks: Sequence[ServiceCheck]) -> Iterator[Proble
 
 
 def _find_doubt(known: Known, result: CheckResult) -> Condition | None:
-    """The deciding node may know it before the checking node does, and one of 0.4.0 never does."""
+    """The result speaks for itself, unless it is from a node of 0.4.0, which cannot tell."""
     if result.is_cut_off:
         return None
     if result.outcome is Outcome.CHECKER:
         return Condition.CHECKER_FAILS
     decision = find_decision(known.snapshot.status.decisions, result.resource)
-    # Any other failure is real also while another check of the service shows an overload.
-    is_unclear = result.outcome in (None, Outcome.NO_ANSWER, Outcome.UNREACHABLE)
-    if decision and decision.condition in DOUBTS and is_unclear:
-        return result.doubt or decision.condition
+    if decision and decision.condition in DOUBTS and result.outcome is None:
+        return decision.condition
     return result.doubt
 
 
@@ -113,7 +111,7 @@ def _doubted(check: ServiceCheck, seen: CheckResult, doubt: Condition, place: st
         return warning(
             code="service-overloaded",
             title=f"{name} is overloaded on {place}",
-            cause=f"The server still completes requests, but is too busy for the check of {asked}. "
+            cause=f"The server answers correctly, but too late for the check of {asked}. "
             "It stays where it is, because the load would follow it to another node.",
             remedies=(
                 Remedy(text=f"On {place}, look in the access log for the source of the load"),

@@ -16,7 +16,7 @@ from paceline.model.service.check_settings import ServiceCheck, parse_target
 from paceline.model.service.decision import Condition
 from paceline.model.service.observation import (
     AT_SERVICE,
-    PATIENTLY,
+    LAST_RIGHT,
     Answer,
     Hearing,
     Link,
@@ -29,11 +29,19 @@ from paceline.model.service.observation import (
 )
 from paceline.services.failover.evidence import Evidence
 from paceline.services.failover.marks import FAILED_MARKS, NETWORK_MARKS
-from paceline.services.questions import AskKernel, AskNetwork, AskServer, Question, Reply, Resolve
+from paceline.services.questions import (
+    AskKernel,
+    AskNetwork,
+    AskServer,
+    LateAnswer,
+    Question,
+    Reply,
+    Resolve,
+)
 from paceline.services.survey import Watched
 
 RETRY_MS = 250
-"""After a first failure, and while no connection is made, which costs a server nothing."""
+"""After a first failure, and while requests are turned away, which costs a server little."""
 PAUSES_MS = ((3_000, 1_000), (120_000, 2_000))
 """The pause between two questions, until an alarm has lasted so long. Later it is the check's
 interval. That makes 8 requests in the first 10 seconds, well below the usual rate limits."""
@@ -41,8 +49,9 @@ TURNED_AWAY_MS = 12_000
 """The pause of a node that the server turns away. Rate limits often count over 10 seconds."""
 NETWORK_MS, ROUTINE_MS = 5_000, 30_000
 """How often the network and the warm servers are asked while all is well."""
-PATIENT_MS = 310_000
-"""Longer than the usual timeouts of proxies, of which Apache's is the longest."""
+OVERTIME_MS, OPEN_MAX = 55_000, 15
+"""How long a request stays open after its timeout: few clients wait for more than a minute. A very
+frequent check gets less, so that it has only about so many requests open."""
 BEAT_MS = 1_000
 """While all is well, questions are asked at multiples of this, so that services share wake-ups."""
 WEB_PORTS = (80, 443)
@@ -86,6 +95,8 @@ class Observer:
         self._asked_ms: dict[Question, int] = {}
         self._answered_ms: dict[Question, int] = {}
         self._sightings: dict[tuple[str, str], Sighting] = {}
+        self._right: dict[str, Sighting] = {}
+        """Each check's last right answer from the service on its present node, early or late."""
         self._passed: set[tuple[str, str]] = set()
         self._destination_ports: dict[str, int] = {}
         self._links = {each: Link(address=each) for each in watched.addresses}
@@ -111,7 +122,12 @@ class Observer:
         """Take the node that runs all of the service, or "". After a change, ask it again."""
         if holder != self._holder:
             self._holder, self._holder_ms = holder, now_ms
-            self._sightings = {x: seen for x, seen in self._sightings.items() if seen.place}
+            self._right = {}
+            self._sightings = {
+                key: seen
+                for key, seen in self._sightings.items()
+                if seen.place not in (AT_SERVICE, LAST_RIGHT)
+            }
             self._answered_ms = {
                 each: at_ms
                 for each, at_ms in self._answered_ms.items()
@@ -150,6 +166,7 @@ class Observer:
         """Choose the questions to ask from now on, and forget the answers to all others."""
         pauses_ms = dict(self._questions(evidence, attention, now_ms))
         wanted = {(each.check, each.place) for each in pauses_ms if isinstance(each, AskServer)}
+        wanted |= {(check, LAST_RIGHT) for check, place in wanted if place == AT_SERVICE}
         self._sightings = {key: each for key, each in self._sightings.items() if key in wanted}
         self._answered_ms = {x: at for x, at in self._answered_ms.items() if x in pauses_ms}
         if not any(isinstance(each, AskKernel) for each in pauses_ms):
@@ -196,9 +213,6 @@ class Observer:
                 yield self._request(check, AT_SERVICE, ""), retry_ms or pause_ms
             elif is_holder and standing.is_up and watched.may_move:  # The checker may hang.
                 yield self._request(check, AT_SERVICE, ""), max(ROUTINE_MS, pause_ms)
-            own = self._sightings.get((check.key, AT_SERVICE))
-            if is_holder and own and own.outcome is Outcome.NO_ANSWER and not standing.database:
-                yield self._request(check, PATIENTLY, ""), pause_ms
             for place, host in self._other_places(evidence, is_alarm=is_alarm):
                 is_needed = is_alarm or standing.marks.get(place) in FAILED_MARKS
                 is_routine = not is_needed or (is_holder and place == self._node)
@@ -237,9 +251,15 @@ class Observer:
                 check=check.key,
                 place=place,
                 target=replace(parse_target(check.url, check.host), via=host),
-                timeout_ms=PATIENT_MS if place == PATIENTLY else check.timeout_ms,
+                timeout_ms=check.timeout_ms,
+                overtime_ms=self._overtime_ms(check) if place == AT_SERVICE else 0,
             )
         return known
+
+    def _overtime_ms(self, check: ServiceCheck) -> int:
+        if self._watched.is_promotable:
+            return 0  # A database has few connections to spare, and timeouts do not move it.
+        return min(OVERTIME_MS, OPEN_MAX * (check.timeout_ms + check.interval_ms))
 
     def _find_retry_ms(self, check: ServiceCheck, attention: Attention, now_ms: int) -> int | None:
         seen = self._sightings.get((check.key, AT_SERVICE))
@@ -248,7 +268,10 @@ class Observer:
         lasts_ms = now_ms - seen.streak.first_ms
         if attention.condition is Condition.CHECKER_FAILS and lasts_ms >= PAUSES_MS[0][0]:
             return max(TURNED_AWAY_MS, check.interval_ms)
-        is_free = seen.outcome in (Outcome.REFUSED, Outcome.UNREACHABLE)
+        # A full queue admits few requests. The active node asks often, so that one of them gets in.
+        traffic, _ = self._traffic
+        may_be_full = seen.outcome is Outcome.ERROR and traffic is not None and traffic.is_crowded
+        is_free = may_be_full or seen.outcome in (Outcome.REFUSED, Outcome.UNREACHABLE)
         if seen.streak.first_ms == seen.streak.last_ms or (is_free and lasts_ms < PAUSES_MS[-1][0]):
             return min(RETRY_MS, check.interval_ms)
         return None
@@ -265,6 +288,9 @@ class Observer:
 
     def take(self, question: Question, reply: Reply, now_ms: int) -> int | None:
         """Take a reply. Return when the question was asked, or None if it is not open."""
+        if isinstance(question, AskServer) and isinstance(reply, LateAnswer):
+            self._take_late_answer(question.check, reply, now_ms)
+            return None
         if (asked_ms := self._asked_ms.pop(question, None)) is None:
             return None
         if asked_ms < self._holder_ms:
@@ -277,15 +303,45 @@ class Observer:
             hearing = reply if isinstance(reply, Hearing) else None
             self._take_hearing(self._links[question.address], hearing, streak)
         elif isinstance(question, AskKernel):
-            self._traffic = reply if isinstance(reply, Traffic) else None, now_ms
+            traffic = self._with_age(reply, now_ms) if isinstance(reply, Traffic) else None
+            self._traffic = traffic, now_ms
         elif isinstance(reply, str):
             self._election_address = reply
         return asked_ms
+
+    def _with_age(self, traffic: Traffic, now_ms: int) -> Traffic:
+        right = (each for each in self._sightings.values() if each.place == LAST_RIGHT)
+        ages_ms = (now_ms - each.streak.ended_ms for each in right)
+        return structs.replace(traffic, awaited_age_ms=min(ages_ms, default=None))
+
+    def _take_late_answer(self, check: str, late: LateAnswer, now_ms: int) -> None:
+        asked_ms = now_ms - late.took_ms
+        if check not in self._checks or asked_ms < self._holder_ms:
+            return  # The check has been replaced, or the service has moved.
+        if (outcome := self.as_judged(check, late.answer).outcome).passes:
+            streak = Streak(first_ms=asked_ms, last_ms=asked_ms, ended_ms=now_ms)
+            self._note_right_answer(check, outcome, streak)
+
+    def _note_right_answer(self, check: str, outcome: Outcome, streak: Streak) -> None:
+        self._right[check] = Sighting(check=check, place=LAST_RIGHT, outcome=outcome, streak=streak)
+
+    def _follow_right_answers(self, check: str, outcome: Outcome, streak: Streak) -> None:
+        """Publish a right answer only with the next failure.
+
+        A server that wakes up from a hang answers late too, and that is no overload.
+        """
+        if outcome.passes:
+            self._note_right_answer(check, outcome, streak)
+            self._sightings.pop((check, LAST_RIGHT), None)
+        elif check in self._right:
+            self._sightings[check, LAST_RIGHT] = self._right[check]
 
     def _take_answer(self, question: AskServer, answer: Answer, streak: Streak) -> None:
         key, outcome = (question.check, question.place), answer.outcome
         if outcome.passes:
             self._passed.add(key)
+        if question.place == AT_SERVICE:
+            self._follow_right_answers(question.check, outcome, streak)
         # A node's request to itself passes also if no client could ever connect.
         is_witness = self._is_alone or self._holder not in ("", self._node)
         if outcome.passes and question.place == AT_SERVICE and is_witness:

@@ -15,6 +15,16 @@ class AskServer:
     place: str
     target: Target
     timeout_ms: int
+    overtime_ms: int = 0
+    """A request that has timed out stays open for this long. Its end is a second reply."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LateAnswer:
+    """How a request has ended after its timeout, `took_ms` after it was made."""
+
+    answer: Answer
+    took_ms: int
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -46,7 +56,7 @@ class Resolve:
 
 
 Question = AskServer | AskNetwork | AskKernel | Resolve
-Reply = Answer | Hearing | Traffic | str | None
+Reply = Answer | LateAnswer | Hearing | Traffic | str | None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

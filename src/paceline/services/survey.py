@@ -44,6 +44,11 @@ class Watched:
     timers: tuple[str, ...] = ()
     """The `parts` that run timers."""
 
+    @property
+    def failover_after_ms(self) -> int:
+        """The administrator's least wait before a failing check moves the service."""
+        return max((each.failover_after_ms for each in self.checks), default=0)
+
 
 def read_watched(configuration: Configuration) -> list[Watched]:
     """Return the resources with a check that runs, or with the rule that lets marks move them."""

@@ -11,9 +11,10 @@ import socket
 import ssl
 import struct
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
-from functools import cache
+from functools import cache, partial
+from typing import NamedTuple, TypeVar
 
 from paceline.model.service import http_answers as http
 from paceline.model.service.check_result import DATABASE_SAYS, NO_ANSWER
@@ -36,31 +37,51 @@ _CERTIFICATE_ALERTS = ("TLSV13_ALERT_CERTIFICATE_REQUIRED", "SSLV3_ALERT_BAD_CER
 _SERVED = Answer(outcome=Outcome.SERVED)
 _CLOSED = Answer(outcome=Outcome.ERROR, text="the connection was closed without an answer")
 _WANTS_CERTIFICATE = Answer(outcome=Outcome.SHALLOW, text="a request for a client certificate")
+_Result = TypeVar("_Result")
 
 
-def probe(target: Target, timeout_ms: int) -> Answer:
+class Overtime(NamedTuple):
+    """Keeps a request open after its timeout. `report` gets the result that it had by then."""
+
+    lasts_ms: int
+    report: Callable[[Answer], None]
+
+
+def probe(target: Target, timeout_ms: int, overtime: Overtime | None = None) -> Answer:
     """Make the request of a check. The timeout is for all redirects together."""
     try:
         found = socket.getaddrinfo(target.via or target.host, None, type=socket.SOCK_STREAM)
     except (OSError, UnicodeError) as error:
         return Answer(outcome=Outcome.CHECKER, text=_reason(error))
     # The time begins only now: a slow name server is not a slow service.
-    visit, asked = _Visit([str(each[4][0]) for each in found], timeout_ms), [target]
-    while isinstance(reply := visit.ask(asked[-1]), Target):
-        if reply in asked or len(asked) > REDIRECTS_MAX:
-            return http.only_redirect(reply)
-        asked.append(reply)
-    return http.after_redirect(target, asked[-1], reply) if asked[1:] else reply
+    return _Visit([str(each[4][0]) for each in found], timeout_ms, overtime).follow(target)
 
 
 class _Visit:
     """Requests with one deadline. All go to the first address that takes a connection."""
 
-    def __init__(self, addresses: Sequence[str], timeout_ms: int) -> None:
+    def __init__(
+        self, addresses: Sequence[str], timeout_ms: int, overtime: Overtime | None
+    ) -> None:
         self._addresses, self._timeout_s = addresses, timeout_ms / 1000
         self._deadline = time.monotonic() + self._timeout_s
+        self._overtime = overtime
+        self._asked: list[Target] = []
 
-    def ask(self, target: Target) -> Answer | Target:
+    def follow(self, target: Target) -> Answer:
+        """Return the answer at the end of the redirects."""
+        self._asked = asked = [target]
+        while isinstance(reply := self._ask(asked[-1]), Target):
+            if reply in asked or len(asked) > REDIRECTS_MAX:
+                return http.only_redirect(reply)
+            asked.append(reply)
+        return self._after_redirects(reply)
+
+    def _after_redirects(self, answer: Answer) -> Answer:
+        first, *later = self._asked
+        return http.after_redirect(first, later[-1], answer) if later else answer
+
+    def _ask(self, target: Target) -> Answer | Target:
         """Return the answer to one request, or what to ask for instead."""
         try:
             link = self._connect(target)
@@ -80,9 +101,25 @@ class _Visit:
                     return self._ask_postgresql(link)
                 return Answer(outcome=Outcome.SHALLOW, text="a TCP handshake")
         except TimeoutError:
-            return Answer(outcome=Outcome.NO_ANSWER, text=f"{NO_ANSWER} {self._timeout_s:g} s")
+            return self._no_answer()
         except OSError as error:
             return _failure(error, Outcome.ERROR)
+
+    def _no_answer(self) -> Answer:
+        return Answer(outcome=Outcome.NO_ANSWER, text=f"{NO_ANSWER} {self._timeout_s:g} s")
+
+    def _wait_for(self, link: socket.socket, read: Callable[[], _Result]) -> _Result:
+        """Read until the deadline, and then for the overtime. Raises OSError."""
+        link.settimeout(self._left_s())
+        try:
+            return read()
+        except TimeoutError:
+            if (overtime := self._overtime) is None:
+                raise
+        self._overtime = None
+        self._deadline += overtime.lasts_ms / 1000
+        overtime.report(self._after_redirects(self._no_answer()))
+        return self._wait_for(link, read)
 
     def _left_s(self) -> float:
         return max(self._deadline - time.monotonic(), 0.001)
@@ -113,8 +150,7 @@ class _Visit:
         """Read at least `size` bytes, unless the connection is closed first."""
         answer = b""
         while len(answer) < size:
-            link.settimeout(self._left_s())
-            if not (more := link.recv(ANSWER_BYTES_MAX)):
+            if not (more := self._wait_for(link, partial(link.recv, ANSWER_BYTES_MAX))):
                 break
             answer += more
         return answer
@@ -123,7 +159,7 @@ class _Visit:
         name = target.name or target.host
         with _tls().wrap_socket(link, server_hostname=name, do_handshake_on_connect=False) as tls:
             try:
-                tls.do_handshake()
+                self._wait_for(tls, tls.do_handshake)
                 return self._ask_http(tls, target)
             except ssl.SSLError as error:
                 # TLS 1.2 has no alert for it: the server gives up after a cipher was agreed on.

@@ -26,7 +26,7 @@ BUFFER_BYTES = 1 << 20
 """Room for more than a thousand closed connections. The kernel drops the rest."""
 _REQUEST = struct.Struct("=BBBxIH46x")
 _ROW = struct.Struct("=BB2xH2x16s16s4xQ4xII4xI")
-_TCP_INFO = struct.Struct("=44xI4xI12xI48xQ24xII40xQQ")
+_TCP_INFO = struct.Struct("=44xI4xI64xQ24xII40xQQ")
 _MAPPED = bytes(10) + b"\xff\xff"
 
 
@@ -50,7 +50,6 @@ class TcpSocket:
     """Like the ages, these count only segments with data."""
     sent_age_ms: int
     received_age_ms: int
-    round_trip_ms: int
 
 
 def read_sockets(ports: Collection[int]) -> tuple[list[TcpSocket], bool]:
@@ -97,7 +96,7 @@ def _parse(row: bytes, ports: Collection[int]) -> TcpSocket | None:
     if socket.ntohs(port) not in ports or not (counters := attributes(row, _ROW.size).get(_INFO)):
         return None
     # Kernels before 4.19 lack the last two.
-    sent_ms, received_ms, trip_us, acknowledged, segments_in, segments_out, sent, resent = (
+    sent_ms, received_ms, acknowledged, segments_in, segments_out, sent, resent = (
         _TCP_INFO.unpack_from(counters.ljust(_TCP_INFO.size, b"\0"))
     )
     return TcpSocket(
@@ -114,5 +113,4 @@ def _parse(row: bytes, ports: Collection[int]) -> TcpSocket | None:
         segments_out=segments_out,
         sent_age_ms=sent_ms,
         received_age_ms=received_ms,
-        round_trip_ms=trip_us // 1000,
     )

@@ -1,4 +1,4 @@
-"""Measure whether a server on this machine answers its clients, without asking the server."""
+"""Measure the load of a server on this machine, without asking the server."""
 
 import threading
 import time
@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from ipaddress import ip_address
 
+from paceline.adapters.host.connections import ConnectionHistory
 from paceline.adapters.host.network_tables import FAMILIES, read_addresses
-from paceline.adapters.host.replies import ReplyHistory
 from paceline.adapters.host.tcp_sockets import ClosedSockets, read_sockets
 from paceline.model.service.observation import Traffic
 
@@ -20,7 +20,7 @@ _Server = tuple[frozenset[bytes], frozenset[int]]
 @dataclass(slots=True, kw_only=True)
 class _Series:
     closed: ClosedSockets
-    history: ReplyHistory
+    history: ConnectionHistory
     ends_s: float = 0.0
 
 
@@ -38,7 +38,7 @@ class TrafficMeter:
         """Return the traffic at these addresses, or without any at all of them; None if unknown.
 
         Call it about once a second. The first call knows only the connections that are still
-        open. Replies to the checks of this machine and of `ignored` do not count.
+        open. This machine and `ignored` do not count as new clients.
         """
         wanted = frozenset(ip_address(each).packed for each in addresses)
         nodes = {ip_address(each).packed for each in ignored}
@@ -56,7 +56,7 @@ class TrafficMeter:
 
     def _follow(self, server: _Server) -> _Series:
         if server not in self._series:
-            self._series[server] = _Series(closed=ClosedSockets(), history=ReplyHistory(server[1]))
+            self._series[server] = _Series(closed=ClosedSockets(), history=ConnectionHistory())
             threading.Thread(target=self._forget_later, args=(server,), daemon=True).start()
         self._series[server].ends_s = time.monotonic() + FORGET_S
         return self._series[server]

@@ -138,6 +138,14 @@ FEATURES = (
         names=(OwnName(Place.META, service_meta.FAILOVER_CHOSEN, WORD, services.parse_check_flag),),
     ),
     Feature(
+        write="change the meta attribute `paceline-failover-after`",
+        effect="delays the move of a service whose check fails",
+        need=Need.NO_MORE,
+        names=(
+            OwnName(Place.META, service_meta.FAILOVER_AFTER, WORD, services.parse_check_duration),
+        ),
+    ),
+    Feature(
         write="set the meta attribute `paceline-stateless`",
         effect="lets an address move without fencing, so that two nodes can hold it",
         need=Need.EVERYTHING,

@@ -9,6 +9,8 @@ FILES, EXCLUDED_FILES = f"{SERVICE}-files", f"{SERVICE}-excluded"
 CHECK = "paceline-check"
 FAILOVER_CHOSEN = "paceline-failover-chosen"
 """On a service without a check: if it lacks the failover rule, the user wants it so."""
+FAILOVER_AFTER = "paceline-failover-after"
+"""The least time for which a check must fail before it moves the service."""
 _OF_NAMED_CHECK = re.compile(rf"{CHECK}\.(.+)\.\w+")
 
 
@@ -45,4 +47,4 @@ def is_service_meta(attribute: str) -> bool:
     """Say whether an attribute is one of this module's."""
     of_check = check_attributes(check_name_in(attribute))
     of_record = (SERVICE, KIND, RESOURCES, OPTIONS, FILES, EXCLUDED_FILES)
-    return attribute in (*of_record, FAILOVER_CHOSEN, *of_check)
+    return attribute in (*of_record, FAILOVER_CHOSEN, FAILOVER_AFTER, *of_check)

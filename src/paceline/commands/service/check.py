@@ -2,7 +2,8 @@
 
 import shlex
 
-from paceline.cib.options.service_meta import CheckMeta, check_attributes
+from paceline.cib.features.services import parse_check_duration
+from paceline.cib.options.service_meta import FAILOVER_AFTER, CheckMeta, check_attributes
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.request.contract import (
     Alias,
@@ -132,6 +133,9 @@ def switch_failover(request: Request, ports: Ports) -> Outcome:
         advice = f"  To add a check: {request.program} service check add {name} URL"
         message = f"'{name}' has no end-to-end check and no virtual IP"
         raise refusal("no-check", message, advice=advice)
+    wait = _store_wait(request, resource, is_on=is_on, has_check=has_check)
+    if wait and removal:
+        return _apply(request, ports, *wait)
     choice = () if has_check else _choice(configuration, resource)
     if not is_on and choice and not is_failover_chosen(configuration, resource):
         return _apply(request, ports, *choice)
@@ -140,7 +144,29 @@ def switch_failover(request: Request, ports: Ports) -> Outcome:
     if is_on and (why := why_check_cannot_move(configuration, resource)):
         raise refusal("check-cannot-move", f"the check cannot move '{name}': {why}")
     rule = failover_rule(resource, database_in(configuration, resource))
-    return _apply(request, ports, *(removal or (rule,)), *choice)
+    return _apply(request, ports, *(removal or (rule,)), *choice, *wait)
+
+
+def _store_wait(
+    request: Request, resource: str, *, is_on: bool, has_check: bool
+) -> tuple[Words, ...]:
+    """Return the command for --after, if that is given."""
+    if (text := request.value("after")) is None:
+        return ()
+    if not is_on:
+        raise refusal("invalid-check", "--after delays a failover, so use it with 'on'")
+    if not has_check:
+        name = request.arguments[0]
+        advice = f"  To add a check: {request.program} service check add {name} URL"
+        raise refusal("no-check", f"'{name}' has no check that --after could delay", advice=advice)
+    if text == "default":
+        return (("resource", "meta", resource, f"{FAILOVER_AFTER}="),)
+    try:
+        parse_check_duration(text)
+    except ValueError as error:
+        advice = "  Use a duration such as 90s, or 'default'."
+        raise refusal("invalid-check", f"invalid --after: {error}", advice=advice) from None
+    return (("resource", "meta", resource, f"{FAILOVER_AFTER}={text}"),)
 
 
 def _choice(configuration: Configuration, resource: str) -> tuple[Words, ...]:
@@ -206,12 +232,15 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.WRITE,
         arguments="<service or resource> on|off",
+        options=("after=<duration>",),
         help="Let the end-to-end check move a service to a node that can serve its clients.",
         details="The service then leaves a node that has no carrier on its network, or on which "
-        "a check keeps failing, if another node may do better. Overload, a maintenance page and a "
-        "check that has never passed move nothing, and the service is never stopped. Without a "
-        "check, only the network of its virtual IPs counts. This adds or removes one location "
-        "constraint. 'service add' turns it on for every service with an address.",
+        "a check keeps failing, if another node may do better. Late answers, a maintenance page "
+        "and a check that has never passed move nothing, and the service is never stopped. "
+        "Without a check, only the network of its virtual IPs counts. This adds or removes one "
+        "location constraint. 'service add' turns it on for every service with an address. "
+        "With --after, a check must fail for at least that long before the service moves, as for "
+        "deploys. A lost network is not delayed. '--after default' removes the setting.",
     ),
     Command(
         words="service check remove",

@@ -272,6 +272,8 @@ def _check_lines(shown: Shown, now_ms: int) -> list[str]:
     if check is None or (check.fault and not has_several):
         return [f"End-to-end check: {_settings_text(check) if check else 'none'}"]
     acts = "moves the service if it fails" if check.moves_service else "only observes"
+    if check.moves_service and check.failover_after_ms:
+        acts += f" for at least {length_text(check.failover_after_ms)}"
     if has_several:
         lines = [f"End-to-end checks: {shown.check_state}, {acts}"]
         lines += [f"  {x.name or '-'}: {x.shown_url} ({_settings_text(x)})" for x in shown.checks]

@@ -5,7 +5,6 @@ from collections.abc import Iterator, Sequence
 from paceline.display.checks import check_state
 from paceline.display.metrics.families import Family, gauge
 from paceline.model.history import Episode
-from paceline.model.service.decision import Condition
 from paceline.model.snapshot import Snapshot
 from paceline.services.checks.configured import read_checked
 from paceline.services.checks.results import results_of, verdict_of
@@ -19,11 +18,8 @@ def check_families(cluster: Snapshot, episodes: Sequence[Episode]) -> Iterator[F
     ]
     yield gauge(
         "paceline_check_up",
-        "1 if the end-to-end check finds that the resource serves clients, even if slowly.",
-        (
-            ({"resource": each.resource}, not each.problem or each.doubt is Condition.OVERLOADED)
-            for each in verdicts
-        ),
+        "1 if the end-to-end check gets a right answer within its timeout.",
+        (({"resource": each.resource}, not each.problem) for each in verdicts),
     )
     yield gauge(
         "paceline_check_state",

@@ -10,12 +10,18 @@ CARRIER_S, FAILOVER_S = 3.0, 20.0
 """The longest downtime after a lost carrier, and after any other trouble of the active node."""
 UNNOTICED_S = 2.0
 """The client's own timeout. A trouble that should not concern it may cost one request."""
-TRIAL_S = 20.0
-"""What the trial of a cold standby may add, if that standby fails too."""
+WARM_S, DEADLINE_S = 12.0, 45.0
+"""The same for errors beside a warm standby; and beside a cold one, or while many requests wait."""
 SLOW_PATH, MAINTENANCE_FILE = "/slow", "/run/maintenance"
-WORKERS = {8001: 150, 8002: 15}
+WORKERS = {8001: 150, 8002: 15, 8003: 30}
 """Of the backend, by port. HTTPS has few, as a large crowd's handshakes would overload the lab."""
-_BACKEND, _SMALL_BACKEND = (f"http://127.0.0.1:{port}/" for port in WORKERS)
+QUEUE_MAX = {8001: 1_000, 8002: 1_000, 8003: 20}
+"""How many requests may wait for a worker. Further ones are turned away."""
+PUSH_PORT, PUSH_PATH = 8004, "/push/"
+_PUSH = f"http://127.0.0.1:{PUSH_PORT}/"
+_BACKEND, _SMALL_BACKEND, _BACKEND_WITH_SHORT_QUEUE = (
+    f"http://127.0.0.1:{port}/" for port in WORKERS
+)
 
 
 class Place(StrEnum):
@@ -38,7 +44,7 @@ class Server:
     overloaded: str
     """A directive that makes it answer 503, as if its backend were down."""
     proxy: str
-    """Directives that pass all requests to the backend."""
+    """Directives that pass long polls to the push server, and all else to the backend."""
     https: str
     """The same on port 443, with a redirect from port 80."""
     preparation: str
@@ -58,7 +64,7 @@ SERVERS = {
         packages=("apache2", "apache2-bin", "apache2-data", "apache2-utils", "logrotate"),
         folder="/etc/apache2/conf-enabled",
         overloaded="Redirect 503 /",
-        proxy=f"ProxyPass / {_BACKEND} retry=0",
+        proxy=f"ProxyPass {PUSH_PATH} {_PUSH} retry=0\nProxyPass / {_BACKEND} retry=0",
         https=f"""
             Listen 443
             <VirtualHost *:80>
@@ -82,6 +88,7 @@ SERVERS = {
             server {{
                 listen 80; server_name {ADDRESS};
                 location / {{ proxy_pass {_BACKEND}; }}
+                location {PUSH_PATH} {{ proxy_pass {_PUSH}; }}
             }}""",
         https=f"""
             server {{ listen 80; server_name {ADDRESS}; return 301 https://$host$request_uri; }}
@@ -113,6 +120,10 @@ class Trouble:
     """Directives that both servers have during the round."""
     visitors: int = 0
     """The size of a crowd that asks for a slow page."""
+    is_turned_away: bool = False
+    """The backend has no room for all of that crowd."""
+    long_polls: int = 0
+    """So many clients keep polling the push server."""
     stays: bool = False
     """A move would only do harm."""
     second: "Trouble | None" = None
@@ -139,12 +150,14 @@ _ANYWHERE = {
         f"ip address add $OWN dev public0; {_ROUTE}",
     ),
     "default route lost": ("ip route delete default", _ROUTE),
-    "content missing": ("mv /var/www/html /var/www/away", "mv /var/www/away /var/www/html"),
-    "page unreadable": (f"chmod 600 {PAGE}", f"chmod 644 {PAGE}"),
     "port blocked": (
         f"nft '{_CHAIN}; add rule inet trouble in tcp dport 80 drop'",
         "nft delete table inet trouble",
     ),
+}
+_OF_CONTENT = {
+    "content missing": ("mv /var/www/html /var/www/away", "mv /var/www/away /var/www/html"),
+    "page unreadable": (f"chmod 600 {PAGE}", f"chmod 644 {PAGE}"),
 }
 _BACKEND_STOPPED = ("systemctl stop backend", "systemctl start backend")
 _BACKEND_HANGS = ("systemctl kill -s STOP backend", "systemctl kill -s CONT backend")
@@ -183,13 +196,20 @@ def _of_active_node(server: Server) -> list[Trouble]:
     staying = Trouble(
         name="", place=active, cause="true", limit_s=None, setting=server.proxy, stays=True
     )
+    errors_s = WARM_S if server.is_warm else DEADLINE_S
     return [
         *_listed(active, CARRIER_S, _NO_CARRIER),
         *_listed(active, FAILOVER_S, _ANYWHERE | failing),
-        *_listed(active, FAILOVER_S, {"backend stopped": _BACKEND_STOPPED}, server.proxy),
-        *_listed(active, FAILOVER_S, {"HTTPS backend stopped": _BACKEND_STOPPED}, server.https),
+        *_listed(active, errors_s, _OF_CONTENT),
+        *_listed(active, errors_s, {"backend stopped": _BACKEND_STOPPED}, server.proxy),
+        *_listed(active, errors_s, {"HTTPS backend stopped": _BACKEND_STOPPED}, server.https),
         # The waiting requests look like load at first.
         *_listed(active, 2 * FAILOVER_S, {"HTTPS backend hangs": _BACKEND_HANGS}, server.https),
+        Trouble(
+            name="backend stopped with long polls", place=active, limit_s=DEADLINE_S,
+            cause=f"systemctl start push; sleep 3; {_BACKEND_STOPPED[0]}",
+            cure=f"systemctl stop push; {_BACKEND_STOPPED[1]}", setting=server.proxy, long_polls=15,
+        ),
         Trouble(
             name="crash loop", place=active, limit_s=FAILOVER_S, steady_s=12.0,
             cause=f"systemd-run -q --unit crasher sh -c 'while :; do {kill}; sleep 4; done'",
@@ -198,6 +218,10 @@ def _of_active_node(server: Server) -> list[Trouble]:
         *(Trouble(name=x, place=active, cause=cause, stays=True) for x, cause in harmless.items()),
         replace(staying, name="spike", visitors=400),
         replace(staying, name="spike with HTTPS", visitors=50, setting=server.https),
+        replace(
+            staying, name="full queue", visitors=60, is_turned_away=True,
+            setting=server.proxy.replace(_BACKEND, _BACKEND_WITH_SHORT_QUEUE),
+        ),
         replace(
             staying, name="maintenance page",
             cause=f"touch {MAINTENANCE_FILE}", cure=f"rm {MAINTENANCE_FILE}",
@@ -221,7 +245,7 @@ def _of_standby(server: Server) -> list[Trouble]:
         ),
     }
     warm = {"server crashes": (f"systemctl kill -s KILL {unit}", "true")}
-    lines = _NO_CARRIER | _ANYWHERE | latent | (warm if server.is_warm else cold)
+    lines = _NO_CARRIER | _ANYWHERE | _OF_CONTENT | latent | (warm if server.is_warm else cold)
     found = (
         *_listed(Place.STANDBY, UNNOTICED_S, lines),
         *_listed(Place.STANDBY, UNNOTICED_S, {"backend stopped": _BACKEND_STOPPED}, server.proxy),
@@ -239,7 +263,8 @@ def _of_both(server: Server, active: list[Trouble], standby: list[Trouble]) -> l
         ("cable pulled", "API service stopped", None),
         ("server crashes", "dead path", None),
     )
-    return_s = FAILOVER_S if server.is_warm else FAILOVER_S + TRIAL_S
+    # A cold standby that has been tried in vain is left like any node with errors.
+    return_s = FAILOVER_S if server.is_warm else 2 * FAILOVER_S
     return [
         Trouble(
             name="backend down", place=Place.BOTH, limit_s=None,

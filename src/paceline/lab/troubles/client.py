@@ -1,4 +1,4 @@
-"""The outside clients: `python -m paceline.lab.troubles.client URL [VISITORS]`.
+"""The outside clients: `python -m paceline.lab.troubles.client URL [VISITORS SECONDS]`.
 
 One client prints when it was served. A crowd of visitors prints how many requests were served,
 and how many were lost.
@@ -26,9 +26,11 @@ SPIKE_S, VISITOR_PATIENCE_S = 40.0, 30.0
 _PROGRAM = (sys.executable, "-m", "paceline.lab.troubles.client")
 
 
-def start_crowd(entering: Sequence[str], url: str, visitors: int) -> subprocess.Popen[str]:
+def start_crowd(
+    entering: Sequence[str], url: str, visitors: int, lasts_s: float = SPIKE_S
+) -> subprocess.Popen[str]:
     """Start a spike, which ends by itself."""
-    words = (*entering, *_PROGRAM, url, str(visitors))
+    words = (*entering, *_PROGRAM, url, str(visitors), str(lasts_s))
     return subprocess.Popen(words, stdout=subprocess.PIPE, text=True)
 
 
@@ -96,8 +98,8 @@ def _keep_asking(url: str, tls: ssl.SSLContext) -> None:
         time.sleep(INTERVAL_S)
 
 
-def _throng(url: str, tls: ssl.SSLContext, visitors: int) -> None:
-    end, results = time.monotonic() + SPIKE_S, list[bool]()
+def _throng(url: str, tls: ssl.SSLContext, visitors: int, lasts_s: float) -> None:
+    end, results = time.monotonic() + lasts_s, list[bool]()
 
     def visit(number: int) -> None:
         time.sleep(number / visitors)
@@ -110,11 +112,11 @@ def _throng(url: str, tls: ssl.SSLContext, visitors: int) -> None:
     print(results.count(True), results.count(False))
 
 
-def _main(url: str, visitors: str = "") -> None:
+def _main(url: str, visitors: str = "", lasts_s: str = "") -> None:
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
     if visitors:
-        _throng(url, tls, int(visitors))
+        _throng(url, tls, int(visitors), float(lasts_s))
     else:
         _keep_asking(url, tls)
 

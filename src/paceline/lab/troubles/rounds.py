@@ -20,6 +20,7 @@ from paceline.lab.troubles.catalog import (
     ADDRESS,
     FAILOVER_S,
     POWER_CUT,
+    PUSH_PATH,
     SLOW_PATH,
     Place,
     Server,
@@ -78,9 +79,19 @@ class Rounds:
 
     def play(self, trouble: Trouble) -> Result:
         """Cause a trouble and cure it. Raises LabError if the overview does not recover."""
-        site, result, fenced = self._site, Result(trouble), len(self._site.fenced)
         if trouble.setting:
             self._configure(trouble.setting)
+        if not trouble.long_polls:
+            return self._play(trouble)
+        url = f"http://{ADDRESS}{PUSH_PATH}"
+        with start_crowd(self._site.entering, url, trouble.long_polls, PATIENCE_S) as polls:
+            try:
+                return self._play(trouble)
+            finally:
+                polls.terminate()
+
+    def _play(self, trouble: Trouble) -> Result:
+        site, result, fenced = self._site, Result(trouble), len(self._site.fenced)
         (active,) = self._holders = site.find_holders()
         (standby,) = (name for name in NAMES if name != active)
         nodes = {Place.ACTIVE: [active], Place.STANDBY: [standby], Place.BOTH: [standby, active]}
@@ -152,7 +163,10 @@ class Rounds:
                 self._watch(0.5)
             served, lost = map(int, crowd.communicate()[0].split())
         result.said = f"{served} requests served, {lost} lost; {headline}"
-        if lost > LOST_SHARE_MAX * served:
+        if result.trouble.is_turned_away:
+            if not (served and lost):
+                result.violations.append("the backend has not worked with a full queue")
+        elif lost > LOST_SHARE_MAX * served:
             result.violations.append(f"{lost} requests were lost")
 
     def _judge_downtime(self, result: Result, began: float, limit_s: float | None) -> None:

@@ -33,7 +33,7 @@ exec {sys.executable} -c 'import sys; from paceline.lab.fence import main; sys.e
 """
 _BACKEND_UNIT = f"""\
 [Service]
-ExecStart={sys.executable} -m paceline.lab.troubles.backend
+ExecStart={sys.executable} -m paceline.lab.troubles.backend {{}}
 [Install]
 WantedBy=multi-user.target
 """
@@ -51,7 +51,7 @@ echo "served by $(hostname)" >{PAGE}
 ln -sf {Path(sys.executable).parent}/pcs /usr/local/bin/pcs
 echo hacluster:secret | chpasswd
 cp /mnt/site.key /mnt/site.pem /etc/ssl
-install -m 644 /mnt/backend.service /etc/systemd/system
+install -m 644 /mnt/backend.service /mnt/push.service /etc/systemd/system
 systemctl enable --now paceline-api backend
 """
 _FORM = """\
@@ -141,7 +141,8 @@ def open_site(server: Server) -> Iterator[Site]:
         for name, node in site.nodes.items():
             (folder / name).mkdir()
             (folder / name / "fence_lab").write_text(_FENCE_AGENT)
-            (folder / name / "backend.service").write_text(_BACKEND_UNIT)
+            (folder / name / "backend.service").write_text(_BACKEND_UNIT.format(""))
+            (folder / name / "push.service").write_text(_BACKEND_UNIT.format("push"))
             for file in (*folder.glob("*.deb"), *folder.glob("site.*")):
                 shutil.copy(file, folder / name)
             stack.enter_context(node)

@@ -12,6 +12,8 @@ DEFAULT_PORTS = {"http": 80, "https": 443, "postgresql": 5432, "tcp": None}
 INTERVAL_MS, TIMEOUT_MS = 2_000, 5_000
 CONNECT_MS_MAX = 1_200
 """Room for one lost SYN. Longer waits would only delay noticing that the address is back."""
+DEADLINE_MS = 30_000
+"""A server whose check has got no right answer for this long is broken, however busy it looks."""
 DURATION_MS_MIN, DURATION_MS_MAX = 100, 3_600_000
 CHECKS_MAX = 8
 """For one resource. In an outage, every node runs all of them."""
@@ -94,6 +96,8 @@ class ServiceCheck:
     fault: str = ""
     moves_service: bool = False
     """The service goes to another node if that can serve its clients (`services.failover`)."""
+    failover_after_ms: int = 0
+    """It does so only after a check has failed for this long. All of its checks have the same."""
 
     @property
     def key(self) -> str:

@@ -24,7 +24,7 @@ class Condition(StrEnum):
     UNCONFIRMED = "unconfirmed"
     """The observations are missing or incomplete."""
     OVERLOADED = "overloaded"
-    """The check fails, and the server still completes requests."""
+    """The check times out, and gets its right answers late."""
     MAINTENANCE = "maintenance"
     NEVER_PASSED = "never-passed"
     CHECKER_FAILS = "checker-fails"
@@ -69,9 +69,9 @@ class Reason(StrEnum):
     TURNED_OFF = "turned-off"
     UNMANAGED = "unmanaged"
     UNOBSERVED = "unobserved"
-    """The active node publishes no observations: its API service is down, or is older."""
+    """The active node publishes no observations, and is older or has a database's primary."""
     NEEDS_DOWN = "needs-down"
-    """A service that it needs is down, or has just come back. That explains a failing server."""
+    """A service that it needs is down. That explains a failing server."""
     TOO_EARLY = "too-early"
     NO_BETTER_NODE = "no-better-node"
     BACKING_OFF = "backing-off"
@@ -104,8 +104,8 @@ class Prospect(StrEnum):
 class Decision(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What `node` has decided about a service that is active on `holder`, or is leaving it.
 
-    While moves have not yet proved to help, `home` is where `trouble` began, `tried` has the other
-    nodes on which the service failed, and `rounds` says how often they were all tried again.
+    While moves have not yet proved to help, `trouble` is why the service last left a node, `tried`
+    has the nodes on which it failed, oldest first, and `rounds` counts the moves after the first.
     """
 
     resource: str
@@ -122,7 +122,12 @@ class Decision(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The service has had a default route, so a holder without one has lost it."""
     has_served: bool = False
     """The server has passed its checks since its last start, so a closed port is no slow start."""
+    is_partial: bool = False
+    """Some clients are served in spite of the trouble."""
+    may_be_load: bool = False
+    """Many requests are in progress, so a move waits for the deadline."""
     home: str = ""
+    """The first of `tried`."""
     trouble: Condition | None = None
     tried: tuple[str, ...] = ()
     rounds: int = 0

@@ -12,8 +12,12 @@ OBSERVATION_PREFIX = "paceline-observed-"
 """Followed by the resource's id, this is the attribute's name."""
 AT_SERVICE = ""
 """The place of a request that goes to the check's own URL."""
-PATIENTLY = "(patiently)"
-"""The place of the same request with a long timeout, which shows how waiting clients fare."""
+LAST_RIGHT = "(patiently)"
+"""The `place` of the last right answer, early or late, before a check's latest failure.
+
+A node of 0.5.0 publishes a request with a long timeout under this name, which may have failed."""
+CROWD = 10
+"""With this many requests in progress, load may be the cause of a failing check."""
 
 
 class Outcome(StrEnum):
@@ -73,8 +77,8 @@ class Streak(Struct, frozen=True, kw_only=True):
 class Sighting(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """A run of requests that all passed or all failed, with the outcome of the last.
 
-    `check` is a `ServiceCheck.key`. `place` is `AT_SERVICE`, `PATIENTLY`, or the node at whose own
-    address the server was asked. With `has_passed`, such a request has passed at some time.
+    `check` is a `ServiceCheck.key`. `place` is `AT_SERVICE`, `LAST_RIGHT`, or the node at whose
+    own address the server was asked. With `has_passed`, such a request has passed at some time.
     """
 
     check: str
@@ -125,17 +129,20 @@ class NewClient(Struct, frozen=True, kw_only=True):
 
 
 class Traffic(Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """What the kernel knows of a server's connections. Those from cluster nodes do not count."""
+    """What the kernel knows of a server's connections."""
 
-    reply_age_ms: int | None = None
-    """How long ago the server last answered a request; None if that is unknown."""
     awaited_age_ms: int | None = None
-    """The same for the first answer on a connection, if its client had to wait for that."""
+    """The age of this node's `LAST_RIGHT`. By this, a deciding node of 0.5.0 knows a full queue."""
     new_clients: tuple[NewClient, ...] = ()
     working: int = 0
     """Requests that the server has read and not yet answered."""
     queued: int = 0
     """Connections from anywhere that the server has not yet accepted."""
+
+    @property
+    def is_crowded(self) -> bool:
+        """Whether load may explain a failing check. Long polls look the same, so it is no proof."""
+        return self.working >= CROWD
 
 
 class Passes(Struct, frozen=True, kw_only=True, omit_defaults=True):

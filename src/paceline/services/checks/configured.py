@@ -4,6 +4,7 @@ from dataclasses import dataclass, replace
 
 from paceline.cib.features.services import parse_check_duration
 from paceline.cib.options.service_meta import (
+    FAILOVER_AFTER,
     FAILOVER_CHOSEN,
     KIND,
     CheckMeta,
@@ -47,10 +48,18 @@ def read_all_checks(configuration: Configuration) -> dict[str, tuple[ServiceChec
                 becomes_strict=is_of_site and not settings.strict,
                 moves_service=resource.id in rules,
             )
-            checks.append(check)
+            checks.append(_with_wait(check, meta.get(FAILOVER_AFTER, "")))
         if checks:
             found[str(resource.id)] = tuple(checks)
     return found
+
+
+def _with_wait(check: ServiceCheck, text: str) -> ServiceCheck:
+    try:
+        wait_ms = parse_check_duration(text, f"setting {FAILOVER_AFTER}") if text else 0
+    except ValueError as error:
+        return replace(check, fault=str(error))
+    return replace(check, failover_after_ms=wait_ms)
 
 
 def has_address(configuration: Configuration, resource: str) -> bool:

@@ -48,8 +48,7 @@ class Reporter:
         failing = [each for each in answered if not self._answers[each.key].outcome.passes]
         found = {each.key: self._settle(each, condition_of(each)) for each in failing}
         doubts = {key: condition for key, condition in found.items() if condition in DOUBTS}
-        shallow = (x for x in answered if self._answers[x.key].outcome is Outcome.SHALLOW)
-        check, *_ = *sorted(failing, key=lambda x: x.key in doubts), *shallow, *answered
+        check = min(answered, key=lambda each: self._rank(each, is_doubted=each.key in doubts))
         answer, last = self._answers[check.key], self._last
         since_ms = self._failing_since_ms[check.key] if failing else now_ms
         doubt, is_cut_off = doubts.get(check.key), is_cut_off and bool(failing)
@@ -73,6 +72,13 @@ class Reporter:
             reaches_node=reaches_node and bool(failing),
         )
         return self._last
+
+    def _rank(self, check: ServiceCheck, *, is_doubted: bool) -> int:
+        """Order the checks: an outage, a doubted failure, a shallow pass, and a full one."""
+        outcome = self._answers[check.key].outcome
+        if not outcome.passes:
+            return 1 if is_doubted else 0
+        return 2 if outcome is Outcome.SHALLOW else 3
 
     def _settle(self, check: ServiceCheck, condition: Condition) -> Condition:
         """Keep a doubt while the nodes disagree, as they do for a moment when a spike ends."""

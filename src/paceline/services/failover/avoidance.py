@@ -6,13 +6,19 @@ from paceline.model.service.decision import Condition
 from paceline.services.failover.evidence import Evidence
 from paceline.services.failover.marks import FAILED_MARKS, NETWORK_MARKS, Mark
 from paceline.services.failover.memory import (
-    AVOID_MS_MAX,
-    AVOID_MS_MIN,
+    PAUSE_MS_MAX,
+    PAUSE_MS_MIN,
     Failure,
     Memory,
+    Phase,
     doubled_ms,
 )
-from paceline.services.failover.prospects import is_telling, own_sightings
+from paceline.services.failover.prospects import (
+    holders_sightings,
+    is_last_seen_cut_off,
+    is_telling,
+    own_sightings,
+)
 
 RECOVERY_MS = 15_000
 """A server has recovered when it has answered for this long; one in a crash loop never does."""
@@ -32,7 +38,7 @@ def standby_marks(memory: Memory, evidence: Evidence, now_ms: int) -> dict[str, 
 
 
 def _mark_of(memory: Memory, evidence: Evidence, node: str, now_ms: int) -> str:
-    if node not in evidence.observations and evidence.standing.marks[node] in NETWORK_MARKS:
+    if is_last_seen_cut_off(evidence, node):
         return evidence.standing.marks[node]  # Nothing newer is known.
     lost = [evidence.link(node, each) for each in evidence.lost_addresses(node)]
     if not all(each.has_carrier for each in lost):
@@ -52,70 +58,57 @@ def _mark_of(memory: Memory, evidence: Evidence, node: str, now_ms: int) -> str:
 
 def has_failed(memory: Memory, node: str) -> bool:
     """Say whether the service has failed on a node, and nothing has cleared the node since."""
-    return node in memory.failures and memory.failures[node].is_open
+    return node in memory.failures and memory.failures[node].phase is not Phase.CLEARED
 
 
 def forgive(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
     """End the failures that are over, and let repaired nodes be tried without a pause."""
     failures = {}
-    # A preference for a node draws the service there as soon as its mark is gone.
-    must_stay = memory.stay.condition in (Condition.OVERLOADED, Condition.MAINTENANCE)
-    must_stay = must_stay or bool(memory.lack.needs)
     # A fault that can be seen keeps the service away for as long as it lasts, and no longer.
     excused = {node for node in evidence.standbys if evidence.lost_addresses(node)}
     for node, failure in memory.failures.items():
-        mark, is_ready = evidence.standing.marks.get(node), node not in evidence.standing.not_ready
-        own = evidence.observations.get(node)
+        mark = evidence.standing.marks.get(node)
+        is_drained = now_ms - failure.left_ms >= DRAINED_MS
+        has_obstacle = _has_obstacle(evidence, node, is_drained=is_drained)
+        is_cleaned_up = failure.phase is Phase.MARKED and not mark and memory.move is None
         if node == evidence.holder:
-            failures[node] = replace(failure, is_open=False, was_marked=False)
-        elif mark is None or (failure.was_marked and not mark and memory.move is None):
-            excused.add(node)  # It has left the cluster, or an administrator has cleaned up.
-        elif _is_repaired(failure, evidence, node):
+            if failure.phase is Phase.CLEARED:
+                failures[node] = failure  # It has drawn the service back, and may fail again.
+        elif mark is None or is_cleaned_up or (failure.had_obstacle and not has_obstacle):
             excused.add(node)
         else:
-            is_drained = now_ms - failure.left_ms >= DRAINED_MS
-            seen = own_sightings(evidence, node, with_holders=not _may_be_blocked(memory))
-            if is_drained and any(is_telling(evidence, each) for each in seen):
+            if is_drained and any(is_telling(evidence, x) for x in own_sightings(evidence, node)):
                 excused.add(node)
-            is_open = failure.is_open and (
-                must_stay or not _is_over(failure, evidence, node, now_ms)
-            )
-            failures[node] = replace(
-                failure,
-                is_open=is_open,
-                is_cleared=not is_open and memory.move is None,
-                was_marked=is_open and mark in FAILED_MARKS and memory.move is None,
-                was_not_ready=is_open and is_drained and not is_ready,
-                lacked_address=is_open and own is not None and not own.address,
-            )
-    search = memory.search and replace(memory.search, tried=memory.search.tried - excused)
+            phase = _next_phase(memory, evidence, node, now_ms)
+            had_obstacle = has_obstacle and phase is not Phase.CLEARED
+            failures[node] = replace(failure, phase=phase, had_obstacle=had_obstacle)
+    search = memory.search.without(excused) if memory.search else None
     return replace(memory, failures=failures, search=search)
 
 
-def _is_repaired(failure: Failure, evidence: Evidence, node: str) -> bool:
-    """Say whether a fault that explained the failure has been seen to end."""
-    own = evidence.observations.get(node)
-    if failure.lacked_address and own is not None and own.address:
+def _has_obstacle(evidence: Evidence, node: str, *, is_drained: bool) -> bool:
+    """Say whether a node lacks its own address, or its cold server is not ready."""
+    if node in evidence.observations and not evidence.observations[node].address:
         return True
-    is_ready = node not in evidence.standing.not_ready
-    return failure.was_not_ready and is_ready and not evidence.watched.is_warm
+    return is_drained and node in evidence.standing.not_ready and not evidence.watched.is_warm
 
 
-def _may_be_blocked(memory: Memory) -> bool:
-    """While the active node is blocked, its own requests prove nothing. A new one may be, too."""
-    condition = memory.stay.condition
-    if condition is Condition.UNCONFIRMED and memory.search:
-        condition = memory.search.trouble
-    return condition is Condition.BLOCKED
+def _next_phase(memory: Memory, evidence: Evidence, node: str, now_ms: int) -> Phase:
+    failure = memory.failures[node]
+    # A preference for a node draws the service there as soon as its mark is gone.
+    must_stay = memory.stay.condition in (Condition.OVERLOADED, Condition.MAINTENANCE)
+    may_end = not (must_stay or evidence.standing.down_needs)
+    if failure.phase is Phase.CLEARED or (may_end and _is_over(failure, evidence, node, now_ms)):
+        return Phase.CLEARED
+    is_marked = evidence.standing.marks[node] in FAILED_MARKS and memory.move is None
+    return Phase.MARKED if is_marked else Phase.LEFT
 
 
 def _is_over(failure: Failure, evidence: Evidence, node: str, now_ms: int) -> bool:
-    seen = own_sightings(evidence, node)
+    seen = own_sightings(evidence, node) + holders_sightings(evidence, node)
     if any(is_telling(evidence, each) for each in seen):
         return False
-    passing = [each.streak.first_ms for each in seen if each.outcome.passes]
-    # A node's request to itself says nothing about its firewall.
-    if passing and (len(passing) == len(seen) or failure.trouble is not Condition.BLOCKED):
-        wait_ms = doubled_ms(RECOVERY_MS, failure.repeats, AVOID_MS_MAX)
-        return now_ms - max(failure.left_ms, *passing) >= wait_ms
-    return now_ms - failure.left_ms >= doubled_ms(AVOID_MS_MIN, failure.repeats, AVOID_MS_MAX)
+    if seen and all(each.outcome.passes for each in seen):
+        since_ms = max(failure.left_ms, *(each.streak.first_ms for each in seen))
+        return now_ms - since_ms >= doubled_ms(RECOVERY_MS, failure.repeats, PAUSE_MS_MAX)
+    return now_ms - failure.left_ms >= doubled_ms(PAUSE_MS_MIN, failure.repeats, PAUSE_MS_MAX)

@@ -8,8 +8,8 @@
 The result is a mark for each node. While the service is to stay, its node has none. While it is to
 leave, only the targets have none, and during the move the marks do not change.
 
-Moves belong to a `Search` until the service has settled. It tries each node once, returns to where
-it began, and pauses before the next round. So a trouble that follows the service costs few moves.
+Moves belong to a `Search` until the service has settled. It remembers where the service has failed,
+so a trouble that follows the service costs few moves.
 """
 
 from collections.abc import Iterator, Mapping
@@ -18,6 +18,7 @@ from typing import NamedTuple
 
 from msgspec import structs
 
+from paceline.model.errors import check
 from paceline.model.service.decision import (
     NETWORK_TROUBLES,
     TROUBLES,
@@ -33,11 +34,8 @@ from paceline.services.failover.diagnosis import Finding, diagnose_network, diag
 from paceline.services.failover.evidence import Evidence
 from paceline.services.failover.marks import FAILED_MARKS, Mark
 from paceline.services.failover.memory import (
-    AVOID_MS_MAX,
-    HARMLESS_FACTOR,
-    SETTLED_MS,
+    PAUSE_MS_MAX,
     Failure,
-    Lack,
     Memory,
     Move,
     Search,
@@ -57,6 +55,7 @@ _MARKS = {
     Condition.NO_ROUTE: Mark.NOT_READY,
 }
 """The active node's mark for a trouble, unless it is `FAILED`."""
+_USABLE = (Prospect.ANSWERS, Prospect.READY, Prospect.FAILED_EARLIER)
 
 
 class Verdict(NamedTuple):
@@ -70,10 +69,10 @@ class Verdict(NamedTuple):
 def recall(evidence: Evidence, last: Decision | None, now_ms: int) -> Memory:
     """Return the memory with which a node goes on from another's `last` decision."""
     marks, search, move = evidence.standing.marks, None, None
-    if last is not None and last.trouble is not None:
-        search = Search(home=last.home, trouble=last.trouble, rounds=max(last.rounds, 0))
+    if last is not None and last.trouble in TROUBLES:
+        search = Search(trouble=last.trouble, rounds=max(last.rounds, 0))
         search = search.with_tried(*last.tried, now_ms=now_ms)
-    if last is not None and last.state in (State.LEAVING, State.MOVING):
+    if last and last.state in (State.LEAVING, State.MOVING) and last.condition in TROUBLES:
         move = Move(decision=last, marks=marks, decided_ms=now_ms, active_ms=now_ms)
     stay = Stay()
     if last is not None:
@@ -81,7 +80,6 @@ def recall(evidence: Evidence, last: Decision | None, now_ms: int) -> Memory:
         stay = replace(stay, had_route=last.had_route, has_served=last.has_served)
     return Memory(
         stay=stay,
-        lack=Lack(needs=last.needs if last else ()),
         search=search,
         move=move,
         failures={x: Failure(left_ms=now_ms) for x, mark in marks.items() if mark in FAILED_MARKS},
@@ -91,7 +89,6 @@ def recall(evidence: Evidence, last: Decision | None, now_ms: int) -> Memory:
 
 def decide(memory: Memory, evidence: Evidence, *, node: str, now_ms: int) -> Verdict:
     """Return what is to happen to a service now. `node` is the one that decides."""
-    memory = replace(memory, lack=memory.lack.follow(evidence.standing.down_needs, now_ms))
     memory = _follow_move(memory, evidence, now_ms)
     if (move := memory.move) and move.decision.state is State.MOVING:
         decision = move.decision
@@ -120,7 +117,7 @@ def _follow_move(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
     if move.decision.state is State.LEAVING:
         if is_at_rest and evidence.holder == source:
             return memory
-        memory = _depart(memory, evidence, move.decision, now_ms)
+        memory = _depart(memory, move.decision, now_ms)
         moving = structs.replace(move.decision, state=State.MOVING)
         move = replace(move, decision=moving, active_ms=now_ms)
     if standing.is_changing:
@@ -131,7 +128,7 @@ def _follow_move(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
     may_still_leave = evidence.holder == source and standing.database is None
     if may_still_leave and now_ms - move.active_ms < SCHEDULER_MS:
         return replace(memory, move=move)
-    search = memory.search
+    search = memory.search.without({evidence.holder}) if memory.search else None
     if search and evidence.holder == source and evidence.is_managed:
         # It could not start anywhere else. A target that was lost meanwhile has not been tried,
         # and neither has any if maintenance has stopped the move.
@@ -143,30 +140,31 @@ def _follow_move(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
     return replace(memory, move=None, search=search, stay=stay)
 
 
-def _depart(memory: Memory, evidence: Evidence, decision: Decision, now_ms: int) -> Memory:
+def _depart(memory: Memory, decision: Decision, now_ms: int) -> Memory:
     source, trouble = decision.holder, decision.condition
-    search = memory.search or Search(home=source, trouble=trouble)
-    if source != search.home or not policy_for(evidence).takes_trials_back:
-        search = search.with_tried(source, now_ms=now_ms)
+    search = Search(trouble=trouble, was_partial=decision.is_partial)
+    if memory.search and memory.search.tried:
+        search = replace(search, tried=memory.search.tried, rounds=memory.search.rounds + 1)
+    search = search.with_tried(source, now_ms=now_ms)
+    # A node to which the service is sent has not drawn it back.
     failures = {
-        node: replace(each, is_cleared=False) if node in decision.targets else each
+        node: each
         for node, each in memory.failures.items()
+        if has_failed(memory, node) or node not in decision.targets
     }
     if trouble not in NETWORK_TROUBLES:
         repeats, earlier = 0, failures.get(source)
-        if earlier and earlier.is_cleared and now_ms - earlier.left_ms < 2 * AVOID_MS_MAX:
+        if earlier and now_ms - earlier.left_ms < 2 * PAUSE_MS_MAX:
             repeats = earlier.repeats + 1  # It drew the service back, as by a preference.
-        failures[source] = Failure(left_ms=now_ms, trouble=trouble, repeats=repeats)
+        failures[source] = Failure(left_ms=now_ms, repeats=repeats)
     return replace(memory, search=search, failures=failures)
 
 
 def _end_search(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
-    search, stay = memory.search, memory.stay
-    if search is None or stay.served_ms(now_ms) < SETTLED_MS + search.pause_ms:
-        return memory
-    # The check passes while only the clients of other networks are cut off.
-    is_cut_off = stay.unrouted_ms is not None or evidence.lost_addresses(evidence.holder)
-    return memory if is_cut_off else replace(memory, search=None)
+    search = memory.search
+    if search and memory.stay.served_ms(now_ms) >= policy_for(evidence).settled_ms(search):
+        return replace(memory, search=None)
+    return memory
 
 
 def _choose(
@@ -175,9 +173,9 @@ def _choose(
     """Leave for the first trouble that justifies it. Otherwise explain the first trouble."""
     waiting = []
     for source, finding in _find_troubles(memory, evidence, server, now_ms):
-        searching, decision = _weigh(memory, evidence, source, finding, now_ms)
+        decision = _weigh(memory, evidence, source, finding, now_ms)
         if decision.targets:
-            return _leave(searching, evidence, finding, decision, now_ms), decision
+            return _leave(memory, evidence, finding, decision, now_ms), decision
         waiting.append(decision)
     staying = Decision(
         resource=evidence.watched.resource,
@@ -217,15 +215,17 @@ def _find_veto(evidence: Evidence, source: str) -> Reason | None:
         return Reason.TURNED_OFF
     if not evidence.is_managed:
         return Reason.UNMANAGED
-    return Reason.UNOBSERVED if source and source not in evidence.observations else None
+    if not source or source in evidence.observations:
+        return None
+    # The witnesses alone can move a plain service, unless its node decides by itself.
+    needs_source = evidence.standing.database or evidence.is_older_release(source)
+    return Reason.UNOBSERVED if needs_source else None
 
 
 def _weigh(
     memory: Memory, evidence: Evidence, source: str, finding: Finding, now_ms: int
-) -> tuple[Memory, Decision]:
-    """Return the decision about one trouble, and the memory for the case that it is a move."""
-    if memory.search and not memory.search.is_about(finding.condition, memory.stay):
-        memory = replace(memory, search=None)
+) -> Decision:
+    """Return the decision about one trouble."""
     prospects = {
         node: assess(evidence, finding, node, has_failed=has_failed(memory, node), now_ms=now_ms)
         for node in policy_for(evidence).candidates
@@ -233,13 +233,11 @@ def _weigh(
     }
     targets: tuple[str, ...] = ()
     # The network's troubles have no failing checks: they are not explained by a needed service.
-    needs = memory.lack.needs if finding.failing else ()
+    needs = evidence.standing.down_needs if finding.failing else ()
     reason = Reason.NEEDS_DOWN if needs else _find_veto(evidence, source)
-    reason = reason or policy_for(evidence).objection(memory, finding)
     if reason is None:
-        search, targets, reason = _find_targets(memory, finding, prospects, now_ms)
-        memory = replace(memory, search=search)
-    return memory, Decision(
+        targets, reason = _find_targets(memory, evidence, finding, prospects, now_ms)
+    return Decision(
         resource=evidence.watched.resource,
         node="",
         state=State.LEAVING if targets else State.WAITING,
@@ -249,52 +247,42 @@ def _weigh(
         prospects=tuple(prospects.items()),
         targets=targets,
         needs=needs,
+        is_partial=finding.is_partial,
+        may_be_load=finding.may_be_load,
     )
 
 
 def _find_targets(
-    memory: Memory, finding: Finding, prospects: Mapping[str, Prospect], now_ms: int
-) -> tuple[Search | None, tuple[str, ...], Reason]:
-    search = memory.search
-    ranks = _rank(search, finding, prospects)
+    memory: Memory,
+    evidence: Evidence,
+    finding: Finding,
+    prospects: Mapping[str, Prospect],
+    now_ms: int,
+) -> tuple[tuple[str, ...], Reason]:
+    """Return the best nodes to which the policy lets the service go, and why; or why none."""
+    policy, tried = policy_for(evidence), memory.search.tried if memory.search else ()
+    # While some clients are served, a node that is not ready is not worth the risk.
+    usable = _USABLE if finding.is_partial else (*_USABLE, Prospect.DOUBTFUL)
+    ranks = {
+        node: (prospect is not Prospect.ANSWERS, _turn_of(node, tried), usable.index(prospect))
+        for node, prospect in prospects.items()
+        if prospect in usable
+    }
+    best_first = sorted(ranks, key=ranks.__getitem__)
+    objections = {node: policy.objection(memory, finding, node, now_ms) for node in best_first}
+    if not (allowed := [node for node in best_first if objections[node] is None]):
+        return (), next(filter(None, objections.values()), Reason.NO_BETTER_NODE)
     refused = (now_ms - memory.move.decided_ms) // SCHEDULER_MS if memory.move else 0
-    if len(ranks) <= refused and search and search.tried:
-        next_round = replace(search, tried=frozenset(), rounds=search.rounds + 1)
-        # Without a route, the node's own network is served, but most clients are elsewhere.
-        is_partial = finding.is_partial and finding.condition is not Condition.NO_ROUTE
-        factor = HARMLESS_FACTOR if is_partial or finding.may_be_harmless else 1
-        if now_ms - search.tried_ms >= factor * search.pause_ms:
-            search, ranks = next_round, _rank(next_round, finding, prospects)
-        elif not ranks and _rank(next_round, finding, prospects):
-            return search, (), Reason.BACKING_OFF
-    if not ranks:
-        return search, (), Reason.NO_BETTER_NODE
-    offered = ranks[: refused + 1]
-    return search, tuple(node for _, nodes in offered for node in nodes), offered[-1][0]
+    offered = sorted({ranks[node] for node in allowed})[: refused + 1]
+    targets = tuple(node for node in allowed if ranks[node] in offered)
+    if prospects[targets[-1]] is Prospect.ANSWERS or finding.condition in NETWORK_TROUBLES:
+        return targets, Reason.TARGET_IS_BETTER
+    return targets, Reason.TAKING_BACK if targets[-1] in tried else Reason.TRIAL
 
 
-def _rank(
-    search: Search | None, finding: Finding, prospects: Mapping[str, Prospect]
-) -> list[tuple[Reason, list[str]]]:
-    """Return the groups of nodes to which the service may go, best first."""
-    tried, home = (search.tried, search.home) if search else (frozenset(), "")
-    left = {node: prospect for node, prospect in prospects.items() if node not in tried}
-    doubts: tuple[Prospect, ...] = (Prospect.FAILED_EARLIER, Prospect.DOUBTFUL)
-    back = [home] if left.get(home) in (Prospect.READY, *doubts) else []
-
-    def having(*wanted: Prospect) -> list[str]:
-        return [node for node, prospect in left.items() if prospect in wanted and node not in back]
-
-    is_network = finding.condition in NETWORK_TROUBLES
-    if finding.is_partial:  # Only a better network is worth a risk for the clients still served.
-        doubts = (Prospect.FAILED_EARLIER,) if is_network else ()
-    ranks = (
-        (Reason.TARGET_IS_BETTER, having(Prospect.ANSWERS)),
-        (Reason.TARGET_IS_BETTER if is_network else Reason.TRIAL, having(Prospect.READY)),
-        (Reason.TRIAL, having(*doubts)),
-        (Reason.TAKING_BACK, back),
-    )
-    return [(reason, nodes) for reason, nodes in ranks if nodes]
+def _turn_of(node: str, tried: tuple[str, ...]) -> int:
+    """Untried nodes come first, and then the one that was tried longest ago."""
+    return tried.index(node) if node in tried else -1
 
 
 def _leave(
@@ -303,6 +291,8 @@ def _leave(
     marks = {x: own or Mark.NOT_READY for x, own in standby_marks(memory, evidence, now_ms).items()}
     marks |= dict.fromkeys(decision.targets, "")
     marks[decision.holder] = _MARKS.get(finding.condition, Mark.FAILED)
+    unmarked = {node for node, mark in marks.items() if not mark}
+    check(unmarked == set(decision.targets), "a service that leaves can go only to its targets")
     move = Move(
         decision=decision,
         marks=marks,
@@ -322,9 +312,12 @@ def _explain(memory: Memory, decision: Decision, now_ms: int) -> Decision:
         decision = structs.replace(decision, may_abort=may_abort)
     if (search := memory.search) is None:
         return decision
-    tried = tuple(sorted(search.tried))
     return structs.replace(
-        decision, home=search.home, trouble=search.trouble, tried=tried, rounds=search.rounds
+        decision,
+        home=next(iter(search.tried), ""),
+        trouble=search.trouble,
+        tried=search.tried,
+        rounds=search.rounds,
     )
 
 

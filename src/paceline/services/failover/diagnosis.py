@@ -2,35 +2,26 @@
 
 Three views are compared. The standbys are witnesses: they ask through the network, as clients do.
 The active node asks itself, which tells a failing server from a failing path or checker. And its
-kernel shows whether real clients get answers, which tells a busy server from a dead one.
+kernel shows whether new clients get through, and whether many requests wait.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
-from http import HTTPStatus
 
-from msgspec import structs
-
-from paceline.model.service.check_settings import ServiceCheck, parse_target
+from paceline.model.service.check_settings import DEADLINE_MS, ServiceCheck, parse_target
 from paceline.model.service.decision import TROUBLES, Condition
-from paceline.model.service.observation import PATIENTLY, Link, Outcome, Sighting, Streak, Traffic
+from paceline.model.service.observation import LAST_RIGHT, Link, Outcome, Sighting, Streak, Traffic
 from paceline.services.failover.evidence import TRANSIT_MS, Evidence, overlap
 from paceline.services.older_nodes import passes_on_older_node
 
-REPLY_MS_MAX = 15_000
-"""A server that has answered no client for this long no longer counts as completing requests."""
-CROWD = 10
-"""With this many requests in progress, load may be the cause of a failing check."""
-QUICK_MS = 1_000
-"""A server that answers its own node within this time is not short of capacity."""
-SPREAD_MS = 8_000
-"""Witnesses of the same failure begin to see it within this time of each other."""
+NEW_CLIENT_MS = 15_000
+"""For this long, a client that has connected shows that the port is open."""
 
 _NOT_CONNECTED = (Outcome.REFUSED, Outcome.UNREACHABLE)
 _PRECEDENCE = (
     Condition.MAINTENANCE,
-    Condition.OVERLOADED,
     *TROUBLES,
+    Condition.OVERLOADED,
     Condition.UNCONFIRMED,
     Condition.NEVER_PASSED,
     Condition.CHECKER_FAILS,
@@ -45,6 +36,7 @@ class Finding:
 
     condition: Condition
     streak: Streak | None = None
+    """A server's trouble begins no earlier than the last right answer that a node has got."""
     failing: frozenset[str] = frozenset()
     """The keys of the checks that show the trouble; none for the network."""
     is_partial: bool = False
@@ -53,12 +45,10 @@ class Finding:
     """Of the witness's last request."""
     may_be_load: bool = False
     """Many requests are in progress, or the kernel cannot tell."""
-    is_uncrowded: bool = False
-    """The server answers with errors, and its kernel shows few requests in progress."""
+    is_frozen: bool = False
+    """The server is not busy, and accepts no connection. That is as good as a closed port."""
     may_be_witness: bool = False
-    """The only witness cannot be reached either, so its own firewall may be the cause."""
-    may_be_harmless: bool = False
-    """Clients may well be served: the kernel shows replies, or only the check's page is denied."""
+    """The fault may be the witness's: the active node cannot confirm it, or cannot reach it."""
 
 
 def diagnose_network(evidence: Evidence, now_ms: int) -> Iterator[Finding]:
@@ -120,59 +110,57 @@ def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
         return Finding(condition=Condition.MAINTENANCE)
     if not evidence.has_ever_passed(check.key):
         return Finding(condition=Condition.NEVER_PASSED)
-    is_denied = outcomes == {Outcome.MISSING}
-    if is_denied and own and (own.outcome.is_timeout or own.outcome is Outcome.ERROR):
-        able = {evidence.holder: own}  # A busy server may deny the page to the witnesses alone.
-    witness = _choose_witness(able)
-    seen = _while_connected(able[witness], evidence.link(witness, address))
+    return _explain_failure(evidence, able, own, address)
+
+
+def _explain_failure(
+    evidence: Evidence, failing: dict[str, Sighting], own: Sighting | None, address: str
+) -> Finding:
+    """Return the finding for a check that fails for all witnesses. `own` is the active node's."""
+    holder = evidence.holder
+    witness = min(failing, key=lambda node: failing[node].streak.first_ms)
+    seen = failing[witness]
+    if own is None and holder in evidence.observations:
+        return Finding(condition=Condition.UNCONFIRMED)  # It is about to ask.
+    if own is None or own.outcome is Outcome.CHECKER:
+        own, is_unverified = seen, True
+    else:
+        is_unverified = False
     condition = _compare(evidence, seen, own, address)
-    finding = _qualify(evidence, condition, seen)
-    if condition is not Condition.BLOCKED or witness in (evidence.holder, *evidence.older):
+    # The active node's own answers say nothing about the way to it.
+    askers = failing if condition is Condition.BLOCKED else evidence.observations
+    finding = Finding(
+        condition=condition,
+        streak=_not_before(seen.streak, _last_right_ms(evidence, seen, askers)),
+        outcome=seen.outcome,
+        may_be_load=_may_be_load(evidence, condition),
+        is_frozen=condition is Condition.HUNG and _accepts_nothing(evidence.traffic),
+        may_be_witness=is_unverified,
+    )
+    if condition is not Condition.BLOCKED or witness in (holder, *evidence.older):
         return finding
-    back = evidence.find_sighting(evidence.holder, check.key, witness)
+    back = evidence.find_sighting(holder, seen.check, witness)
     is_mutual = back and back.has_passed and back.outcome in (*_NOT_CONNECTED, Outcome.NO_ANSWER)
-    if len(able) == 1 and own and own.outcome.passes and is_mutual:
-        finding = replace(finding, may_be_witness=True, may_be_harmless=True)
+    if len(failing) == 1 and own.outcome.passes and is_mutual:
+        finding = replace(finding, may_be_witness=True)
     return _confirm_block(finding, evidence.link(witness, address)) if address else finding
 
 
-def _choose_witness(failing: Mapping[str, Sighting]) -> str:
-    """Return the first to fail, unless another went on being served for long after that."""
-    began_ms = {node: each.streak.first_ms for node, each in failing.items()}
-    since_ms = max(began_ms.values()) - SPREAD_MS
-    return min((x for x in began_ms if began_ms[x] >= since_ms), key=began_ms.__getitem__)
+def _last_right_ms(evidence: Evidence, seen: Sighting, nodes: Iterable[str]) -> int:
+    """Return when one of these nodes last got a right answer, or else when the failure began."""
+    found = (evidence.find_sighting(node, seen.check, LAST_RIGHT) for node in nodes)
+    times_ms = (each.streak.ended_ms for each in found if each and each.outcome.passes)
+    return max(times_ms, default=seen.streak.first_ms)
 
 
-def _while_connected(seen: Sighting, link: Link) -> Sighting:
-    """Timeouts from before a witness has got its network back say nothing about the server."""
-    hears_address = link.hearing is not None and link.hearing.address
-    back_ms = link.streak.first_ms if link.streak and hears_address else link.carrier_changed_ms
-    if back_ms is None or back_ms <= seen.streak.first_ms:
-        return seen
-    first_ms, changed_ms = sorted((back_ms, seen.changed_ms))
-    streak = _not_before(seen.streak, first_ms)
-    return structs.replace(seen, streak=streak, changed_after_ms=changed_ms - first_ms)
+def _accepts_nothing(traffic: Traffic | None) -> bool:
+    return traffic is not None and traffic.queued > 0 and not traffic.is_crowded
 
 
-def _qualify(evidence: Evidence, condition: Condition, seen: Sighting) -> Finding:
-    """Return a finding with the reasons for which it may be mistaken."""
-    traffic, holders = _traffic(evidence), evidence.observations.get(evidence.holder)
-    is_hung = condition is Condition.HUNG
-    sees_traffic = holders is not None and holders.traffic is not None
-    is_blind = is_hung and not sees_traffic
-    is_crowded = condition in (Condition.HUNG, Condition.ERRORS) and traffic.working >= CROWD
-    has_clients = condition in (Condition.BLOCKED, Condition.HUNG) and _is_since(
-        evidence, traffic.reply_age_ms, seen.changed_ms
-    )
-    return Finding(
-        condition=condition,
-        # A server that has just come up under load is slow, however long it was down before.
-        streak=_not_before(seen.streak, seen.changed_ms) if is_hung else seen.streak,
-        outcome=seen.outcome,
-        may_be_load=is_blind or is_crowded,
-        is_uncrowded=condition is Condition.ERRORS and sees_traffic and not is_crowded,
-        may_be_harmless=is_blind or has_clients or seen.outcome is Outcome.MISSING,
-    )
+def _may_be_load(evidence: Evidence, condition: Condition) -> bool:
+    if (traffic := evidence.traffic) is None:
+        return condition is Condition.HUNG
+    return condition in (Condition.HUNG, Condition.ERRORS) and traffic.is_crowded
 
 
 def address_of(evidence: Evidence, check: ServiceCheck) -> str:
@@ -181,19 +169,17 @@ def address_of(evidence: Evidence, check: ServiceCheck) -> str:
     return host if host in addresses else next(iter(addresses), "")
 
 
-def _compare(evidence: Evidence, seen: Sighting, own: Sighting | None, address: str) -> Condition:
+def _compare(evidence: Evidence, seen: Sighting, own: Sighting, address: str) -> Condition:
     """Explain a witness's failure with the active node's own request and its traffic."""
-    traffic, began_ms = _traffic(evidence), seen.changed_ms
+    traffic, began_ms = evidence.traffic or Traffic(), seen.changed_ms
     # A full queue drops new connections as a firewall does.
     is_waiting = seen.outcome is Outcome.NO_ANSWER or (
         seen.outcome is Outcome.UNREACHABLE and traffic.queued > 0
     )
-    is_shedding = seen.status == HTTPStatus.SERVICE_UNAVAILABLE and traffic.working >= CROWD
-    if (is_waiting or is_shedding) and _completes_requests(evidence, seen):
+    right_ms = _last_right_ms(evidence, seen, evidence.observations)
+    if is_waiting and right_ms > max(began_ms + TRANSIT_MS, seen.streak.ended_ms - DEADLINE_MS):
         return Condition.OVERLOADED
-    if _turns_away_excess(evidence, seen):
-        return Condition.OVERLOADED
-    if own is None or own.outcome is Outcome.CHECKER or seen.outcome is Outcome.UNAVAILABLE:
+    if seen.outcome is Outcome.UNAVAILABLE:
         return Condition.UNCONFIRMED
     if own.outcome.passes and not overlap(own.streak, _not_before(seen.streak, began_ms)):
         return Condition.UNCONFIRMED
@@ -212,35 +198,8 @@ def _compare(evidence: Evidence, seen: Sighting, own: Sighting | None, address: 
         return Condition.CHECKER_FAILS if is_served else Condition.BLOCKED
     if own.outcome is not Outcome.SERVED:
         return Condition.HUNG if is_waiting else Condition.ERRORS
-    if not is_waiting:
-        return Condition.CHECKER_FAILS
-    # The server answers its own node, so it is slow, or its answers get lost as with a wrong MTU.
-    is_idle = own.streak.ended_ms - own.streak.last_ms < QUICK_MS and not traffic.queued
-    return Condition.BLOCKED if is_idle else Condition.OVERLOADED
-
-
-def _completes_requests(evidence: Evidence, seen: Sighting) -> bool:
-    """The kernel counts a proxy's timeout page as a reply. A patient request shows which it is."""
-    patient = evidence.find_sighting(evidence.holder, seen.check, PATIENTLY)
-    if patient is not None and patient.streak.last_ms >= seen.changed_ms:
-        took_ms = patient.streak.ended_ms - patient.streak.last_ms
-        is_recent = seen.streak.last_ms - patient.streak.ended_ms < max(REPLY_MS_MAX, 2 * took_ms)
-        if patient.outcome.passes and is_recent and _traffic(evidence).reply_age_ms is None:
-            return True
-        if patient.outcome is Outcome.ERROR and patient.status != HTTPStatus.SERVICE_UNAVAILABLE:
-            return False
-    return _is_since(evidence, _traffic(evidence).reply_age_ms, seen.changed_ms)
-
-
-def _turns_away_excess(evidence: Evidence, seen: Sighting) -> bool:
-    """A full queue may give any error at once, such as 502 with PHP-FPM. So does a dead backend.
-
-    The difference is that many other requests wait, and get their answers.
-    """
-    traffic, took_ms = _traffic(evidence), seen.streak.ended_ms - seen.streak.last_ms
-    is_prompt = seen.outcome is Outcome.ERROR and took_ms < QUICK_MS
-    has_answers = _is_since(evidence, traffic.awaited_age_ms, seen.changed_ms)
-    return is_prompt and traffic.working >= CROWD and has_answers
+    # The server answers its own node, so its other answers get lost, as with a wrong MTU.
+    return Condition.BLOCKED if is_waiting else Condition.CHECKER_FAILS
 
 
 def _confirm_block(finding: Finding, link: Link) -> Finding:
@@ -253,14 +212,9 @@ def _confirm_block(finding: Finding, link: Link) -> Finding:
     return replace(finding, streak=_not_before(finding.streak, link.streak.first_ms))
 
 
-def _traffic(evidence: Evidence) -> Traffic:
-    seen = evidence.observations.get(evidence.holder)
-    return seen.traffic if seen and seen.traffic else Traffic()
-
-
-def _is_since(evidence: Evidence, age_ms: int | None, began_ms: int) -> bool:
-    """Say whether an event of the traffic is recent, and came clearly after a failure began."""
-    if age_ms is None or age_ms > REPLY_MS_MAX:
+def _is_since(evidence: Evidence, age_ms: int, began_ms: int) -> bool:
+    """Say whether a new client is recent, and came clearly after a failure began."""
+    if age_ms > NEW_CLIENT_MS:
         return False
     return evidence.observations[evidence.holder].traffic_ms - age_ms > began_ms + TRANSIT_MS
 

@@ -6,7 +6,15 @@ from functools import cached_property
 
 from msgspec.structs import replace
 
-from paceline.model.service.observation import AT_SERVICE, Link, Observation, Sighting, Streak
+from paceline.model.service.observation import (
+    AT_SERVICE,
+    LAST_RIGHT,
+    Link,
+    Observation,
+    Sighting,
+    Streak,
+    Traffic,
+)
 from paceline.services.survey import Standing, Watched
 
 TRANSIT_MS = 500
@@ -34,6 +42,12 @@ class Evidence:
         """The other members."""
         return [node for node in self.standing.marks if node not in self.standing.holders]
 
+    @property
+    def traffic(self) -> Traffic | None:
+        """What the active node's kernel shows; None if that is unknown."""
+        seen = self.observations.get(self.holder)
+        return seen.traffic if seen else None
+
     def is_older_release(self, node: str) -> bool:
         """Say whether a node runs checks and publishes no observation. It sets its own mark."""
         return node in self.standing.published and node not in self.observations
@@ -45,7 +59,7 @@ class Evidence:
     def find_sighting(self, node: str, check: str, place: str = AT_SERVICE) -> Sighting | None:
         """Return what a node has seen. What it saw of the service on another node is left out."""
         seen = self.observations.get(node)
-        if seen is not None and place == AT_SERVICE and seen.holder != self.holder:
+        if seen is not None and place in (AT_SERVICE, LAST_RIGHT) and seen.holder != self.holder:
             return None
         known = seen.sightings if seen else self.older.get(node, ())
         return next((x for x in known if (x.check, x.place) == (check, place)), None)

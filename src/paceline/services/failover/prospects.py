@@ -7,7 +7,6 @@ from paceline.model.service.readiness import (
     BAD_INTERFACE,
     CERTIFICATE_EXPIRED,
     FIREWALL,
-    INTERVAL_MS,
     NO_ROUTE,
     SERVER_SILENT,
 )
@@ -39,19 +38,32 @@ def assess(
     obstacles = set(evidence.standing.not_ready.get(node, ()))
     if prospect is Prospect.ANSWERS and obstacles == {SERVER_SILENT}:
         return prospect  # Its answer is newer than its examination.
-    if prospect is Prospect.ANSWERS and finding.is_partial and obstacles:
-        # The clients that are still served lose nothing for certain, and the others gain.
+    if prospect is Prospect.ANSWERS and obstacles:
         return Prospect.READY if obstacles.isdisjoint(_BARRIERS) else Prospect.DOUBTFUL
-    if prospect in (Prospect.ANSWERS, Prospect.READY) and node in evidence.standing.not_ready:
+    if prospect is Prospect.READY and (obstacles or is_last_seen_cut_off(evidence, node)):
         return Prospect.DOUBTFUL
     return Prospect.FAILED_EARLIER if prospect is Prospect.READY and has_failed else prospect
 
 
-def own_sightings(evidence: Evidence, node: str, *, with_holders: bool = True) -> list[Sighting]:
-    """Return what a warm server has answered at its node's address: to itself and to the holder."""
-    checks = _proven_checks(evidence)
-    found = [evidence.find_sighting(node, check, node) for check in checks]
-    found += (_from_holder(evidence, check, node) for check in checks if with_holders)
+def passes_check(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> bool:
+    """Say whether a standby's warm server passes the check that fails on the active node."""
+    return _ask_warm(evidence, finding, node, now_ms) is Prospect.ANSWERS
+
+
+def is_last_seen_cut_off(evidence: Evidence, node: str) -> bool:
+    """Say whether a node stopped reporting while it lacked the network. That may be long over."""
+    return node not in evidence.observations and evidence.standing.marks[node] in NETWORK_MARKS
+
+
+def own_sightings(evidence: Evidence, node: str) -> list[Sighting]:
+    """Return what a warm server has answered its own node, at that node's address."""
+    found = (evidence.find_sighting(node, check, node) for check in _proven_checks(evidence))
+    return [each for each in found if each is not None]
+
+
+def holders_sightings(evidence: Evidence, node: str) -> list[Sighting]:
+    """Return what a standby's warm server has answered the active node."""
+    found = (_from_holder(evidence, check, node) for check in _proven_checks(evidence))
     return [each for each in found if each is not None]
 
 
@@ -75,8 +87,6 @@ def is_telling(evidence: Evidence, sighting: Sighting) -> bool:
 
 
 def _has_network(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> bool:
-    if node not in evidence.observations and evidence.standing.marks[node] in NETWORK_MARKS:
-        return False
     if finding.condition is Condition.NO_ROUTE and not evidence.standing.routes.get(node):
         return False
     changes = (evidence.link(node, each).carrier_changed_ms for each in evidence.watched.addresses)
@@ -99,22 +109,12 @@ def _ask_warm(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> P
     if not checks or finding.streak is None or (seen is not None and not seen.address):
         return Prospect.READY
     if seen is None:
-        return _without_asking(evidence, finding.condition, node, now_ms - finding.streak.first_ms)
+        return Prospect.DOUBTFUL
     found = {x: _ask_check(evidence, finding, finding.streak, node, x, now_ms) for x in checks}
     order = list(Prospect)
     gained = (each for key, each in found.items() if key in (finding.failing or checks))
     kept = (each for key, each in found.items() if key not in (finding.failing or checks))
     return max((min(gained, key=order.index), *kept), key=order.index)
-
-
-def _without_asking(evidence: Evidence, trouble: Condition, node: str, lasts_ms: int) -> Prospect:
-    """An application's errors may be the same on all nodes, so wait for the node's examination."""
-    if trouble is not Condition.ERRORS:
-        return Prospect.DOUBTFUL
-    if node in evidence.standing.not_ready:
-        return Prospect.FAILS
-    is_examined = node in evidence.standing.routes and lasts_ms >= INTERVAL_MS + ANSWER_MS_MAX
-    return Prospect.READY if is_examined else Prospect.UNASKED
 
 
 def _ask_check(
@@ -134,6 +134,7 @@ def _ask_check(
     )
     if remote is None or remote.outcome.passes or is_holder_cut_off:
         return Prospect.ANSWERS
-    # The firewall that blocks the active node's clients may block its own requests too.
-    is_certain = remote.has_passed and finding.condition is not Condition.BLOCKED
-    return Prospect.FAILS if is_certain and is_telling(evidence, remote) else Prospect.READY
+    if finding.condition is Condition.BLOCKED:
+        return Prospect.READY  # The active node's firewall may block its own requests too.
+    is_closed = remote.has_passed and is_telling(evidence, remote)
+    return Prospect.FAILS if is_closed else Prospect.ANSWERS

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from xml.sax.saxutils import quoteattr
 
-from paceline.cib.options.service_meta import check_attributes
+from paceline.cib.options.service_meta import FAILOVER_AFTER, check_attributes
 from paceline.cib.parse.document import read_configuration
 from paceline.model.configuration import Configuration
 from paceline.model.service.decision import AVOID_PREFIX
@@ -61,6 +61,8 @@ class Layout:
     """The site gives errors without this second service."""
     names_database: bool = True
     """The service was told that it needs that database."""
+    failover_after: str = ""
+    """The value of `service check failover --after`."""
     lag_ms: int = 20
     """The longest time that a change takes to reach the cluster, and from there a node."""
 
@@ -160,6 +162,8 @@ def _service_meta(layout: Layout) -> Iterable[str]:
     answers["needs"] = DATABASE if layout.has_database and layout.names_database else ""
     resources = (SERVICE, CLONE) if layout.is_warm else (SERVICE,)
     yield from record_of(Service(name=SERVICE, kind="web", resources=resources, answers=answers))
+    if layout.failover_after:
+        yield f"{FAILOVER_AFTER}={layout.failover_after}"
     for page in PAGES[: layout.checks]:
         names = check_attributes(page.strip("/"))
         yield f"{names.url}=http://{ADDRESSES[0]}:80{page}"

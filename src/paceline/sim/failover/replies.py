@@ -4,13 +4,12 @@ from collections import defaultdict
 from collections.abc import Callable
 from functools import partial
 
-from msgspec.structs import replace
-
 from paceline.model.health.node_report import DeadInterface
 from paceline.model.service.check_result import NO_ANSWER, REFUSED
 from paceline.model.service.check_settings import CONNECT_MS_MAX, Target
 from paceline.model.service.observation import Answer, Hearing, NewClient, Outcome, Traffic
 from paceline.model.service.readiness import SERVER_SILENT, Obstacle, Readiness
+from paceline.services.questions import AskServer, LateAnswer, Reply
 from paceline.sim.chance import Chance
 from paceline.sim.failover.layout import ADDRESSES, NETWORKS, PAGES, SERVICE
 from paceline.sim.failover.site import (
@@ -60,20 +59,44 @@ class Replies:
         self._measuring_since_ms = self._measured_ms = 0
         self._owners = {site.layout.own_address(each): each for each in site.layout.nodes}
 
-    def request(self, target: Target, timeout_ms: int, deliver: Callable[[Answer], None]) -> None:
-        """Make a request. One that gets no answer succeeds if a repair comes in time."""
+    def request(self, question: AskServer, deliver: Callable[[Reply], None]) -> None:
+        """Make a request, which stays open for its overtime if it has got a connection."""
+        clock, holder = self._site.clock, self._site.holders[0]
+        asked_ms, is_late = clock.now_ms, False
+
+        def time_out() -> None:
+            nonlocal is_late
+            is_late = True
+            deliver(_ANSWERS[Response.SILENCE])
+
+        def end(answer: Answer) -> None:
+            timer.cancel()
+            if not is_late:
+                deliver(answer)
+            elif question.overtime_ms and self._still_answers(holder, question.target):
+                deliver(LateAnswer(answer=answer, took_ms=clock.now_ms - asked_ms))
+
+        timer = clock.after_ms(question.timeout_ms + self._chance.between(1, 30), time_out)
+        self._send(question.target, question.timeout_ms + question.overtime_ms, end)
+
+    def _still_answers(self, node: str, target: Target) -> bool:
+        is_active = bool(node) and node == self._site.holders[0]
+        return is_active and self._site.response(node, PAGES.index(target.path)) is Response.PAGE
+
+    def _send(self, target: Target, left_ms: int, end: Callable[[Answer], None]) -> None:
+        """A request that gets no answer succeeds if a repair comes in time."""
         answer, wait_ms = self._try(target)
         if answer is _UNREACHABLE:
-            timeout_ms = min(timeout_ms, CONNECT_MS_MAX)
-        if wait_ms is None and timeout_ms > RESEND_MS:
-            again = partial(self.request, target, timeout_ms - RESEND_MS, deliver)
+            left_ms = min(left_ms, CONNECT_MS_MAX)
+        if wait_ms is None and left_ms > RESEND_MS:
+            again = partial(self._send, target, left_ms - RESEND_MS, end)
             self._site.clock.after_ms(RESEND_MS, again)
             return
         if wait_ms is None:
-            wait_ms = timeout_ms
-        elif wait_ms >= timeout_ms:
-            answer, wait_ms = _ANSWERS[Response.SILENCE], timeout_ms
-        self._site.clock.after_ms(wait_ms + self._chance.between(1, 30), partial(deliver, answer))
+            wait_ms = left_ms
+        elif wait_ms >= left_ms:
+            answer, wait_ms = _ANSWERS[Response.SILENCE], left_ms
+        self._site.clock.after_ms(wait_ms + self._chance.between(1, 30), partial(end, answer))
 
     def _try(self, target: Target) -> tuple[Answer, int | None]:
         """Return the answer and how long it takes; None if it only comes from the timeout."""
@@ -152,24 +175,15 @@ class Replies:
         site, node = self._site, self._node
         if site.layout.hides_traffic:
             return None
-        traffic, layout = self._traffic_of_pages(), site.layout
-        if site.is_pushing(node) and layout.websockets:
-            traffic = replace(traffic, reply_age_ms=self._chance.between(0, 1_000))
-        if site.is_pushing(node) and layout.long_polls:
-            age_ms = self._chance.between(0, 2_000)
-            working = traffic.working + layout.long_polls
-            traffic = replace(traffic, reply_age_ms=age_ms, awaited_age_ms=age_ms, working=working)
-        return traffic
-
-    def _traffic_of_pages(self) -> Traffic:
-        site, node = self._site, self._node
+        polls = site.layout.long_polls if site.is_pushing(node) else 0
         server, is_frozen = site.servers[node], site.has(node, Kind.FROZEN)
         if site.clock.now_ms - self._measured_ms > FORGET_MS:
             self._measuring_since_ms = site.clock.now_ms
         self._measured_ms = site.clock.now_ms
         is_new = server.requests and self._measured_ms - self._measuring_since_ms < FIRST_REPLY_MS
         if not site.layout.is_busy and not server.requests:
-            return Traffic(queued=1 if is_frozen else 0)  # The check's own connection waits too.
+            # The check's own connection waits too.
+            return Traffic(working=polls, queued=1 if is_frozen else 0)
         age_ms = self._chance.between(0, 1000 // CLIENTS_PER_S)
         if server.silent_since_ms is not None:
             age_ms += site.clock.now_ms - server.silent_since_ms
@@ -178,12 +192,10 @@ class Replies:
         if stuck and site.layout.proxy_timeout_ms and age_ms > site.layout.proxy_timeout_ms:
             age_ms = 0  # To the kernel, a 504 is a reply.
         return Traffic(
-            reply_age_ms=None if is_new else age_ms,
-            awaited_age_ms=age_ms if (server.requests or stuck) and not is_new else None,
             new_clients=()
             if is_new
             else (NewClient(address=ADDRESSES[0], port=80, age_ms=age_ms),),
-            working=min(WORKERS, server.requests + stuck),
+            working=min(WORKERS, server.requests + stuck) + polls,
             queued=min(BACKLOG, self._queued(node) + (waiting if is_frozen else 0)),
         )
 

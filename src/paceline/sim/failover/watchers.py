@@ -182,8 +182,7 @@ class Watcher:
     def _carry_out(self, watch: Watch, effect: Effect) -> None:
         match effect:
             case AskServer():
-                deliver = partial(self._take, watch, effect)
-                self._replies.request(effect.target, effect.timeout_ms, deliver)
+                self._replies.request(effect, partial(self._take, watch, effect))
             case AskNetwork():
                 self._replies.hear(effect.address, partial(self._take, watch, effect))
             case AskKernel():

@@ -3,8 +3,8 @@
 from dataclasses import replace
 
 import pytest
-
 from paceline.adapters.host.replies import ReplyHistory
+
 from paceline.adapters.host.tcp_sockets import CLOSED, ESTABLISHED, LISTEN, TcpSocket
 
 HANDSHAKE, ALERT, PAGE = 4000, 24, 300
