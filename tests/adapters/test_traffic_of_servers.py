@@ -65,7 +65,7 @@ class Site:
         node.run(f"ip address add {SERVICE}/24 dev eth0; cd {folder}; {CERTIFICATE} 2>&1")
         self.outside.run(f"ip address add {CLIENT}/24 dev eth0")
         stack.enter_context(node.entered())
-        self.ended, self.hangs, self.patience_s = threading.Event(), False, 3 * PAGE_S
+        self.ended, self.patience_s = threading.Event(), 3 * PAGE_S
         self._start_backend(stack)
         text, command = SERVERS[server]
         (folder / "conf").write_text(text)
@@ -81,7 +81,7 @@ class Site:
         class Page(BaseHTTPRequestHandler):
             def do_GET(self):
                 site.ended.wait(PAGE_S)
-                if not site.ended.wait(None if site.hangs else 0):
+                if not site.ended.is_set():
                     with suppress(OSError):
                         self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: 2\r\n\r\nok")
 
@@ -121,22 +121,19 @@ def watch(meter, seconds):
 @pytest.mark.parametrize("connection", ["close", "keep-alive"])
 @pytest.mark.parametrize("scheme", ["http", "https"])
 @pytest.mark.parametrize("server", SERVERS)
-def test_replies_are_seen_until_the_backend_hangs(tmp_path, server, scheme, connection):
+def test_waiting_requests_are_seen(tmp_path, server, scheme, connection):
     with ExitStack() as stack:
         site, meter = Site(stack, tmp_path, server), TrafficMeter()
         site.invite(scheme, connection)
         assert any(each.working >= 10 for each in watch(meter, 30))
-        assert any(each.reply_age_ms is not None for each in watch(meter, 30))
-        site.hangs, site.patience_s = True, 0.7
-        assert any(each.reply_age_ms > 10_000 for each in watch(meter, 30))
 
 
-def test_frozen_server_has_a_queue_and_no_replies(tmp_path):
+def test_frozen_server_has_a_queue_and_no_requests_in_progress(tmp_path):
     with ExitStack() as stack:
         site = Site(stack, tmp_path, "apache")
         os.killpg(site.pid, signal.SIGSTOP)
         site.patience_s = 0.7
         site.invite("http", "close")
         *_, last = watch(TrafficMeter(), 3)
-        assert (last.reply_age_ms, last.new_clients, last.working) == (None, (), 0)
+        assert (last.new_clients, last.working) == ((), 0)
         assert last.queued >= VISITORS

@@ -45,15 +45,16 @@ def concerns(cluster):
 def test_overload_is_no_outage_even_if_it_is_recognized_late(cluster):
     see(cluster, outcome="no-answer")
     decide(cluster, "overloaded", "no-trouble", "staying")
+    assert "is DOWN" in concerns(cluster)[0]["what"]  # Only the check's result counts.
+    see(cluster, outcome="no-answer", doubt="overloaded")
     silent = (Obstacle(code=SERVER_SILENT, text="the server on node1 does not answer"),)
     assert publish_readiness(cluster, Readiness(resource="web", node="node1", obstacles=silent))
     (found,) = concerns(cluster)
     assert found["what"] == "web is overloaded on node1."
     assert not any(each["command"] for each in found["remedies"])
-    see(cluster, outcome="no-answer", doubt="overloaded")
     cluster.replicas.tick(5_000)
     assert " overloaded " in cluster.run("paceline service list")
-    assert 'paceline_check_up{resource="web"} 1' in cluster.run("paceline monitoring metrics")
+    assert 'paceline_check_up{resource="web"} 0' in cluster.run("paceline monitoring metrics")
     (service,) = json.loads(cluster.run("paceline service availability web --json"))["services"]
     assert service["totals_ms"]["unplanned"] == 0
     see(cluster, "")

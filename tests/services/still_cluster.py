@@ -25,6 +25,8 @@ class StillCluster:
         self.answer = lambda _node, _question: Outcome.SERVED
         self.hear = lambda node: Hearing(gateway=True, others=True, address=node != "node1")
         self.traffic = Traffic()
+        self.late_outcome = None
+        """How a request ends that has timed out; None if it never does."""
 
     @property
     def status(self):
@@ -57,6 +59,11 @@ class StillCluster:
                         self.attributes[effect.node] = {k: v for k, v in merged.items() if v}
                     elif isinstance(effect, questions.Question):
                         watch.take(effect, self._reply(node, effect), **clocks)
+                        if self.late_outcome and getattr(effect, "overtime_ms", 0):
+                            answer = Answer(outcome=self.late_outcome)
+                            watch.take(
+                                effect, questions.LateAnswer(answer=answer, took_ms=0), **clocks
+                            )
         return self
 
     def seconds_until_marked(self, seconds_max=45):

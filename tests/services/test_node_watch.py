@@ -6,6 +6,7 @@ from tests.commands.service.test_postgresql_failover import snapshot
 from tests.services.still_cluster import StillCluster
 
 from paceline.adapters.storage.passed_checks import NAME, read_passes, write_passes
+from paceline.display.decisions import decision_text
 from paceline.model.configuration import Configuration
 from paceline.model.service.decision import AVOID_PREFIX, Condition
 from paceline.model.service.observation import Answer, Hearing, Outcome, Passes, Traffic
@@ -71,11 +72,12 @@ def test_standbys_that_lose_their_network_and_get_it_back_report_no_outage(still
         assert [still.mark(each) for each in still.watches] == ["", mark, mark]
 
 
-def test_outage_begins_when_an_overloaded_server_stops_replying(still):
-    still.answer, still.traffic = lambda *_: Outcome.NO_ANSWER, Traffic(reply_age_ms=10)
-    assert verdict(still.wait(20)).doubt is Condition.OVERLOADED
-    stopped_ms, still.traffic = still.now_ms, Traffic()
-    assert verdict(still.wait(5)).is_outage
+def test_outage_begins_when_late_answers_are_no_longer_right(still):
+    still.answer, still.late_outcome = lambda *_: Outcome.NO_ANSWER, Outcome.SERVED
+    assert verdict(still.wait(8)).doubt is Condition.OVERLOADED
+    stopped_ms, still.late_outcome = still.now_ms, Outcome.ERROR
+    assert still.seconds_until_marked() in range(28, 35)
+    assert verdict(still.wait(3)).is_outage
     assert verdict(still).since_ms > stopped_ms
 
 
@@ -88,26 +90,12 @@ def test_dead_end_of_a_redirect_fails_only_if_it_was_once_served(still, earlier,
     assert verdict(still.wait(4)).is_outage is fails
 
 
-@pytest.mark.parametrize(("awaited_age_ms", "moves"), [(10, False), (None, True)])
-def test_errors_in_a_crowd_are_load_only_while_waiting_clients_get_answers(
-    still, awaited_age_ms, moves
-):
-    still.answer = lambda *_: Answer(outcome=Outcome.ERROR, text="HTTP status 502", status=502)
-    still.traffic = Traffic(reply_age_ms=10, awaited_age_ms=awaited_age_ms, working=50)
-    assert bool(still.seconds_until_marked(36)) is moves
-
-
-@pytest.mark.parametrize(("crowded_s", "is_patient"), [(7, False), (15, True)])
-def test_proxy_that_briefly_retries_a_dead_backend_gets_no_further_patience(
-    still, crowded_s, is_patient
-):
-    still.answer = lambda *_: Answer(outcome=Outcome.ERROR, text="HTTP status 503", status=503)
-    still.traffic = Traffic(reply_age_ms=10, working=30)
-    assert verdict(still.wait(crowded_s)).doubt is Condition.OVERLOADED
-    still.traffic = Traffic(reply_age_ms=10)
-    waited_s = still.seconds_until_marked(12)
-    assert waited_s
-    assert (waited_s >= 8) is is_patient
+def test_errors_in_a_crowd_are_an_outage_while_the_decision_waits(still):
+    still.answer, still.traffic = lambda *_: Outcome.ERROR, Traffic(working=50)
+    assert verdict(still.wait(8)).is_outage
+    assert "Load may be the cause" in decision_text(still.status.decisions[0])
+    still.answer = lambda node, _: Outcome.SERVED if node == "node1" else Outcome.ERROR
+    assert verdict(still.wait(6)).is_outage
 
 
 def test_clients_are_counted_at_the_port_to_which_the_site_redirects(still):
@@ -121,7 +109,7 @@ def test_check_that_passed_before_all_nodes_restarted_still_moves_the_service(st
     for passes, moves in ((read_passes(tmp_path), True), (Passes(), False)):
         again = StillCluster(still.snapshot, passes)
         again.answer = lambda *_: Outcome.ERROR
-        assert bool(again.seconds_until_marked(20)) is moves
+        assert bool(again.seconds_until_marked(36)) is moves
     (tmp_path / NAME).write_bytes(b"\xff{")
     assert read_passes(tmp_path) == Passes()
 

@@ -12,7 +12,6 @@ from paceline.sim.cli import main
 from paceline.sim.clock import Clock
 from paceline.sim.failover.cli import format_story
 from paceline.sim.failover.cluster import Cluster
-from paceline.sim.failover.judge import Rule
 from paceline.sim.failover.layout import Layout, draw_layout
 from paceline.sim.failover.run import run_history, run_seed
 from paceline.sim.failover.site import Site
@@ -37,11 +36,15 @@ def read_script(script, visitors=600):
     ]
 
 
-def play(script, *, visitors=600, beyond=(), **layout):
-    """`beyond` are the rules that the decision is known not to keep in this story."""
+def play_unjudged(script, *, visitors=600, **layout):
     result = run_history(Layout(**layout), read_script(script, visitors), seed=1)
     print(format_story(result))
-    assert not [each for each in result.violations if each.rule not in beyond]
+    return result
+
+
+def play(script, **details):
+    result = play_unjudged(script, **details)
+    assert result.violations == ()
     return result
 
 
@@ -74,12 +77,23 @@ def slow(*values):
         slow("port-drops node1 0 20", {}, 15),
         slow("frozen node1 0 25", COLD, 20),
         slow("mtu node1 0 30", {}, 20),
-        slow("backend node1 5 30", {"needs_address": True}, 10),
+        slow("backend node1 5 50", {"needs_address": True}, 36),
         slow("deaf node1 5 30", {**COLD, "checks": 2, "wrong_checks": ("/shop",)}, 10),
         slow("content node1 0 15", {}, 8),
         slow("backend node1 0 10 1", {"checks": 2}, 5),
         slow("backend node1 0 20, api-down node1 3 4", {}, 12),
-        slow("spike all 0 30, backend node1 50 95", {}, 14),
+        slow("spike all 0 30, backend node1 50 95", {}, 12),
+        ("backend node1 0 20", {"websockets": 15}, 8),
+        ("backend node1 0 45", {"long_polls": 15}, 36),
+        ("backend node1 0 45", COLD, 38),
+        ("stuck node1 0 50", {"websockets": 1, "proxy_timeout_ms": 30_000}, 38),
+        slow("stuck node1 0 50", {"proxy_timeout_ms": 2_000}, 38),
+        ("stuck node1 0 25", {"is_busy": False}, 13),
+        ("firewall node1 35 55", {}, 12),
+        ("cable node2 0 20, api-down node2 10 45, cable node1 30 40", {}, 2),
+        ("api-down node1 0 60, backend node1 10 60", {}, 36),
+        slow("dns node1 0 60, backend node1 10 60", {}, 36),
+        ("cable node1 0 6", {"failover_after": "45s"}, 2),
     ],
 )
 def test_service_leaves_a_node_that_cannot_serve_and_stays_away(script, layout, downtime_s):
@@ -95,6 +109,13 @@ def test_service_leaves_a_node_that_cannot_serve_and_stays_away(script, layout, 
         slow("spike all 0 120", COLD),
         slow("shedding all 0 120", {}),
         ("maintenance node1 0 15", {}),
+        ("deploy node1 0 10, deploy node2 12 22", COLD),
+        ("deploy node1 0 10, deploy node2 12 22", {"failover_after": "15s"}),
+        slow("deaf node1 0 10", {**COLD, "failover_after": "15s"}),
+        slow("sign-on all 0 45", {}),
+        slow("sign-on all 0 25", COLD),
+        slow("spike all 0 150", {"hides_traffic": True}),
+        slow("api-down node1 0 80, spike all 10 80", {}),
         slow("backend all 0 15", {}),
         ("backend node2 0 20, backend node1 2 15", {}),
         ("island node2 0 25", {}),
@@ -121,20 +142,30 @@ def test_service_stays_if_a_move_would_not_help(script, layout):
 
 
 def test_service_waits_for_the_database_that_it_needs_and_for_its_own_recovery():
-    story, layout = "database all 0 20", {**COLD, "has_database": True}
+    story, layout = "database all 0 35", {**COLD, "has_database": True}
     result = play(story, **layout)
     assert (path(result), result.downtime_ms) == ("", result.downtime_without_ms)
-    assert path(play(story, **layout, names_database=False, beyond=Rule))
+    assert path(play(story, **layout, names_database=False))
 
 
 @pytest.mark.long
 def test_service_moves_for_its_own_fault_once_the_database_is_back():
-    (move,) = play("database all 0 20, backend node1 5 60", **COLD, has_database=True).moves
-    assert 35_000 <= move.at_ms < 40_000
+    (move,) = play("database all 0 20, backend node1 5 70", **COLD, has_database=True).moves
+    assert 48_000 <= move.at_ms < 58_000
 
 
-def test_trial_of_a_cold_standby_is_taken_back():
-    assert path(play("backend node1 0 10, backend node2 3 40", **COLD)) == "node2 node1"
+def test_setting_lengthens_the_wait():
+    (move,) = play("backend node1 0 30", failover_after="15s").moves
+    assert 15_000 <= move.at_ms < 21_000
+
+
+def test_trouble_that_follows_a_cold_service_moves_it_once():
+    assert path(play("backend all 0 80", size=3, **COLD)) == "node2"
+
+
+def test_service_returns_at_once_from_a_node_that_is_worse():
+    _, back = play("backend node1 0 60, port-rejects node2 0 60", **COLD).moves
+    assert back.at_ms < 50_000
 
 
 def test_service_returns_to_a_node_that_failed_earlier_when_it_needs_it():
@@ -143,16 +174,7 @@ def test_service_returns_to_a_node_that_failed_earlier_when_it_needs_it():
 
 @pytest.mark.parametrize("kind", ["no-route", slow("gateway")])
 def test_cold_node_that_failed_earlier_is_tried_when_other_networks_are_cut_off(kind):
-    assert path(play(f"backend node1 0 8, {kind} node2 15 45", **COLD)) == "node2 node1"
-
-
-def test_cold_node_that_failed_earlier_is_not_tried_for_one_page():
-    assert path(play("deaf node1 0 8, backend node2 15 32 1", checks=2, **COLD)) == "node2"
-
-
-def test_lost_route_gets_its_second_trial_after_the_usual_pause():
-    moves = play("backend node1 0 80, no-route node2 15 80", **COLD).moves
-    assert [each.target for each in moves if each.at_ms < 80_000].count("node1") == 2
+    assert path(play(f"deaf node1 0 8, {kind} node2 15 45", **COLD)) == "node2 node1"
 
 
 @pytest.mark.parametrize(("kind", "moves"), [("backend", 1), ("stuck", 0)])
@@ -162,11 +184,10 @@ def test_errors_after_a_spike_move_the_service_soon_unless_requests_pile_up(kind
 
 
 @pytest.mark.long
-def test_trials_become_rarer_while_a_node_without_a_route_passes_the_check():
-    moves = play("backend node1 0 600, no-route node2 15 600", **COLD).moves
-    stays_s = [(x.until_ms - x.at_ms) // 1000 for x in moves if x.target == "node2"]
-    assert stays_s[1:4] == pytest.approx([30, 60, 120], abs=5)
-    assert len(stays_s) == 5
+def test_further_tries_are_minutes_apart_and_back_off():
+    moves = play("backend all 0 420", size=3, **COLD).moves
+    assert [each.target for each in moves] == ["node2", "node3", "node1"]
+    assert [each.at_ms // 1000 for each in moves] == pytest.approx([33, 155, 397], abs=8)
 
 
 def test_crash_loop_moves_the_service():
@@ -197,12 +218,7 @@ def test_slow_server_is_given_time_to_start():
 
 
 @pytest.mark.long
-def test_each_cold_node_is_tried_once_before_a_pause():
-    assert path(play("backend all 0 70", size=3, **COLD)) == "node2 node3 node1"
-
-
-@pytest.mark.long
-@pytest.mark.parametrize(("layout", "moves_max"), [({}, 0), (COLD, 6)])
+@pytest.mark.parametrize(("layout", "moves_max"), [({}, 0), (COLD, 0)])
 def test_moves_are_limited_when_a_shared_backend_flaps(layout, moves_max):
     script = ",".join(f"backend all {at_s} {at_s + 8}" for at_s in range(0, 288, 32))
     assert len(play(script, **layout).moves) <= moves_max
@@ -210,7 +226,13 @@ def test_moves_are_limited_when_a_shared_backend_flaps(layout, moves_max):
 
 @pytest.mark.long
 def test_trials_back_off_if_the_port_is_blocked_on_all_nodes():
-    assert len(play("port-rejects all 0 80").moves) <= 4
+    assert len(play("port-rejects all 0 80").moves) == 2
+
+
+@pytest.mark.long
+def test_standby_whose_port_is_opened_during_the_pause_gets_the_service():
+    moves = play("port-rejects node1 0 70, port-rejects node2 0 40").moves
+    assert (moves[-1].target, moves[-1].at_ms < 50_000) == ("node2", True)
 
 
 def test_firewall_of_the_standby_moves_no_site_that_has_new_clients():
@@ -226,16 +248,12 @@ def test_requests_that_pile_up_for_a_while_move_nothing():
 
 
 def test_server_that_freezes_in_a_spike_is_left():
-    assert path(play("spike all 0 75, frozen node1 20 95", beyond=[Rule.NOT_SERVED])) == "node2"
+    assert path(play("spike all 0 75, frozen node1 20 95")) == "node2"
 
 
 def test_preferred_node_waits_for_the_end_of_a_maintenance_page():
     result = play("backend node1 0 8, maintenance node2 10 45", prefers_first=True)
     assert result.moves[1].at_ms >= 45_000
-
-
-def test_second_round_of_trials_is_slower():
-    assert path(play("backend all 0 125", **COLD)) == "node2 node1 node2 node1"
 
 
 def test_move_ends_if_the_service_may_start_nowhere():
@@ -261,41 +279,22 @@ def test_answer_of_the_former_active_node_does_not_count():
 
 @pytest.mark.long
 @pytest.mark.parametrize(
-    ("script", "layout"),
-    [
-        ("firewall node2 5 150", {"is_busy": False}),
-        ("spike all 0 150", {"hides_traffic": True}),
-        ("allow-list all 0 150", COLD),
-    ],
-)
-def test_healthy_site_that_looks_dead_gets_one_round_of_trials(script, layout):
-    assert len(play(script, beyond=[Rule.NEEDLESS_MOVE], **layout).moves) <= 2
-
-
-@pytest.mark.long
-def test_shared_fault_of_one_page_causes_one_round_of_trials():
-    assert path(play("backend all 0 200 1", checks=2, **COLD)) == "node2 node1"
-
-
-@pytest.mark.long
-@pytest.mark.parametrize(
     ("script", "layout", "downtime_s"),
     [
         ("stall node1 0 45, cable node2 5 40", {"size": 3, "first": "node2"}, 15),
         ("stall node2 0 55, backend node1 5 50", {"size": 3}, 40),
-        ("stuck node1 0 120, api-down node3 25 27", {"size": 3}, 65),
-        ("stuck node1 0 120", {"proxy_timeout_ms": 30_000}, 100),
+        ("stuck node1 0 120, api-down node3 25 27", {"size": 3}, 40),
     ],
 )
 def test_hidden_fault_only_delays_the_move(script, layout, downtime_s):
-    result = play(script, beyond=[Rule.NOT_SERVED], **layout)
+    result = play(script, **layout)
     assert len(result.moves) == 1
     assert result.downtime_ms <= downtime_s * 1000
 
 
 @pytest.mark.parametrize("status", [502, slow(503)])
-def test_server_that_sheds_nearly_all_requests_stays(status):
-    assert path(play("shedding all 0 60", visitors=30_000, shed_status=status)) == ""
+def test_server_that_sheds_19_of_20_requests_stays(status):
+    assert path(play("shedding all 0 60", visitors=3_000, shed_status=status)) == ""
 
 
 def test_backend_that_dies_in_a_spike_is_left():

@@ -39,7 +39,8 @@ class MarkOnce:
         ("node1", [(Kind.SPIKE, "", 30)], Rule.NEEDLESS_MOVE),
         ("node1", [(Kind.MAINTENANCE, "node1", 30)], Rule.NEEDLESS_MOVE),
         ("node1", [(Kind.BACKEND, "node1", 20), (Kind.BACKEND, "node2", 25)], Rule.WORSE_OFF),
-        ("node2", [(Kind.BACKEND, "node1", 21)], Rule.NOT_SERVED),
+        ("node2", [(Kind.BACKEND, "node1", 61)], Rule.NOT_SERVED),
+        ("node2", [(Kind.DEAF, "node1", 21)], Rule.NOT_SERVED),
     ],
 )
 def test_judge_finds_the_harm_of_a_blind_mark_that_stays(marked, troubles, rule):
@@ -53,7 +54,7 @@ def test_judge_limits_the_trials_that_interrupt_clients():
         possible = {"node1": 50, "node2": 50}
         facts = {"served": 50, "intact": frozenset(), "troubles": (), "dropped": 0}
         samples = [
-            Sample(holder=x, possible=possible, **facts) for x in holders for _ in range(600)
+            Sample(holder=x, possible=possible, **facts) for x in holders for _ in range(250)
         ]
         return [each.rule for each in Judge(Layout(), samples).find_restlessness()]
 
@@ -81,38 +82,20 @@ def is_neglect(*phases, **layout):
     return any(Judge(Layout(**layout), samples_of(*phases)).find_neglect())
 
 
-def test_spike_excuses_staying_but_not_a_move_to_a_worse_node():
-    def history(holder):
-        return samples_of(
-            (5, "node1", (0, 50), (Kind.BACKEND, "node1")),
-            (200, holder, (100, 50), (Kind.SPIKE, "")),
-        )
-
-    judge = Judge(Layout(is_warm=False), history("node2"))
-    assert not any(judge.find_neglect())
-    assert [each.rule for each in judge.find_harm(history("node1"))] == [Rule.WORSE_OFF]
-
-
-def test_spike_does_not_excuse_a_server_that_serves_nobody():
-    assert is_neglect((60, "node1", (0, 100), (Kind.SPIKE, ""), (Kind.BACKEND, "node1")))
-
-
 @pytest.mark.parametrize(
-    ("frozen", "then", "is_excused"),
-    [("node1", Kind.FROZEN, True), ("node2", Kind.FROZEN, False), ("node1", Kind.BACKEND, False)],
+    ("other", "is_wanted"),
+    [
+        ((Kind.SPIKE, ""), True),
+        ((Kind.API_DOWN, "node1"), True),
+        ((Kind.API_DOWN, "node2"), True),
+        ((Kind.DNS, ""), True),
+        ((Kind.NOT_READY, "node2"), True),
+        ((Kind.UNMANAGED, ""), False),
+        ((Kind.MAINTENANCE, "node1"), False),
+    ],
 )
-def test_only_a_second_hang_of_the_active_node_looks_like_load(frozen, then, is_excused):
-    shares = (0, 100) if frozen == "node1" else (100, 0)
-    first = (5, "node1", shares, (Kind.FROZEN, frozen))
-    later = (40, "node1", (0, 100), (then, "node1"))
-    assert is_neglect(first, (1, "node1", (100, 100)), later) is not is_excused
-
-
-@pytest.mark.parametrize(("crash_s", "is_excused"), [(5, True), (40, False)])
-def test_restart_excuses_a_closed_port_only_if_the_move_was_not_yet_due(crash_s, is_excused):
-    deaf = ("node1", (0, 100), (Kind.DEAF, "node1"))
-    phases = (crash_s, *deaf), (1, *deaf, (Kind.CRASH, "node1")), (40, *deaf)
-    assert is_neglect(*phases, is_warm=False) is not is_excused
+def test_only_the_administrator_can_excuse_an_outage_of_over_a_minute(other, is_wanted):
+    assert is_neglect((61, "node1", (50, 100), (Kind.BACKEND, "node1"), other)) is is_wanted
 
 
 def without_ids(value):

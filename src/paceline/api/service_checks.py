@@ -211,7 +211,7 @@ class WatchDriver:
     def _reply_to(self, question: Question, deliver: Callable[[Reply], None]) -> Reply:
         match question:
             case AskServer():
-                return _ask_server(question, deliver)
+                return ask_server(question, deliver)
             case AskNetwork():
                 return self._system.neighbors.hear(ip_address(question.address))
             case AskKernel():
@@ -223,7 +223,7 @@ class WatchDriver:
                 assert_never(question)
 
 
-def _ask_server(question: AskServer, deliver: Callable[[Reply], None]) -> Reply:
+def ask_server(question: AskServer, deliver: Callable[[Reply], None]) -> Reply:
     """Return the last reply. If the request goes into overtime, `deliver` gets the first."""
     asked_ms, is_late = _now_ms(), False
 

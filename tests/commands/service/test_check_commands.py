@@ -90,3 +90,20 @@ def test_failures_expire_also_with_the_users_own_threshold(cluster):
 
 def test_web_ui_may_change_a_named_check():
     assert may_stage(["service", "check", "add", "--name=blog", "--no-strict", "web", URL])
+
+
+def test_wait_before_a_failover_is_set_shown_kept_and_removed(cluster):
+    def wait_ms():
+        return read_checked(configuration(cluster))[0].check.failover_after_ms
+
+    command = "paceline service check failover web"
+    cluster.run(WEB)
+    cluster.run(f"{command} on --after 45s")
+    assert "if it fails for at least 45" in cluster.run("paceline service show web")
+    assert "not a duration" in cluster.run(f"{command} on --after soon", 1)
+    assert "use it with 'on'" in cluster.run(f"{command} off --after 5s", 1)
+    cluster.run(f"{ADD} {URL}health")
+    cluster.run("paceline service update web")
+    assert (wait_ms(), bool(moves(cluster))) == (45_000, True)
+    cluster.run(f"{command} on --after default")
+    assert (wait_ms(), bool(moves(cluster))) == (0, True)

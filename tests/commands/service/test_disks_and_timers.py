@@ -101,7 +101,7 @@ def test_disabled_timer_prevents_no_failover(cluster, timer):
     cluster.run(f"pcs resource disable {timer}")
     assert "disabled" not in cluster.run("paceline service list")
     assert "Move       web-ip" in cluster.run("paceline service move web --dry-run")
-    assert find_decision(watch(cluster, "web").wait(1).status.decisions, "web").targets
+    assert find_decision(watch(cluster, "web").wait(25).status.decisions, "web").targets
     cluster.run(f"pcs node standby {node}")
     assert cluster.run("pcs status query resource web-server is-state started").strip() == "True"
 

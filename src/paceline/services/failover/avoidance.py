@@ -14,7 +14,6 @@ from paceline.services.failover.memory import (
     doubled_ms,
 )
 from paceline.services.failover.prospects import (
-    holders_sightings,
     is_last_seen_cut_off,
     is_telling,
     own_sightings,
@@ -77,13 +76,19 @@ def forgive(memory: Memory, evidence: Evidence, now_ms: int) -> Memory:
         elif mark is None or is_cleaned_up or (failure.had_obstacle and not has_obstacle):
             excused.add(node)
         else:
-            if is_drained and any(is_telling(evidence, x) for x in own_sightings(evidence, node)):
+            if memory.search and _has_recovered(evidence, node, memory.search.tried_ms):
                 excused.add(node)
             phase = _next_phase(memory, evidence, node, now_ms)
             had_obstacle = has_obstacle and phase is not Phase.CLEARED
             failures[node] = replace(failure, phase=phase, had_obstacle=had_obstacle)
     search = memory.search.without(excused) if memory.search else None
     return replace(memory, failures=failures, search=search)
+
+
+def _has_recovered(evidence: Evidence, node: str, moved_ms: int) -> bool:
+    """Say whether a warm server began to pass so late after a move that the fault was its own."""
+    passing = (each for each in own_sightings(evidence, node) if each.outcome.passes)
+    return any(each.streak.first_ms - moved_ms >= DRAINED_MS for each in passing)
 
 
 def _has_obstacle(evidence: Evidence, node: str, *, is_drained: bool) -> bool:
@@ -105,7 +110,7 @@ def _next_phase(memory: Memory, evidence: Evidence, node: str, now_ms: int) -> P
 
 
 def _is_over(failure: Failure, evidence: Evidence, node: str, now_ms: int) -> bool:
-    seen = own_sightings(evidence, node) + holders_sightings(evidence, node)
+    seen = own_sightings(evidence, node)
     if any(is_telling(evidence, each) for each in seen):
         return False
     if seen and all(each.outcome.passes for each in seen):

@@ -48,7 +48,7 @@ class Finding:
     is_frozen: bool = False
     """The server is not busy, and accepts no connection. That is as good as a closed port."""
     may_be_witness: bool = False
-    """The fault may be the witness's: the active node cannot confirm it, or cannot reach it."""
+    """The fault may be the witness's: the active node cannot run the check to confirm it."""
 
 
 def diagnose_network(evidence: Evidence, now_ms: int) -> Iterator[Finding]:
@@ -137,13 +137,9 @@ def _explain_failure(
         is_frozen=condition is Condition.HUNG and _accepts_nothing(evidence.traffic),
         may_be_witness=is_unverified,
     )
-    if condition is not Condition.BLOCKED or witness in (holder, *evidence.older):
-        return finding
-    back = evidence.find_sighting(holder, seen.check, witness)
-    is_mutual = back and back.has_passed and back.outcome in (*_NOT_CONNECTED, Outcome.NO_ANSWER)
-    if len(failing) == 1 and own.outcome.passes and is_mutual:
-        finding = replace(finding, may_be_witness=True)
-    return _confirm_block(finding, evidence.link(witness, address)) if address else finding
+    if condition is Condition.BLOCKED and address and witness not in (holder, *evidence.older):
+        return _confirm_block(finding, evidence.link(witness, address))
+    return finding
 
 
 def _last_right_ms(evidence: Evidence, seen: Sighting, nodes: Iterable[str]) -> int:
@@ -198,6 +194,8 @@ def _compare(evidence: Evidence, seen: Sighting, own: Sighting, address: str) ->
         return Condition.CHECKER_FAILS if is_served else Condition.BLOCKED
     if own.outcome is not Outcome.SERVED:
         return Condition.HUNG if is_waiting else Condition.ERRORS
+    if seen.outcome is Outcome.ERROR and traffic.is_crowded:
+        return Condition.UNCONFIRMED  # A full queue admits a request now and then.
     # The server answers its own node, so its other answers get lost, as with a wrong MTU.
     return Condition.BLOCKED if is_waiting else Condition.CHECKER_FAILS
 

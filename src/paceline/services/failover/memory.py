@@ -127,6 +127,11 @@ class Search:
         check(len(set(self.tried)) == len(self.tried), "a node has one place in the order of tries")
         check(self.rounds >= 0, "a pause is never halved")
 
+    @property
+    def is_on_try(self) -> bool:
+        """Whether the last move may be taken back. Tries and returns alternate."""
+        return self.rounds % 2 == 0
+
     def with_tried(self, *nodes: str, now_ms: int) -> "Search":
         """Return the search after the service has failed on these nodes."""
         earlier = self.without(nodes).tried

@@ -103,9 +103,11 @@ class PlainPolicy:
             return Reason.TOO_EARLY
         if search is None or is_worse_here or _is_new_trouble(memory, search, finding):
             return None
-        # An idle server also passes if the trouble is load, or is only at the virtual IP.
-        is_credible = not finding.may_be_load and (memory.stay.has_served or not search.rounds)
-        if is_better and is_credible:
+        if is_better and memory.stay.has_served and not finding.may_be_load:
+            return None  # The trouble has not followed the service.
+        # An idle server also passes if the trouble is load, and a port may have seemed blocked only
+        # to its witness. So these take a try back, but do not begin the next one.
+        if search.is_on_try and (is_better or finding.condition is Condition.BLOCKED):
             return None
         must_pause = bool(search.tried) if is_blind else node in search.tried
         pause_ms = doubled_ms(PAUSE_MS_MIN, search.rounds, PAUSE_MS_MAX)

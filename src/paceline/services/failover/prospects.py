@@ -36,9 +36,7 @@ def assess(
         # No node can be worse than one without a carrier, so no answer is waited for.
         prospect = Prospect.READY if prospect is Prospect.UNASKED else Prospect.DOUBTFUL
     obstacles = set(evidence.standing.not_ready.get(node, ()))
-    if prospect is Prospect.ANSWERS and obstacles == {SERVER_SILENT}:
-        return prospect  # Its answer is newer than its examination.
-    if prospect is Prospect.ANSWERS and obstacles:
+    if prospect is Prospect.ANSWERS and obstacles - {SERVER_SILENT}:  # Its answer is newer.
         return Prospect.READY if obstacles.isdisjoint(_BARRIERS) else Prospect.DOUBTFUL
     if prospect is Prospect.READY and (obstacles or is_last_seen_cut_off(evidence, node)):
         return Prospect.DOUBTFUL
@@ -56,14 +54,10 @@ def is_last_seen_cut_off(evidence: Evidence, node: str) -> bool:
 
 
 def own_sightings(evidence: Evidence, node: str) -> list[Sighting]:
-    """Return what a warm server has answered its own node, at that node's address."""
-    found = (evidence.find_sighting(node, check, node) for check in _proven_checks(evidence))
-    return [each for each in found if each is not None]
-
-
-def holders_sightings(evidence: Evidence, node: str) -> list[Sighting]:
-    """Return what a standby's warm server has answered the active node."""
-    found = (_from_holder(evidence, check, node) for check in _proven_checks(evidence))
+    """Return what a warm server has answered at its node's address: to itself and to the holder."""
+    checks = _proven_checks(evidence)
+    found = [evidence.find_sighting(node, check, node) for check in checks]
+    found += (_from_holder(evidence, check, node) for check in checks)
     return [each for each in found if each is not None]
 
 

@@ -1,0 +1,57 @@
+"""Where failover by the check is known to do harm, or not to help, and by how much.
+
+The judge excuses none of this. A case fails if it gets worse, and also if it gets better: then
+lower its size, or remove it.
+"""
+
+import pytest
+from tests.sim.test_service_failover import COLD, play_unjudged
+
+pytestmark = pytest.mark.long
+
+# The story, its details, the rules that it violates, and the failed requests with failover and
+# without. Five requests are one second of downtime.
+HARM = {
+    "a cold trial interrupts the users who are signed in": ("sign-on all 0 45", COLD, "", 0, 0),
+    "a cold trial meets the same errors, and the first node recovers unseen": (
+        "backend node1 0 40, backend node2 0 200",
+        COLD,
+        "",
+        0,
+        0,
+    ),
+    "a deploy outlasts the deadline": ("deploy node1 0 35, deploy node2 37 72", COLD, "", 0, 0),
+    "all nodes are denied the page that clients get": ("allow-list all 0 100", COLD, "", 0, 0),
+    "the only witness has a firewall, and no client shows that": (
+        "firewall node2 5 100",
+        {"is_busy": False},
+        "",
+        0,
+        0,
+    ),
+    "the server turns away 199 of 200 requests": (
+        "shedding all 0 100",
+        {"visitors": 30_000},
+        "",
+        0,
+        0,
+    ),
+    "two nodes without a gateway cannot tell which is cut off": (
+        "dead-path node1 0 90",
+        {"has_gateway": False},
+        "",
+        0,
+        0,
+    ),
+    "no node can run the check": ("dns all 0 90, backend node1 5 90", {}, "", 0, 0),
+}
+
+
+@pytest.mark.parametrize("name", HARM)
+def test_harm_has_its_listed_size(name):
+    script, details, rules, failed, failed_without = HARM[name]
+    result = play_unjudged(script, **details)
+    assert {each.rule for each in result.violations} == set(rules.split())
+    assert (result.failed, result.failed_without) == pytest.approx(
+        (failed, failed_without), rel=0.1, abs=5
+    )
