@@ -101,6 +101,8 @@ class Observer:
         self._destination_ports: dict[str, int] = {}
         self._links = {each: Link(address=each) for each in watched.addresses}
         self._traffic: tuple[Traffic | None, int] = None, 0
+        self._crowded_ms = 0
+        """When the kernel last showed many requests in progress."""
         self._holder, self._holder_ms = "", 0
         self._interfaces, self._address, self._election_address = Interfaces(), "", ""
 
@@ -303,13 +305,20 @@ class Observer:
             hearing = reply if isinstance(reply, Hearing) else None
             self._take_hearing(self._links[question.address], hearing, streak)
         elif isinstance(question, AskKernel):
-            traffic = self._with_age(reply, now_ms) if isinstance(reply, Traffic) else None
+            traffic = self._as_published(reply, now_ms) if isinstance(reply, Traffic) else None
             self._traffic = traffic, now_ms
         elif isinstance(reply, str):
             self._election_address = reply
         return asked_ms
 
-    def _with_age(self, traffic: Traffic, now_ms: int) -> Traffic:
+    def _as_published(self, traffic: Traffic, now_ms: int) -> Traffic:
+        """A crowd counts until the check is repeated without it: it also ends at a recovery."""
+        before, _ = self._traffic
+        own = (each for each in self._sightings.values() if each.place == AT_SERVICE)
+        if traffic.is_crowded:
+            self._crowded_ms = now_ms
+        elif before and any(each.streak.last_ms <= self._crowded_ms for each in own):
+            traffic = structs.replace(traffic, working=before.working)
         right = (each for each in self._sightings.values() if each.place == LAST_RIGHT)
         ages_ms = (now_ms - each.streak.ended_ms for each in right)
         return structs.replace(traffic, awaited_age_ms=min(ages_ms, default=None))
