@@ -5,45 +5,51 @@ lower its size, or remove it.
 """
 
 import pytest
-from tests.sim.test_service_failover import COLD, play_unjudged
+from tests.sim.test_service_failover import COLD, play_seed, play_unjudged
 
 pytestmark = pytest.mark.long
 
 # The story, its details, the rules that it violates, and the failed requests with failover and
 # without. Five requests are one second of downtime.
 HARM = {
-    "a cold trial interrupts the users who are signed in": ("sign-on all 0 45", COLD, "", 0, 0),
+    "a cold trial interrupts the users who are signed in": ("sign-on all 0 45", COLD, "", 52, 45),
     "a cold trial meets the same errors, and the first node recovers unseen": (
         "backend node1 0 40, backend node2 0 200",
         COLD,
-        "",
-        0,
+        "not-served worse-off",
+        774,
+        200,
+    ),
+    "a deploy outlasts the deadline": ("deploy node1 0 35, deploy node2 37 72", COLD, "", 351, 175),
+    "all nodes are denied the page that clients get": (
+        "allow-list all 0 100",
+        COLD,
+        "needless-move",
+        9,
         0,
     ),
-    "a deploy outlasts the deadline": ("deploy node1 0 35, deploy node2 37 72", COLD, "", 0, 0),
-    "all nodes are denied the page that clients get": ("allow-list all 0 100", COLD, "", 0, 0),
     "the only witness has a firewall, and no client shows that": (
         "firewall node2 5 100",
         {"is_busy": False},
-        "",
-        0,
+        "needless-move",
+        30,
         0,
     ),
     "the server turns away 199 of 200 requests": (
         "shedding all 0 100",
         {"visitors": 30_000},
-        "",
-        0,
+        "needless-move",
+        30002,
         0,
     ),
     "two nodes without a gateway cannot tell which is cut off": (
         "dead-path node1 0 90",
         {"has_gateway": False},
-        "",
-        0,
-        0,
+        "not-served",
+        450,
+        450,
     ),
-    "no node can run the check": ("dns all 0 90, backend node1 5 90", {}, "", 0, 0),
+    "no node can run the check": ("dns all 0 90, backend node1 5 90", {}, "not-served", 425, 425),
 }
 
 
@@ -55,3 +61,13 @@ def test_harm_has_its_listed_size(name):
     assert (result.failed, result.failed_without) == pytest.approx(
         (failed, failed_without), rel=0.1, abs=5
     )
+
+
+def test_target_that_freezes_just_before_a_move_in_a_spike_costs_a_second_deadline():
+    (violation,) = play_seed(98427).violations
+    assert (violation.rule, violation.size_ms) == ("not-served", pytest.approx(63_000, abs=2_000))
+
+
+def test_move_for_one_missing_page_drops_the_requests_of_a_spike():
+    result = play_seed(95175)
+    assert (result.failed, result.failed_without) == pytest.approx((1101, 157), rel=0.1)

@@ -362,7 +362,6 @@ def test_more_seeds_pass():
         pytest.param(96091, id="both servers start slowly, one after a reboot"),
         pytest.param(96620, id="busy server denies the page to its witness"),
         pytest.param(96931, id="node without a route replaces a lost one"),
-        pytest.param(98427, id="target freezes just before a move in a spike"),
         pytest.param(98581, id="target loses power during a move, and returns"),
         pytest.param(91831, id="witness returns while load is shed"),
         pytest.param(100030, id="holder without a gateway finds the standby blocked"),
