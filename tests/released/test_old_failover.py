@@ -75,6 +75,6 @@ def test_mixed_cluster_moves_nothing_needlessly(old_watch, old_node, script, lay
 def test_mixed_cluster_moves_once_if_the_active_node_fails(old_watch, old_node, kind, layout):
     result = play_mixed(old_watch, old_node, f"{kind} node1 0 60", layout)
     assert len(result.moves) == 1
-    # Only its next examination shows whether a warm standby of 0.4.0 has the same errors.
-    is_unknown = (kind, old_node, layout.is_warm) == ("backend", "node2", True)
-    assert result.downtime_ms <= (45_000 if is_unknown else 20_000)
+    # A standby of 0.4.0 cannot be asked, so errors wait for the deadline as with a cold one.
+    is_unknown = (kind, old_node) == ("backend", "node2")
+    assert result.downtime_ms <= (38_000 if is_unknown else 20_000)
