@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from xml.sax.saxutils import quoteattr
 
-from paceline.cib.options.service_meta import check_attributes
+from paceline.cib.options.service_meta import FAILOVER_AFTER, check_attributes
 from paceline.cib.parse.document import read_configuration
 from paceline.model.configuration import Configuration
 from paceline.model.service.decision import AVOID_PREFIX
@@ -40,6 +40,10 @@ class Layout:
     """The kernel does not show the connections, as those of a container."""
     proxy_timeout_ms: int | None = None
     """After this long without an answer from its backend, the server answers 504."""
+    long_polls: int = 0
+    """So many clients wait for a push server behind the same proxy, which answers now and then."""
+    websockets: int = 0
+    """So many clients get a message from that push server each second."""
     shed_status: int = 503
     """What the server answers if it has no room for a request."""
     first: str = "node1"
@@ -57,6 +61,8 @@ class Layout:
     """The site gives errors without this second service."""
     names_database: bool = True
     """The service was told that it needs that database."""
+    failover_after: str = ""
+    """The value of `service check failover --after`."""
     lag_ms: int = 20
     """The longest time that a change takes to reach the cluster, and from there a node."""
 
@@ -93,6 +99,9 @@ def draw_layout(seed: int) -> Layout:
         start_ms=chance.weighted([(0, 7), (5_000, 2), (40_000, 1)]),
         lag_ms=chance.pick([20, 20, 80, 200]),
         shed_status=chance.pick([503, 502]),
+        long_polls=15 if chance.percent(20) else 0,
+        websockets=chance.pick([1, 15]) if chance.percent(20) else 0,
+        proxy_timeout_ms=chance.pick([10_000, 30_000, 60_000]) if chance.percent(50) else None,
     )
 
 
@@ -153,6 +162,8 @@ def _service_meta(layout: Layout) -> Iterable[str]:
     answers["needs"] = DATABASE if layout.has_database and layout.names_database else ""
     resources = (SERVICE, CLONE) if layout.is_warm else (SERVICE,)
     yield from record_of(Service(name=SERVICE, kind="web", resources=resources, answers=answers))
+    if layout.failover_after:
+        yield f"{FAILOVER_AFTER}={layout.failover_after}"
     for page in PAGES[: layout.checks]:
         names = check_attributes(page.strip("/"))
         yield f"{names.url}=http://{ADDRESSES[0]}:80{page}"
