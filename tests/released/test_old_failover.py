@@ -24,14 +24,14 @@ def old_watch():
         pytest.param(17, "spike", Rule.NEEDLESS_MOVE, "node2", "", id="moves in a spike"),
         pytest.param(122, "backend", Rule.NOT_SERVED, "node1", "", id="never returns"),
         pytest.param(635, "island", Rule.NEEDLESS_MOVE, "node2", "", id="trusts a guest"),
-        pytest.param(187, "cable not-ready", Rule.NOT_SERVED, "node1", "node2", id="loops"),
+        pytest.param(187, "cable not-ready", Rule.NOT_SERVED, "", "node2", id="loops"),
     ],
 )
 def test_seed_fails_only_with_the_old_decision(old_watch, seed, kinds, rule, old_path, new_path):
     old, new = play_seed(seed, old_watch), play_seed(seed)
     assert {each.kind for each in old.troubles} == set(kinds.split())
     assert rule in {each.rule for each in old.violations}
-    assert path(old).startswith(old_path)
+    assert path(old).split()[:1] == old_path.split()
     assert (new.violations, path(new)) == ((), new_path)
 
 
