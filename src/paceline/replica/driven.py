@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from typing import Protocol
 
+from paceline.model.client_network import VirtualAddress
 from paceline.model.status import ClusterStatus
 from paceline.replica.effects import Effect
 from paceline.replica.events import Event
@@ -73,4 +74,8 @@ class SteppedReplica(DrivenReplica, Protocol):
     @property
     def last_entry(self) -> str:
         """The kind of the entry that was delivered last."""
+        ...
+
+    def active_addresses(self) -> tuple[VirtualAddress, ...]:
+        """Return the virtual IPs that are active on any node."""
         ...

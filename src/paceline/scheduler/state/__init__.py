@@ -7,7 +7,8 @@ Begin with `nodes`, `resources` and `op_history`.
                    (configured_resources, bundles, bundle_shape)
     op_history     what runs and what has failed, from each node's operation history
                    (op_history_names, op_history_migrations, op_history_effects)
-    stateless      stateless addresses do not wait for fencing
+    stateless      stateless services do not wait for fencing
+    warm_servers   the nodes whose server could take the clients of a working address
     narrowing      with many remote nodes, scores are kept only where a resource can run
     remote_keys    connections stay off nodes that have no key for them
     remote         the state of a remote or guest node follows its connection
