@@ -1,26 +1,33 @@
 """Lifetimes of addresses, with the real kernel in network namespaces."""
 
+import os
+import shutil
+import signal
 from ipaddress import ip_address
+from itertools import permutations
+from unittest.mock import Mock
 
 import pytest
 from tests.adapters.test_address_probes import net
 from tests.harness.waiting import wait_until
 
-from paceline.adapters.host import netlink
-from paceline.adapters.host.address_lifetime import set_lifetime
-from paceline.adapters.host.address_renewer import AddressRenewer
+from paceline.adapters.host import netlink, network_tables
+from paceline.adapters.host.address_lifetime import FOREVER, set_lifetimes
+from paceline.adapters.host.address_renewer import FOLDER, AddressRenewer
+from paceline.model.client_network import VirtualAddress
 
 __all__ = ["net"]
 pytestmark = pytest.mark.lab
+ONLY_IPV4 = pytest.mark.parametrize("net", [("198.51.100.", 24)], indirect=True, ids=["IPv4"])
 
 
 def shown(net):
     return net.node.run(f"ip -o address show to {net.address}")
 
 
-def limit(net, lifetime_s):
+def limit(net, lifetime_s, *addresses):
     with net.node.entered():
-        set_lifetime(ip_address(net.address), lifetime_s)
+        set_lifetimes(set(map(ip_address, addresses or [net.address])), lifetime_s)
 
 
 def test_address_expires_without_the_route_of_its_network(net):
@@ -61,3 +68,62 @@ def test_process_makes_a_released_address_permanent_and_ends(net, tmp_path):
             AddressRenewer(tmp_path).choose([])
         wait_until(lambda: not renewer.keep_running(), "the process to end")
     assert "valid_lft forever preferred_lft forever" in shown(net)
+
+
+@pytest.mark.parametrize("end", ["terminated", "folder removed"])
+def test_process_leaves_no_lifetime_behind(net, tmp_path, end):
+    net.give(net.node, net.address)
+    renewer = AddressRenewer(tmp_path)
+    with net.node.entered():
+        renewer.choose([net.address])
+        renewer.keep_running()
+    (pid,) = renewer._children
+    try:
+        wait_until(lambda: "dynamic" in shown(net), "a lifetime")
+    finally:
+        if end == "terminated":
+            os.kill(pid, signal.SIGTERM)
+        else:
+            shutil.rmtree(tmp_path / FOLDER)
+        os.waitpid(pid, 0)
+    assert "valid_lft forever" in shown(net)
+
+
+@ONLY_IPV4
+def test_renewal_keeps_labels_routes_and_the_same_address_with_another_mask(net):
+    net.node.run(
+        f"ip address add {net.address}/24 dev eth0 broadcast + label eth0:web; sleep 0.1\n"
+        f"ip address add {net.address}/28 dev eth0 metric 7"
+    )
+    before = shown(net), net.node.run("ip route show table all root 198.51.100.0/24")
+    limit(net, 600)
+    limit(net, FOREVER)
+    assert (shown(net), net.node.run("ip route show table all root 198.51.100.0/24")) == before
+
+
+@pytest.mark.parametrize("net", [("fd00::", 64)], indirect=True, ids=["IPv6"])
+@pytest.mark.parametrize(("staying", "leaving"), list(permutations(("fd07::1", "fd07::2"))))
+def test_route_of_two_virtual_ips_is_renewed_by_the_one_that_stays(net, staying, leaving):
+    for each in (staying, leaving):
+        net.give(net.node, each)
+    limit(net, 60, "fd07::1", "fd07::2")
+    net.node.run(f"ip address delete {leaving}/64 dev eth0")
+    limit(net, FOREVER, staying)
+    route = net.node.run("ip -6 route show fd07::/64")
+    assert route and "expires" not in route
+
+
+@ONLY_IPV4
+def test_work_does_not_grow_with_the_square_of_the_addresses(net, monkeypatch):
+    def count_reads(addresses):
+        query.reset_mock()
+        limit(net, 600, *addresses)
+        with net.node.entered():
+            net.networks.test([VirtualAddress(ip=each) for each in addresses])
+        return query.call_count
+
+    many = [f"198.51.100.{number}" for number in range(100, 105)]
+    for each in many:
+        net.give(net.node, each)
+    monkeypatch.setattr(network_tables, "query", query := Mock(wraps=netlink.query))
+    assert count_reads(many) == count_reads(many[:1])

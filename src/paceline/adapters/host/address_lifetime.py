@@ -2,9 +2,11 @@
 
 import socket
 import struct
+from collections.abc import Set
+from contextlib import suppress
 
 from paceline.adapters.host import netlink
-from paceline.adapters.host.network_tables import Address, read_address_rows
+from paceline.adapters.host.network_tables import Address, LocalAddress, Network, read_address_rows
 
 FOREVER = 0xFFFFFFFF
 _NEW_ADDRESS, _DELETE_ADDRESS = 20, 21
@@ -15,26 +17,52 @@ _TIMES = struct.Struct("4I")
 """The preferred and the valid lifetime, and the times of the creation and of the last change."""
 
 
-def set_lifetime(address: Address, lifetime_s: int) -> None:
-    """Set the lifetime of an address, if this machine has it. Raises OSError."""
-    rows = read_address_rows(address.version)
+def set_lifetimes(addresses: Set[Address], lifetime_s: int) -> None:
+    """Set the lifetime of those addresses that this machine has. Raises OSError.
+
+    The kernel adds an address that it is asked to change, if it has just been stopped or has
+    expired. Such an address is removed again.
+    """
+    rows = _read_rows(addresses)
+    # An IPv6 route would expire with our address, although another address needs it.
+    shared_routes = {
+        (other.device, other.network)
+        for other, row in rows
+        if other.address.version == 6 and other.address not in addresses
+        if lifetime_s != FOREVER and not _read_flags(row) & _IFA_F_NOPREFIXROUTE
+    }
+    created, errors = {}, []
     for own, row in rows:
-        if own.address != address:
-            continue
-        values = netlink.attributes(row, _FIXED_BYTES)
-        created, flags = _read_created(row), _read_flags(row)
-        is_deprecated = flags & _IFA_F_DEPRECATED
-        values[_IFA_CACHEINFO] = _TIMES.pack(0 if is_deprecated else lifetime_s, lifetime_s, 0, 0)
-        shares_route = any(
-            (other.device, other.network) == (own.device, own.network)
-            for other, other_row in rows
-            if other != own and not _read_flags(other_row) & _IFA_F_NOPREFIXROUTE
-        )
-        if address.version == 6 and shares_route:  # The route would expire with this address.
-            values[_IFA_FLAGS] = struct.pack("I", flags | _IFA_F_NOPREFIXROUTE)
-        request = row[:_FIXED_BYTES] + netlink.pack_attributes(values)
-        netlink.change(socket.NETLINK_ROUTE, _NEW_ADDRESS, request, flags=netlink.REPLACE)
-        _remove_if_created(address, own.device, created)
+        if own.address in addresses:
+            created[_identify(own)] = _read_created(row)
+            try:
+                _change(row, lifetime_s, shares_route=(own.device, own.network) in shared_routes)
+            except OSError as error:  # The others must not expire for it.
+                errors.append(error)
+    for own, row in _read_rows(addresses):
+        if created.get(_identify(own)) not in (None, _read_created(row)):
+            with suppress(OSError):  # It has gone with its primary address.
+                netlink.change(socket.NETLINK_ROUTE, _DELETE_ADDRESS, row)
+    if errors:
+        raise errors[0]
+
+
+def _change(row: bytes, lifetime_s: int, *, shares_route: bool) -> None:
+    values, flags = netlink.attributes(row, _FIXED_BYTES), _read_flags(row)
+    preferred_s = 0 if flags & _IFA_F_DEPRECATED else lifetime_s
+    values[_IFA_CACHEINFO] = _TIMES.pack(preferred_s, lifetime_s, 0, 0)
+    if shares_route:
+        values[_IFA_FLAGS] = struct.pack("I", flags | _IFA_F_NOPREFIXROUTE)
+    request = row[:_FIXED_BYTES] + netlink.pack_attributes(values)
+    netlink.change(socket.NETLINK_ROUTE, _NEW_ADDRESS, request, flags=netlink.REPLACE)
+
+
+def _read_rows(addresses: Set[Address]) -> list[tuple[LocalAddress, bytes]]:
+    return [row for version in {x.version for x in addresses} for row in read_address_rows(version)]
+
+
+def _identify(own: LocalAddress) -> tuple[Address, Network, int]:
+    return own.address, own.network, own.device
 
 
 def _read_flags(row: bytes) -> int:
@@ -43,10 +71,3 @@ def _read_flags(row: bytes) -> int:
 
 def _read_created(row: bytes) -> int:
     return int(_TIMES.unpack(netlink.attributes(row, _FIXED_BYTES)[_IFA_CACHEINFO])[2])
-
-
-def _remove_if_created(address: Address, device: int, created: int) -> None:
-    """The kernel adds an address that it is asked to change, if it was stopped or has expired."""
-    for own, row in read_address_rows(address.version):
-        if (own.address, own.device) == (address, device) and _read_created(row) != created:
-            netlink.change(socket.NETLINK_ROUTE, _DELETE_ADDRESS, row)

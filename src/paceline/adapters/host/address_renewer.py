@@ -2,11 +2,13 @@
 
 It outlives the daemon, so that a crash or an upgrade costs no outage. Its folder has an empty file
 for each address. The daemon creates `ADDRESS.renew`, and renames it to `ADDRESS.release`. The
-process then makes the address permanent and removes the file. It ends when the folder is empty.
+process then makes the address permanent and removes the file. It ends when the folder is empty,
+or on SIGTERM, and leaves no lifetime behind.
 """
 
 import fcntl
 import os
+import signal
 import sys
 import time
 from collections.abc import Collection
@@ -15,7 +17,8 @@ from ipaddress import ip_address
 from pathlib import Path
 
 import paceline
-from paceline.adapters.host.address_lifetime import FOREVER, set_lifetime
+from paceline.adapters.host.address_lifetime import FOREVER, set_lifetimes
+from paceline.adapters.host.network_tables import Address
 from paceline.model.address_probe import LIFETIME_S, RENEWAL_S
 
 FOLDER = "address-lifetimes"
@@ -44,7 +47,7 @@ class AddressRenewer:
     def keep_running(self) -> bool:
         """Start the process if it is missing, and say whether it has work. Raises OSError."""
         self._children = [pid for pid in self._children if not os.waitpid(pid, os.WNOHANG)[0]]
-        if not any(self._folder.glob("*")):
+        if not _read_files(self._folder):
             return bool(self._children)
         lock = os.open(self._folder, os.O_RDONLY)
         try:
@@ -69,14 +72,34 @@ class AddressRenewer:
 
 def renew(folder: Path) -> None:
     """Run until there is nothing left to do."""
-    while paths := sorted(folder.glob("*")):  # A release comes before a newer renewal.
-        for path in paths:
-            with suppress(OSError, ValueError):  # The next round tries again.
-                is_released = path.suffix == _RELEASE
-                set_lifetime(ip_address(path.stem), FOREVER if is_released else LIFETIME_S)
-                if is_released:
+    limited: set[Address] = set()
+    signals: list[int] = []
+    signal.signal(signal.SIGTERM, lambda number, _: signals.append(number))
+    try:
+        while files := _read_files(folder):
+            released = {path: x for path, x in files.items() if path.suffix == _RELEASE}
+            wanted = {x for path, x in files.items() if path not in released}
+            limited |= wanted
+            with suppress(OSError):  # The next round tries again.
+                set_lifetimes(limited.union(released.values()) - wanted, FOREVER)
+                limited = wanted
+                for path in released:
                     path.unlink()
-        time.sleep(RENEWAL_S)
+            with suppress(OSError):
+                set_lifetimes(wanted, LIFETIME_S)
+            time.sleep(RENEWAL_S)
+            if signals:
+                return
+    finally:
+        set_lifetimes(limited, FOREVER)
+
+
+def _read_files(folder: Path) -> dict[Path, Address]:
+    files = {}
+    for path in folder.glob("*"):
+        with suppress(ValueError):
+            files[path] = ip_address(path.stem)
+    return files
 
 
 if __name__ == "__main__":

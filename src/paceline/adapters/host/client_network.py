@@ -156,12 +156,12 @@ def _read_defaults() -> list[Network]:
 
 
 def _find_networks(addresses: Sequence[VirtualAddress]) -> Iterator[Network]:
-    for each in addresses:
-        with suppress(OSError, ValueError):
+    for each, place in _find_places(addresses):
+        with suppress(OSError):
             address = ip_address(each.ip)
             if each.interface:
                 yield socket.if_nametoindex(each.interface), address
-            elif place := find_place(address, {address}):
+            elif place is not None:
                 yield place.device.index, address
 
 
