@@ -72,3 +72,39 @@ def test_node_without_quorum_announces_nothing(cluster):
     heard = listen(cluster)
     cluster.wait(45)
     assert cluster.nodes_of("ip0") == ["node1"] and heard == []
+
+
+def test_address_that_asks_for_no_refresh_is_not_announced(cluster):
+    cluster.change("pcs resource update ip1 arp_count_refresh=0 --force")
+    heard = listen(cluster)
+    cluster.wait(25)
+    assert {each[2] for each in heard} == {ADDRESSES[0], ADDRESSES[2]}
+
+
+def test_address_that_nodes_share_is_not_announced_while_one_has_all_instances(cluster):
+    cluster.change(
+        "pcs node standby node2 node3",
+        "pcs resource create shared ocf:heartbeat:IPaddr2 ip=192.0.2.9 --force"
+        " clone meta globally-unique=true clone-max=1",
+    )
+    heard = listen(cluster)
+    cluster.wait(25)
+    assert cluster.world.network.holders("192.0.2.9") == ["node1"]
+    assert {each[2] for each in heard} == set(ADDRESSES)
+
+
+@pytest.mark.parametrize(("nodes", "policy"), [(2, "stop"), (3, "freeze")])
+def test_node_that_may_have_been_fenced_off_its_disks_announces_nothing(nodes, policy):
+    with calm_cluster(nodes=nodes, is_empty=True) as cluster:
+        cluster.push(
+            f"pcs property set no-quorum-policy={policy}",
+            "pcs resource create ip ocf:heartbeat:IPaddr2 ip=192.0.2.7 --force",
+            "pcs constraint location ip prefers node1",
+        )
+        cluster.change()
+        for name in ("node2", "node3")[: nodes - 1]:
+            cluster.unplug(name)
+        cluster.wait(15)
+        heard = listen(cluster)
+        cluster.wait(25)
+        assert cluster.nodes_of("ip") == ["node1"] and heard == []

@@ -85,3 +85,16 @@ def test_address_does_not_expire_after(change):
         freeze_programs(cluster)
         cluster.wait(LIFETIME_S + TAKEN_S)
         assert "node1" in holders(cluster)
+
+
+@pytest.mark.parametrize("seconds", [15, 26])
+def test_holder_whose_network_returns_before_the_ring_does_not_draw_the_clients_back(seconds):
+    with web(2, NO_FENCING, "pcs resource disable data") as cluster:
+        cluster.world.network.disconnect("node1", seconds * 1000)
+        cluster.world.engine.cut([frozenset({1})])
+        cluster.wait(seconds + 3)
+        assert clients_at(cluster) == "node2"
+        cluster.world.engine.heal()
+        for _ in range(100):
+            cluster.wait(0.1)
+            assert clients_at(cluster) == "node2"

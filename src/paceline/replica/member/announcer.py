@@ -31,6 +31,9 @@ REFRESH_MS = 20_000
 """How often every address is announced. No test sees an outage that is only near some clients."""
 RETEST_MS = 500
 """The pause between two tests of a network that is lost."""
+REJOIN_MS = 6_000
+"""A node that was cut off waits so long for the nodes that it has lost. They may have the address
+by now, and drawing the clients back would break their connections."""
 GAP_MS = 150
 """Between any two announcements. A switch with ARP inspection allows 15 packets a second."""
 TEST_PREFIX = "announce/"
@@ -64,6 +67,8 @@ class Announcer:
         self._held: dict[str, _Held] = {}
         self._testing: set[str] = set()
         self._lost: set[str] = set()
+        self._lost_ms: dict[str, int] = {}
+        """When a test of each interface has last failed."""
         self._position: int | None = None
         """Of the log, at the last look. None calls for another look."""
         self._gap = Timer(name="announcement gap", owner=lambda: None)
@@ -75,13 +80,19 @@ class Announcer:
         if position == self._position or self._outlet.has_timer(self._gap):
             return
         own = self._own.addresses()
-        records = [each for each in own if self._may_keep(each, is_quorate=is_quorate)]
+        stateless = self._log.plans.limits.stateless
+        kinds = {each.resource in stateless for each in own}
+        kept = {x for x in kinds if self._may_keep(is_stateless=x, is_quorate=is_quorate)}
+        records = [each for each in own if (each.resource in stateless) in kept]
         if own and not records:
             self._held = {}
             return
         self._position, self._held = position, self._find_held(records) if records else {}
         if not self._held:
             return
+        for held in self._held.values() if self._lost_nodes() else ():
+            if (lost_ms := self._lost_ms.get(held.address.interface)) is not None:
+                held.due_ms = max(held.due_ms, lost_ms + REJOIN_MS)
         if due := [each for each in self._held.values() if each.due_ms <= now_ms]:
             self._announce(min(due, key=lambda x: (-len(x.repeats_ms), x.due_ms, x.address.ip)))
         next_ms = min(each.due_ms for each in self._held.values())
@@ -93,6 +104,7 @@ class Announcer:
         interface = event.operation_id.removeprefix(TEST_PREFIX)
         if event.connection.is_lost:
             self._lost.add(interface)
+            self._lost_ms[interface] = self._outlet.now_ms
             timer = Timer(name=event.operation_id, owner=partial(self._test, interface))
             self._outlet.set_timer(timer, RETEST_MS)
             return
@@ -106,15 +118,20 @@ class Announcer:
     def _look_again(self) -> None:
         self._position = None
 
-    def _may_keep(self, record: Activation, *, is_quorate: bool) -> bool:
+    def _may_keep(self, *, is_stateless: bool, is_quorate: bool) -> bool:
         view, run = self._log.view, self._log.plans.run
         if view is None or (run is not None and self._node in run.fence_targets):
             return False
-        is_stateless = record.resource in self._log.plans.limits.stateless
-        if is_stateless and is_pair(view, self._settings.read()):
-            return True
-        has_quorum = view.is_quorate and is_quorate
-        return has_quorum or self._settings.read().no_quorum_policy in ("ignore", "freeze")
+        settings, has_quorum = self._settings.read(), view.is_quorate and is_quorate
+        is_one_of_two = is_pair(view, settings)
+        if is_stateless:
+            has_quorum |= is_one_of_two
+        elif (is_one_of_two or not has_quorum) and settings.is_fencing_on and self._lost_nodes():
+            return False  # They may have fenced this node off its disks, and taken the address.
+        return has_quorum or settings.no_quorum_policy in ("ignore", "freeze")
+
+    def _lost_nodes(self) -> tuple[NodeName, ...]:
+        return tuple(name for name, _ in self._state.nodes.items() if is_lost(self._state, name))
 
     def _find_held(self, records: list[Activation]) -> dict[str, _Held]:
         """Return the addresses that have started, are not to stop, and stay on no other member.
@@ -125,7 +142,7 @@ class Announcer:
         state, view, found = self._state, self._log.view, {}
         shared = (
             view.id if view else "",
-            tuple(name for name, _ in state.nodes.items() if is_lost(state, name)),
+            self._lost_nodes(),
             _dead_interfaces(
                 dict(state.private_attributes.get(self._node) or ()).get(REPORT_ATTRIBUTE)
             ),
@@ -137,9 +154,11 @@ class Announcer:
         for record in records:
             parameters, name = dict(record.parameters or ()), record.resource
             address = find_virtual_address(record.agent.agent_type, parameters)
-            if address is None or name in changing or parameters.get("arp_count") == "0":
+            if address is None or name in changing or parameters.get("arp_count_refresh") == "0":
                 continue
-            others = {x.node for x in state.activations.get(base_name(name)) or ()} - {self._node}
+            if name != base_name(name):  # The instances of a unique clone share a multicast MAC.
+                continue
+            others = {x.node for x in state.activations.get(name) or ()} - {self._node}
             if any(is_reachable(state, x) and (name, x, "stop") not in tasks for x in others):
                 continue
             known, situation = self._held.get(name), (shared, address, others)
