@@ -73,6 +73,7 @@ from paceline.daemon.start_state import apply_start_state
 from paceline.daemon.stateless import StatelessAddresses
 from paceline.daemon.tool_links import link_tools
 from paceline.daemon.upgrade import Upgrade
+from paceline.model.client_network import VirtualAddress
 from paceline.model.errors import InvariantError, UnreachableError
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.ports.node_calls import FileName
@@ -299,6 +300,7 @@ class Daemon:
                 reporter=reporter,
                 devices=devices,
                 addresses=executor.addresses,
+                read_addresses=replica.active_addresses,
             )
         finally:
             self._notifier.tell("STOPPING=1")
@@ -521,6 +523,7 @@ class Daemon:
         reporter: Reporter,
         devices: DeviceChecks,
         addresses: AddressRepair,
+        read_addresses: Callable[[], tuple[VirtualAddress, ...]],
     ) -> int:
         """Serve until the replica leaves; return its exit status."""
         self._driver = driver
@@ -565,7 +568,7 @@ class Daemon:
             asyncio.ensure_future(self._leave_when_asked(driver, identity)),
             asyncio.ensure_future(edit.bring_in(driver, answerer)),
             asyncio.ensure_future(report_remote_key(driver, identity, read_key)),
-            asyncio.ensure_future(self._survey.run(driver)),
+            asyncio.ensure_future(self._survey.run(driver, read_addresses)),
             asyncio.ensure_future(devices.run(driver)),
             asyncio.ensure_future(AbandonedChanges(driver, answerer, self._notes.say).run()),
             asyncio.ensure_future(addresses.follow(repair_policy(driver, self._notes))),

@@ -2,6 +2,7 @@
 
 import asyncio
 import threading
+from collections.abc import Callable
 from contextlib import suppress
 
 from paceline.adapters.host.client_network import ClientNetworks
@@ -31,11 +32,13 @@ class NetworkSurvey:
             for ip, obstacle in sorted(self._obstacles.items())
         )
 
-    async def run(self, driver: Driver) -> None:
-        """Test until cancelled."""
+    async def run(
+        self, driver: Driver, read_addresses: Callable[[], tuple[VirtualAddress, ...]]
+    ) -> None:
+        """Test until cancelled. `read_addresses` reads the replica."""
         while True:
             await driver.wait_for_whole()
-            addresses = driver.replica.active_addresses()
+            addresses = read_addresses()
             # A thread of a pool would delay the daemon's exit.
             thread = threading.Thread(target=self._test, args=(addresses,), daemon=True)
             with suppress(RuntimeError):  # No thread can be started at the moment.
