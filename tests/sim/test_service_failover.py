@@ -235,6 +235,11 @@ def test_standby_whose_port_is_opened_during_the_pause_gets_the_service():
     assert (moves[-1].target, moves[-1].at_ms < 50_000) == ("node2", True)
 
 
+def test_two_nodes_with_different_faults_do_not_pass_the_service_back_and_forth():
+    moves = play("port-rejects node1 0 60, content node2 15 60 0", checks=2).moves
+    assert [each.target for each in moves if each.at_ms < 60_000] == ["node2", "node1", "node2"]
+
+
 def test_firewall_of_the_standby_moves_no_site_that_has_new_clients():
     assert path(play("firewall node2 0 20", **COLD)) == ""
 

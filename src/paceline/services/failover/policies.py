@@ -103,12 +103,13 @@ class PlainPolicy:
             return Reason.TOO_EARLY
         if search is None or is_worse_here or _is_new_trouble(memory, search, finding):
             return None
-        if is_better and memory.stay.has_served and not finding.may_be_load:
-            return None  # The trouble has not followed the service.
-        # An idle server also passes if the trouble is load, and a port may have seemed blocked only
-        # to its witness. So these take a try back, but do not begin the next one.
-        if search.is_on_try and (is_better or finding.condition is Condition.BLOCKED):
+        # An idle server also passes if the trouble is load. So that takes back only the first move,
+        # unless the trouble has clearly not followed the service.
+        has_helped = memory.stay.has_served and not finding.may_be_load
+        if is_better and (has_helped or not search.rounds):
             return None
+        if search.is_on_try and finding.condition is Condition.BLOCKED:
+            return None  # The other port may have seemed blocked only to this node, its witness.
         must_pause = bool(search.tried) if is_blind else node in search.tried
         pause_ms = doubled_ms(PAUSE_MS_MIN, search.rounds, PAUSE_MS_MAX)
         return Reason.BACKING_OFF if must_pause and now_ms - search.tried_ms < pause_ms else None
