@@ -7,6 +7,7 @@ import asyncio
 
 from paceline.adapters.executor.address_repair import RepairPolicy
 from paceline.adapters.host.address_probes import AddressProbes
+from paceline.adapters.host.client_network import ClientNetworks
 from paceline.cib.parse.document import read_configuration
 from paceline.daemon.driver import Driver
 from paceline.daemon.managed import read_unmanaged
@@ -33,7 +34,7 @@ def repair_policy(driver: Driver, notes: NoteLog) -> RepairPolicy:
         await driver.wait_for_whole()
         replica, version = driver.replica, driver.replica.version
         status = replica.status_for_client(with_private=False, with_history=False)
-        if driver.is_leaving or not status.is_quorate:
+        if driver.is_leaving or not (status.is_quorate or status.is_pair):
             return False
         if version not in reading:
             work = asyncio.to_thread(_read_restorable, replica.configuration, version, status)
@@ -41,7 +42,7 @@ def repair_policy(driver: Driver, notes: NoteLog) -> RepairPolicy:
             reading[version].add_done_callback(lambda _: reading.pop(version))
         restorable = await reading[version]
         is_stateless.update(restorable)
-        return resource in restorable
+        return resource in restorable and (status.is_quorate or restorable[resource])
 
     async def is_free(monitor: PlannedAction) -> bool:
         return not is_stateless[monitor.resource] or await is_unanswered(monitor)
@@ -59,7 +60,7 @@ async def is_unanswered(monitor: PlannedAction) -> bool:
     answer: asyncio.Future[AddressProbed] = loop.create_future()
     interface = interface_of(given.get("nic", ""))
     probe = AddressProbe(number=0, address=given["ip"], has_rival=False, interface=interface)
-    AddressProbes(answer.set_result, loop).probe(probe)
+    AddressProbes(answer.set_result, loop, ClientNetworks()).probe(probe)
     return (await asyncio.shield(answer)).obstacle is Obstacle.NONE
 
 

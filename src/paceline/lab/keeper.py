@@ -74,14 +74,17 @@ class Keeper:
         loop.add_signal_handler(signal.SIGTERM, self._over.set)
         names, available = self._spec.member_names, sorted(os.sched_getaffinity(0))
         for place, name in enumerate(names):
+            disk = self._disks[name]
             if self._spec.is_machine(name):
                 # Each system call goes from a process to the kernel and back: on one processor
                 # that takes half the time.
                 own = frozenset({available[place % len(available)]})
-                self._members[name] = Machine(name, self._paths, "", own)
+                self._members[name] = Machine(name, self._paths, disk, "", own)
             else:
                 processors = processors_of(place, self._spec.nodes + 1, available)
-                self._members[name] = Chassis(name, self._paths, self._shared_device, processors)
+                self._members[name] = Chassis(
+                    name, self._paths, disk, self._shared_device, processors
+                )
             self._paths.run(name).mkdir(parents=True, exist_ok=True)
         for name in self._spec.controller_names or self._spec.node_names:
             await self._serve(
@@ -228,6 +231,9 @@ class Keeper:
                 self._cut(first, second, device, is_one_way=ways == "one-way")
             case "spoil" | "spoil-one-way", (name, loss, delay, jitter):
                 self._spoil(name, int(loss), int(delay), int(jitter), is_one_way=verb != "spoil")
+            case "cable", (name, "up" | "down" as state):
+                port = network.port(self._member(name).name, layout.PUBLIC)
+                ip_batch(f"link set {port} {state}\n")
             case "heal", (name,):
                 self._heal(name)
             case "fill", (name,):

@@ -14,7 +14,13 @@ from paceline.commands.service.answers import plan_recorded
 from paceline.commands.service.examination_round import examine_services
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.kinds import find_recipe, get_recipe, why_unavailable
-from paceline.commands.service.lookup import find_job, make_job, narrow_job, unknown_service
+from paceline.commands.service.lookup import (
+    find_job,
+    make_job,
+    narrow_job,
+    read_configured,
+    unknown_service,
+)
 from paceline.commands.service.preparing import disable_units, write_files
 from paceline.commands.service.recipe import Job
 from paceline.commands.service.settings import add_missing_failover
@@ -25,9 +31,12 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
 from paceline.model.service.readiness import READINESS_PREFIX, Firewall, Obstacle, Readiness
 from paceline.model.service.services import Service
+from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
 from paceline.services.failover.marks import Mark, marks_of
 from paceline.services.failover.rule import find_failover_rules
+from paceline.services.maintenance import is_in_maintenance
+from paceline.services.probe_obstacles import find_probe_obstacles
 from paceline.services.reachability import judge_port
 from paceline.services.readiness import (
     find_avoided,
@@ -52,13 +61,14 @@ def verify(request: Request, ports: Ports) -> Outcome:
     known = _status(ports) if request.has("local") else _wait_for_marks(ports, results)
     if request.has("local") and not request.arguments:
         _withdraw_others(ports, known, results)
-    results = [_judged(each, known.readiness) for each in results]
+    now = cluster_of(ports.cib.read(), ports.now_ms())
+    results = [_with_probe(_judged(each, known.readiness), now) for each in results]
     status = int(len(services) < len(asked) or any(x.obstacles or x.unchecked for x in results))
     if is_json:
         return as_json(
             {"results": msgspec.json.decode(msgspec.json.encode(results))}, status=status
         )
-    now, lines = cluster_of(ports.cib.read(), ports.now_ms()), list[str]()
+    lines: list[str] = []
     for service, _ in services:
         main = service.resources[0]
         lines += _lines(service, [x for x in results if x.resource == main], known, ports.now_ms())
@@ -76,6 +86,12 @@ def _judged(result: Readiness, published: Sequence[Readiness]) -> Readiness:
         hints=find_hints(known, resource).get(node, ()),
         firewall=tuple((port, judge_port(result, port, known)) for port, _ in result.ports),
     )
+
+
+def _with_probe(result: Readiness, now: Snapshot) -> Readiness:
+    if (found := find_probe_obstacles(now, result.resource).get(result.node)) is None:
+        return result
+    return msgspec.structs.replace(result, obstacles=(*result.obstacles, found))
 
 
 def examine_standbys(job: Job) -> str:
@@ -159,6 +175,9 @@ def _obstacle_lines(obstacle: Obstacle, label: str = "") -> Iterator[str]:
 def repair(request: Request, ports: Ports) -> Outcome:
     """Write the missing files of services, and keep their units from starting at boot."""
     for service, whole in _with_recipes(request, list(_services(request, ports))):
+        is_periodic = request.has("local") and not request.arguments
+        if is_periodic and is_in_maintenance(read_configured(whole), service):
+            continue
         add_missing_failover(whole, service)
         for job in (for_one_node(whole, node) for node in whole.nodes):
             try:

@@ -5,6 +5,7 @@ from collections.abc import Collection
 from paceline.cib.diff.compare import Facts, Thing
 from paceline.cib.features.synced_files import parse_generations
 from paceline.cib.options.cluster_options import SYNCED
+from paceline.cib.options.service_meta import SERVICE
 from paceline.history.intents.comparison import (
     Comparison,
     Configured,
@@ -20,14 +21,19 @@ from paceline.history.intents.updates import (
     only_nodes,
 )
 from paceline.model.temporary_change import Purpose, parse_temporary_id
+from paceline.model.values.booleans import is_true
 
 _ROLE = "meta target-role"
+_MAINTENANCE = "meta maintenance"
 _TEMPORARY_ROLE = f"{_ROLE} (score INFINITY)"
 
 
 def find_intents(before: Configured, after: Configured) -> Comparison:
     """Return the comparison, with all that can be said about services."""
     found = Comparison(before, after)
+    for main in sorted(before.resuming - after.resuming):
+        name = before.value(resource(main), f"meta {SERVICE}") or main
+        found.tell("resume", f"the alerts for {name}")
     if not found.changed:
         return found
     were, are = services_in(before), services_in(after)
@@ -36,6 +42,7 @@ def find_intents(before: Configured, after: Configured) -> Comparison:
         if old and new and (old.main, old.record.kind) == (new.main, new.record.kind):
             Update(found, old, new).tell()
             _tell_start_or_stop(found, old, new)
+            _tell_maintenance(found, old, new)
             _tell_temporary_stops(found, new)
             _tell_temporary_constraints(found, new, {*old.parts, *new.parts})
         elif new and not old and new.main not in before.things:
@@ -77,6 +84,18 @@ def _tell_start_or_stop(found: Comparison, old: ConfiguredService, new: Configur
         found.tell("stop", name, roles)
     elif was_stopped and all(new.parts[x].get(_ROLE, "Started") == "Started" for x in tops):
         found.tell("start", name, roles)
+
+
+def _tell_maintenance(found: Comparison, old: ConfiguredService, new: ConfiguredService) -> None:
+    was, now = (
+        [is_true(each.parts[x].get(_MAINTENANCE)) for x in each.record.resources]
+        for each in (old, new)
+    )
+    settings = [(resource(each), _MAINTENANCE) for each in new.parts]
+    if all(now) and not all(was):
+        found.tell("put", f"{new.record.name} in maintenance", settings)
+    elif all(was) and not any(now):
+        found.tell("end", f"the maintenance of {new.record.name}", settings)
 
 
 def _tell_temporary_stops(found: Comparison, service: ConfiguredService) -> None:

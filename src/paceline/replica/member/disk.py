@@ -145,7 +145,10 @@ class Disk:
         if lost is not None:
             text = f"{happening.why_superseded}; version {lost.version} was saved but is not used"
             self._outlet.note("error", "copy-superseded", text)
-            self._outlet.emit(KeepCib(configuration=lost.configuration, version=lost.version))
+            winner = durable.configuration if durable.tickets == lost.tickets else b""
+            self._outlet.emit(
+                KeepCib(configuration=lost.configuration, version=lost.version, winner=winner)
+            )
         if happening.was_replaced:
             why = happening.why_superseded
             self._outlet.emit(self.journal.write_state(durable, lost, why))

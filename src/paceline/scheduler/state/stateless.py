@@ -1,21 +1,31 @@
-"""Phase: stateless addresses do not wait for fencing, and a second copy is merely stopped.
+"""Phase: stateless services do not wait for fencing, and a second address is merely stopped.
 
-The daemon's probe of the network protects them instead (`replica.member.stateless`).
+The daemon's probe of the network protects the addresses instead (`replica.member.stateless`).
 """
 
-from paceline.model.stateless import find_stateless
+from paceline.model.address_probe import UNHEARD_PREFIX
+from paceline.model.stateless import find_stateless, find_stateless_parts
 from paceline.model.status import OperationOutcome
-from paceline.scheduler.work import Node, Resource, Work
+from paceline.scheduler.work import Node, OnFail, Resource, Work
 
 
 def settle_stateless(work: Work) -> None:
-    """Give the stateless addresses their rules of recovery."""
+    """Give the stateless services their rules of recovery."""
+    parts = find_stateless_parts(work.snapshot.configuration)
+    for rsc in (each for top in work.resources if top.id in parts for each in top.walk()):
+        rsc.requires = "nothing" if work.snapshot.status.is_pair else "quorum"
+        rsc.is_stateless = True
     for name, addresses in find_stateless(work.snapshot.configuration).items():
         top = work.by_id.get(name)
         for rsc in top.walk() if top is not None else ():
-            rsc.requires, rsc.multiple_active = "quorum", "stop_unexpected"
+            rsc.multiple_active = "stop_unexpected"
             rsc.is_ordered = False  # Or the stop of a surplus copy would restart those after it.
             rsc.stateless_address = addresses.get(rsc.id, "")
+
+
+def needs_no_quorum(rsc: Resource) -> bool:
+    """Say whether it belongs to a stateless service of a pair."""
+    return rsc.is_stateless and rsc.requires == "nothing"
 
 
 def has_left(rsc: Resource, node: Node | None) -> bool:
@@ -37,16 +47,24 @@ def is_staying(rsc: Resource, node: Node) -> bool:
     return not any(x.outcome is OperationOutcome.PENDING for x in rsc.history.get(node.name, ()))
 
 
-def find_newest_holder(top: Resource) -> Node | None:
-    """If an address has two holders, return the healthy one that started it last.
+def find_staying_holder(top: Resource) -> Node | None:
+    """If an address has two holders, return the one at which the whole group should stay.
 
-    The clients have learned that node's MAC, so the whole group should stay there.
+    The clients have learned the MAC of the last one to start it, unless no host has heard that one.
     """
-    starts = [
-        (row.position, node)
-        for rsc in top.primitives()
-        for node in (rsc.running_on if len(rsc.running_on) > 1 else ())
-        for row in rsc.history.get(node.name, ())
-        if row.task == "start" and node.is_online and not node.is_unclean
-    ]
-    return max(starts, key=lambda each: each[0])[1] if starts else None
+    doubled = [rsc for rsc in top.primitives() if len(rsc.running_on) > 1]
+
+    def rank(node: Node) -> tuple[bool, bool, int]:
+        held = [rsc for rsc in top.primitives() if node in rsc.running_on]
+        is_intact = not any(_is_ending(rsc, node) for rsc in held)
+        is_heard = any(UNHEARD_PREFIX + rsc.id not in node.attributes for rsc in held)
+        rows = (row for rsc in held for row in rsc.history.get(node.name, ()))
+        return is_intact, is_heard, max((x.position for x in rows if x.task == "start"), default=-1)
+
+    holders = (node for rsc in doubled for node in rsc.running_on)
+    return max((x for x in holders if x.is_online and not x.is_unclean), key=rank, default=None)
+
+
+def _is_ending(rsc: Resource, node: Node) -> bool:
+    has_failed = rsc.failed_nodes.get(node.name, OnFail.IGNORE) is not OnFail.IGNORE
+    return has_failed or rsc.in_flight.get(node.name) == "stop"

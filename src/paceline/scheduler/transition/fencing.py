@@ -8,11 +8,13 @@ coordinator's own node comes last.
 import itertools
 
 from paceline.cib.options.node_attributes import TERMINATE_BY
+from paceline.model.stateless import may_leave_unfenced
 from paceline.model.status import Reach
 from paceline.scheduler.actions import cluster_action, pseudo, tie
 from paceline.scheduler.state.discovery import is_known_sibling, is_unknown
 from paceline.scheduler.state.nodes import REQUESTED
 from paceline.scheduler.state.remote import is_in_use
+from paceline.scheduler.state.stateless import needs_no_quorum
 from paceline.scheduler.transition.primitives import order_shutdown
 from paceline.scheduler.transition.propagate_flags import asks
 from paceline.scheduler.work import Action, Kind, Node, OnFail, Resource, Role, Tie, Work
@@ -55,6 +57,7 @@ def make_fence_actions(work: Work) -> None:
         if node.is_unclean and has_managed:
             if not can_fence(work, node):
                 work.is_blocked = True
+                _give_up_stateless(node)
                 continue
             fence = fence_action(work, node, work.options.fencing_action, node.fence_reason)
             fence.fence_delay_ms = delays.get(node.name, 0)
@@ -214,6 +217,13 @@ def _imply_stops(work: Work, node: Node, fence: Action) -> None:
                 _wait_for_fence(work, rsc, action, node, fence)
 
 
+def _give_up_stateless(node: Node) -> None:
+    """Count a lost partner's stateless services as stopped, although it cannot be fenced."""
+    for rsc in filter(needs_no_quorum, () if node.is_online else node.running):
+        if rsc.is_managed and (stop := rsc.find_action("stop", node)) is not None:
+            stop.is_pseudo = stop.is_runnable = True
+
+
 def _imply(action: Action, fence: Action) -> None:
     action.is_pseudo = True
     rsc = action.resource
@@ -250,9 +260,11 @@ def _begin_after_fence(top: Resource, fence: Action) -> None:
 def _wait_for_fence(work: Work, rsc: Resource, action: Action, node: Node, fence: Action) -> None:
     if rsc.is_remote_connection and node.reach is not None and rsc is not node.remote_resource:
         return  # It never runs there, and the fencing may wait for what lies behind it.
-    # What needs only quorum waits where the target may run it and was never asked.
+    # What needs only quorum waits where the target may run it and was never asked. A stateless
+    # address asks the network instead, and its server may run there too.
     is_unknown_there = (
         rsc.requires == "quorum"
+        and not rsc.is_stateless
         and node.name not in rsc.known_on
         and node.name in rsc.scores
         and not is_known_sibling(rsc, node)
@@ -278,8 +290,11 @@ def _order_fences(work: Work, fences: list[Action], dc_fence: Action | None) -> 
     shutdowns = [a for a in work.actions if a.task == "do_shutdown" and a.kind == "cluster"]
     for shutdown in shutdowns:
         if shutdown.node is dc:
+            now = work.snapshot
+            may_leave = may_leave_unfenced(now.configuration, is_pair=now.status.is_pair)
             for fence in fences:
-                tie(fence, shutdown, Tie.ORDER)
+                if not may_leave or (fence.node is not None and fence.node.is_online):
+                    tie(fence, shutdown, Tie.ORDER)
             for other in shutdowns:
                 if other is not shutdown:
                     tie(other, shutdown, Tie.ORDER)
