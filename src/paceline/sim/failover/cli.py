@@ -15,7 +15,7 @@ def main(arguments: Sequence[str]) -> int:
         chosen = _parser().parse_args(list(arguments))
     except SystemExit as error:
         return 2 if error.code else 0
-    failed, results = [], {}
+    failed, results = list[int](), dict[int, Result]()
     for seed in chosen.seeds:
         try:
             result = run_seed(seed)
