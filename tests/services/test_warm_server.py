@@ -62,3 +62,10 @@ def test_node_of_an_older_release_needs_no_proof(snapshot):
     still = watch(snapshot, {"node1": Outcome.SERVED, "node2": Outcome.REFUSED})
     del still.watches["node2"], still.attributes["node2"]["#answers-web-server"]
     assert moves(still.wait(1))
+
+
+def test_standby_that_has_answered_and_then_hangs_gets_no_address(snapshot):
+    own = {"node1": Outcome.SERVED, "node2": Outcome.SERVED}
+    still = watch(snapshot, own)
+    own["node2"] = Outcome.NO_ANSWER
+    assert not moves(still.wait(35))

@@ -6,6 +6,7 @@ import pytest
 from calm_cluster import calm_cluster
 from lxml import etree
 
+from paceline.sim.admins.drawing import Line
 from paceline.sim.agents import Trouble
 
 RECORD = "paceline-service=v paceline-service-resources=w-clone paceline-service-options=warm=yes"
@@ -112,3 +113,17 @@ def test_address_that_must_leave_goes_to_the_node_that_answers():
         cluster.change("pcs node unstandby node1")
         cluster.change("pcs node standby node2")
         assert holder(cluster) == ["node3"]
+
+
+def test_move_waits_a_while_for_the_answer_and_otherwise_says_what_is_missing():
+    with away_from_node1("500") as cluster:
+        answer(cluster, "node2")
+        cluster.change("pcs node unstandby node1")
+        refused = cluster.run("pcs resource move v node1")
+        assert refused.status == 1 and "w-clone has not answered" in refused.err
+        line = Line(argv=("pcs", "resource", "move", "v", "node1"))
+        move = cluster.world.operators.type(line, cluster.machine("node1"))
+        cluster.wait(3)
+        answer(cluster, "node1")
+        cluster.wait(5)
+        assert (move.end.status, holder(cluster)) == (0, ["node1"])

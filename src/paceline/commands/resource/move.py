@@ -48,6 +48,7 @@ from paceline.commands.resource.move_arguments import (
     refuse_wrong_target,
     role_of,
 )
+from paceline.commands.resource.move_warm import wait_for_server
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.findings import Findings
 from paceline.model.identifiers import base_name
@@ -243,8 +244,12 @@ def move(request: Request, ports: Ports) -> Outcome:
         if lifetime_ms is None
         else _check_move(request, ports, read_cib(ports), resource_id, node)
     )
+    wait = partial(wait_for_change, request, ports, wait_limit_ms(request), [resource_id], is_there)
     with temporarily(request, ports, constraint):
-        answer = wait_for_change(request, ports, wait_limit_ms(request), [resource_id], is_there)
+        answer = wait()
+        if node and answer.is_ok and not is_there(states_of(ports, resource_id)):
+            wait_for_server(request, ports, resource_id, node)
+            answer = wait()
         check_not_given_up(answer, "the move was cancelled")
         has_settled, states = answer.is_ok, states_of(ports, resource_id)
         has_moved = has_settled and is_there(states)
