@@ -124,15 +124,25 @@ def test_both_halves_of_two_nodes_change_and_the_loser_is_kept_when_they_merge()
     assert kept.version in shown and "replaces this node's" in shown
 
 
-@pytest.mark.parametrize(("attribute", "copies"), [("db-guarantee", 0), ("rack", 1)])
-def test_copy_is_not_set_aside_if_only_agents_wrote(
+@pytest.mark.parametrize(
+    ("attribute", "copies"),
+    [
+        ("master-db", 0),
+        ("rack", 1),
+        ("db-may-rejoin", 1),
+        ("paceline-synced", 1),
+        ("pgsql-data-status", 1),
+    ],
+)
+def test_copy_is_not_set_aside_if_only_the_postgresql_agent_wrote(
     attribute: str, copies: int, tmp_path: Path
 ) -> None:
     bus = started(Bus("worker1", "worker2", is_two_node=True), "worker1", "worker2")
     bus.regroup(["worker1"], ["worker2"])
     bus.settle()
     for name in bus.nodes:
-        stored = with_stored(bus.replica(name).configuration, name, {attribute: "timeline=1"})
+        values = {"db-guarantee": "timeline=1", attribute: "DISCONNECT"}
+        stored = with_stored(bus.replica(name).configuration, name, values)
         bus.ask(name, msgspec.structs.replace(configure(bus, name), configuration=stored))
     bus.settle()
     bus.regroup(["worker1", "worker2"])

@@ -42,7 +42,7 @@ class KeepCib(Struct, frozen=True, gc=False, kw_only=True):
     configuration: bytes
     version: str
     winner: bytes = b""
-    """What replaces it, unless tickets were lost too. No file is needed if only agents wrote."""
+    """What replaces it, unless tickets were lost too. Some differences from it need no file."""
 
 
 class KeepStanding(Struct, frozen=True, gc=False, kw_only=True):

@@ -14,7 +14,7 @@ from paceline.adapters.node_paths import CIB_NAME, OLDER_FOLDER, SUPERSEDED_FOLD
 from paceline.adapters.storage.durable_files import make_folder, put_aside, replace_file
 from paceline.adapters.thread_pool import start_threads
 from paceline.cib.diff.merge import has_changes
-from paceline.cib.edit.live_records import without_live_records
+from paceline.cib.edit.live_records import without_database_records
 from paceline.cib.tree import parse_cib
 from paceline.model.errors import PacelineError
 from paceline.replica.effects import WriteCib
@@ -149,9 +149,10 @@ def write_cib_files(folder: Path, configuration: bytes, version: str) -> None:
 
 
 def _has_own_changes(configuration: bytes, winner: bytes) -> bool:
-    """Live records do not count: agents write them, and no user could repeat such a change."""
+    """The PostgreSQL agent's records do not count: it writes them again, and no user could."""
     with contextlib.suppress(PacelineError):
-        return has_changes(*(without_live_records(parse_cib(x)) for x in (configuration, winner)))
+        lost, used = (without_database_records(parse_cib(x)) for x in (configuration, winner))
+        return has_changes(lost, used)
     return True
 
 

@@ -59,6 +59,15 @@ def without_live_records(root: Element) -> Element:
     return root
 
 
+def without_database_records(root: Element) -> Element:
+    """Return a copy without what the PostgreSQL agent has recorded. The user's permissions stay."""
+    root = deepcopy(root)
+    names = {x for x in _database_names(root) if not x.endswith(_PERMISSIONS)}
+    for pairs in _find_pairs(root, names).values():
+        _remove_pairs(pairs)
+    return root
+
+
 def keep_live_records(root: Element, running: Element) -> str:
     """Give `root` the live records of the configuration that it replaces, and no others.
 
@@ -111,6 +120,10 @@ def kept_message(names: Iterable[str]) -> str:
 
 def _own_names(root: Element) -> Iterator[str]:
     yield from _OF_THE_CLUSTER
+    yield from _database_names(root)
+
+
+def _database_names(root: Element) -> Iterator[str]:
     for each in root.iterfind("configuration/resources//primitive"):
         if ":".join(each.get(x, "") for x in ("class", "provider", "type")) in postgresql.AGENTS:
             yield from (form.format(each.get("id")) for form in _OF_A_DATABASE)
