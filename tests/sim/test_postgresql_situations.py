@@ -14,6 +14,7 @@ from paceline.model.postgresql.votes import Vote
 from paceline.model.postgresql.wal import Server
 from paceline.ports.postgresql.settings import AgentError
 from paceline.ports.postgresql.storage import STANDBY_SIGNAL
+from paceline.sim.postgresql import server_ports
 from paceline.sim.postgresql.faults import FAULTS, end_all
 from paceline.sim.postgresql.node_ports import ModelJobs, ModelLink
 from paceline.sim.postgresql.server_ports import ModelInstance, ModelQueries
@@ -497,6 +498,44 @@ def test_a_standby_without_the_clients_network_confirms_synchronous_commits(star
     host.lacks_client_network = False
     world.kernel.sleep(10)
     assert host.server.receiver.uses_address
+
+
+@pytest.mark.parametrize("locked_after_s", [0, 45])
+def test_a_standby_without_the_clients_network_needs_no_login(start, locked_after_s):
+    world = start(2, Mode.SYNCHRONOUS)
+    if locked_after_s:
+        inject(world, "no-client-network", "n2", then_s=locked_after_s)
+    inject(world, "catalog-lock", "n1", then_s=1)
+    inject(world, "no-client-network", "n2", then_s=60)
+    stream = world.hosts["n2"].server.receiver
+    world.kernel.sleep(30)
+    assert world.hosts["n2"].server.receiver is stream
+    assert commits_within(world, 5)
+
+
+def test_a_mistake_in_a_blocked_standbys_files_does_not_keep_commits_waiting(start, monkeypatch):
+    world = start(2, Mode.SYNCHRONOUS)
+
+    def refuse(*_):
+        raise AgentError("syntax error in file postgresql.conf")
+
+    inject(world, "blocked-replay", "n2", then_s=10)
+    monkeypatch.setattr(ModelInstance, "read_setting", refuse)
+    world.hosts["n2"].server.receiver = None
+    assert commits_within(world, 20)
+
+
+@pytest.mark.parametrize("first", ["paused-replay", "blocked-replay"])
+@pytest.mark.parametrize("second", ["paused-replay", "blocked-replay"])
+def test_remote_apply_keeps_one_standby_replaying(start, monkeypatch, first, second):
+    monkeypatch.setitem(server_ports._FIXED_SETTINGS, "synchronous_commit", "remote_apply")
+    world = start(3, Mode.SYNCHRONOUS)
+    two, three = (world.hosts[name].server for name in ("n2", "n3"))
+    inject(world, first, "n2", then_s=20)
+    assert two.is_paused or two.is_replay_blocked
+    inject(world, second, "n3")
+    end = world.find_primary().commit(100).record.end
+    assert world.kernel.wait_for(lambda: max(two.replayed.end, three.replayed.end) >= end, 20)
 
 
 def test_a_synchronous_pair_commits_again_after_a_hang_without_a_rebuild(start):

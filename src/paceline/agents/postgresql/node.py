@@ -133,6 +133,12 @@ class Node:
         """Whether there is a database here, which no rebuild has begun to change."""
         return not self.ports.copier.is_unfinished() and self.ports.files.has(CONTROL_FILE)
 
+    def find_setting(self, name: str) -> str:
+        """Return a setting as the files have it, or "" if they contain a mistake."""
+        with self.logging_failure():
+            return self.ports.instance.read_setting(name)
+        return ""
+
     def ask_own_server(self) -> Server | None:
         """Return the state of the local server, if it answers."""
         return next(iter(self.ports.queries.ask([self.name])[0]), None)

@@ -74,8 +74,7 @@ class StandbyCheck:
         if not self._may_act:
             return found
         wiring = standby_wiring(node, seen.settings["primary_slot_name"])
-        if host := self._find_detour(seen):
-            wiring = replace(wiring, source=host, is_detour=True)
+        wiring = self._with_detour(wiring, seen.server, seen.settings["primary_conninfo"])
         has_changed = node.ports.files.enforce(wiring, seen.settings)
         report = self._cluster.view.reports.get(self._primary)
         if self._is_following(seen.server) and report is not None and report.lsn:
@@ -99,21 +98,22 @@ class StandbyCheck:
         # In case there is an archive, it gets its time before a rebuild.
         found = self._judge(Follower(server=server, has_restore_command=True), report)
         if self._may_act:
-            node.ports.files.enforce(standby_wiring(node), {})
+            conninfo = node.find_setting("primary_conninfo")
+            node.ports.files.enforce(self._with_detour(standby_wiring(node), server, conninfo), {})
         return found._replace(is_answered=False, is_steady=not self._primary)
 
-    def _find_detour(self, seen: Observation) -> str:
-        """Return the primary's own address if commits need us and we cannot reach the virtual IP.
+    def _with_detour(self, wiring: Wiring, own: Server, conninfo: str) -> Wiring:
+        """Use the primary's own address if commits need us and we cannot reach the virtual IP.
 
         That happens to a former primary that was moved because it had lost the clients' network.
         """
         node, host = self._node, self._node.settings.nodes.get(self._primary, "")
         if not host or node.settings.policy.mode is not Mode.SYNCHRONOUS:
-            return ""
-        is_needed = f"host={host}" in seen.settings["primary_conninfo"].split()
-        is_needed = is_needed or (not seen.server.is_streaming and do_commits_wait(node))
+            return wiring
+        is_needed = f"host={host}" in conninfo.split()
+        is_needed = is_needed or (not own.is_streaming and do_commits_wait(node))
         is_cut_off = is_needed and not node.ports.queries.is_address_served(ADDRESS_WAIT_S)
-        return host if is_cut_off else ""
+        return replace(wiring, source=host, is_detour=True) if is_cut_off else wiring
 
     def _is_following(self, own: Server) -> bool:
         last = self._cluster.last_election()
@@ -145,7 +145,7 @@ class StandbyCheck:
                 report, faults=(*faults, *report.faults), stuck_since_s=since_s, is_final=is_final,
                 lsn=max(report.lsn, before.lsn) if is_final else report.lsn,
                 received_lsn=follower.received_lsn if follower.received_lsn > report.lsn else 0,
-                is_paused=follower.is_paused,
+                is_paused=follower.is_paused, is_blocked=follower.is_blocked,
                 standbys=(), standbys_per_commit=0, waiting_from_lsn=0,
             )
         )  # fmt: skip

@@ -126,6 +126,13 @@ class Report:
     """What a standby had received, if it had not replayed all of that."""
     is_paused: bool = False
     """A standby's replay is paused. An election resumes it."""
+    is_blocked: bool = False
+    """Queries have held up a standby's replay since its check before this one."""
+
+    @property
+    def stands_still(self) -> bool:
+        """Whether a standby replays nothing until a user or its agent steps in."""
+        return self.is_paused or self.is_blocked
 
     @property
     def position(self) -> Position:

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import Enum
 
-from paceline.model.postgresql.report import REPLAY_BLOCKED, STREAMING, Report
+from paceline.model.postgresql.report import STREAMING, Report
 from paceline.model.postgresql.wal import Server, describe_surplus
 
 PRIMARY_SCORE, STANDBY_SCORE, SLOW_SCORE, BEHIND_SCORE = 1001, 1000, 500, 10
@@ -120,7 +120,7 @@ def is_awaited(
     is_connected = is_streaming and (own.node in streaming or own.timeline == primary.timeline)
     if is_connected and not must_apply:
         return False
-    able = {x.node for x in peers if not (must_apply and x.has_fault(REPLAY_BLOCKED))}
+    able = {x.node for x in peers if not (must_apply and x.stands_still)}
     return len(streaming & able) < primary.standbys_per_commit
 
 

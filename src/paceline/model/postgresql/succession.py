@@ -4,7 +4,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, replace
 
 from paceline.model.postgresql.guarantee import Guarantee, Mode, Policy, is_covered
-from paceline.model.postgresql.report import REPLAY_BLOCKED, Report
+from paceline.model.postgresql.report import Report
 from paceline.model.postgresql.standby import BACKLOG_BYTES_MIN
 from paceline.model.postgresql.wal import Position
 
@@ -47,5 +47,4 @@ def find_reason_to_stay(known: Succession, *, is_recovering: bool) -> str:
 
 def _is_replaying(standby: Report) -> bool:
     """Say whether it works through a backlog. One that stands still goes on only in an election."""
-    stands_still = standby.is_paused or standby.has_fault(REPLAY_BLOCKED)
-    return not stands_still and standby.received_lsn - standby.lsn > BACKLOG_BYTES_MIN
+    return not standby.stands_still and standby.received_lsn - standby.lsn > BACKLOG_BYTES_MIN
