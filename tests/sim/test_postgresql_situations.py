@@ -476,6 +476,31 @@ def test_a_locked_primary_drops_a_standby_that_confirms_nothing_if_it_may(start,
     inject(world, "power-cut", "n1", then_s=40)
 
 
+def test_a_locked_primary_keeps_a_standby_that_confirms(start):
+    world = start(2, Mode.ADAPTIVE)
+    inject(world, "catalog-lock", "n1", then_s=30)
+    assert world.find_primary().wiring.standby_names
+
+
+@pytest.mark.parametrize("condition", ["catalog-lock", "blocked-replay"])
+def test_an_unmanaged_database_is_left_alone_though_commits_wait(start, monkeypatch, condition):
+    world, read = start(2, Mode.ADAPTIVE), ModelLink.read
+    monkeypatch.setattr(ModelLink, "read", lambda link: replace(read(link), is_managed=False))
+    inject(world, condition, "n2", then_s=5)
+    standby = world.hosts["n2"]
+    standby.is_receiver_stalled, standby.server.receiver = True, None
+    assert not commits_within(world, 30)
+    assert not standby.ended_queries
+
+
+def test_a_report_goes_on_while_the_lost_primary_is_not_fenced(start):
+    world = start(2, Mode.ADAPTIVE)
+    world.fence_choices_s = (120,)
+    inject(world, "blocked-replay", "n2", then_s=5)
+    inject(world, "power-cut", "n1", then_s=30)
+    assert not world.hosts["n2"].ended_queries
+
+
 def test_a_primary_that_cannot_fork_fails_over_only_if_that_lasts(start):
     world = start(2, Mode.ADAPTIVE)
     server = world.find_primary()
@@ -495,6 +520,7 @@ def test_a_standby_without_the_clients_network_confirms_synchronous_commits(star
     stream = host.server.receiver
     world.kernel.sleep(20)
     assert host.server.receiver is stream
+    assert host.server.wiring.needs_primary
     host.lacks_client_network = False
     world.kernel.sleep(10)
     assert host.server.receiver.uses_address
