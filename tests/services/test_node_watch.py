@@ -9,7 +9,7 @@ from paceline.adapters.storage.passed_checks import NAME, read_passes, write_pas
 from paceline.display.decisions import decision_text
 from paceline.model.configuration import Configuration
 from paceline.model.service.decision import AVOID_PREFIX, Condition
-from paceline.model.service.observation import Answer, Hearing, Outcome, Passes, Traffic
+from paceline.model.service.observation import Answer, Hearing, NewClient, Outcome, Passes, Traffic
 from paceline.model.snapshot import Snapshot
 from paceline.services.checks.results import verdict_of
 from paceline.services.observer import Interfaces
@@ -96,6 +96,19 @@ def test_errors_in_a_crowd_are_an_outage_while_the_decision_waits(still):
     assert "Load may be the cause" in decision_text(still.status.decisions[0])
     still.answer = lambda node, _: Outcome.SERVED if node == "node1" else Outcome.ERROR
     assert verdict(still.wait(6)).is_outage
+
+
+@pytest.mark.parametrize(("workers", "moves"), [(4, False), (0, True)])
+def test_queue_before_a_few_busy_workers_is_load_and_no_frozen_server(still, workers, moves):
+    still.answer, still.traffic = lambda *_: Outcome.NO_ANSWER, Traffic(working=workers, queued=80)
+    assert bool(still.seconds_until_marked(10)) is moves
+
+
+def test_witness_that_cannot_connect_does_not_hide_a_hang(still):
+    still.answer = lambda node, _: Outcome.NO_ANSWER if node == "node1" else Outcome.REFUSED
+    still.traffic = Traffic(new_clients=(NewClient(address="192.0.2.10", port=80, age_ms=0),))
+    assert verdict(still.wait(8)).is_outage
+    assert still.status.decisions[0].condition is Condition.HUNG
 
 
 def test_clients_are_counted_at_the_port_to_which_the_site_redirects(still):

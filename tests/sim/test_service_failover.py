@@ -92,6 +92,8 @@ def slow(*values):
         ("firewall node1 35 55", {}, 12),
         ("cable node2 0 20, api-down node2 10 45, cable node1 30 40", {}, 2),
         ("api-down node1 0 60, backend node1 10 60", {}, 36),
+        slow("api-down node2 0 90, backend node1 10 90 1", {"checks": 2}, 20),
+        slow("backend node1 5 90 1", {"checks": 2, "needs_address": True}, 20),
         slow("dns node1 0 60, backend node1 10 60", {}, 36),
         ("cable node1 0 6", {"failover_after": "45s"}, 2),
     ],

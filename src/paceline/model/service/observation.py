@@ -17,7 +17,7 @@ LAST_RIGHT = "(patiently)"
 
 A node of 0.5.0 publishes a request with a long timeout under this name, which may have failed."""
 CROWD = 10
-"""With this many requests in progress, load may be the cause of a failing check."""
+"""With this many requests in progress or queued, load may be the cause of a failing check."""
 
 
 class Outcome(StrEnum):
@@ -141,8 +141,11 @@ class Traffic(Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     @property
     def is_crowded(self) -> bool:
-        """Whether load may explain a failing check. Long polls look the same, so it is no proof."""
-        return self.working >= CROWD
+        """Whether load may explain a failing check. Long polls look the same, so it is no proof.
+
+        A server with few workers has its crowd in the queue. One that works on nothing is frozen.
+        """
+        return self.working > 0 and self.working + self.queued >= CROWD
 
 
 class Passes(Struct, frozen=True, kw_only=True, omit_defaults=True):

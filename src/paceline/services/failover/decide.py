@@ -55,7 +55,7 @@ _MARKS = {
     Condition.NO_ROUTE: Mark.NOT_READY,
 }
 """The active node's mark for a trouble, unless it is `FAILED`."""
-_USABLE = (Prospect.ANSWERS, Prospect.READY, Prospect.FAILED_EARLIER)
+_USABLE = (Prospect.ANSWERS, Prospect.READY)
 
 
 class Verdict(NamedTuple):
@@ -227,7 +227,7 @@ def _weigh(
 ) -> Decision:
     """Return the decision about one trouble."""
     prospects = {
-        node: assess(evidence, finding, node, has_failed=has_failed(memory, node), now_ms=now_ms)
+        node: assess(evidence, finding, node, now_ms)
         for node in policy_for(evidence).candidates
         if node != source
     }

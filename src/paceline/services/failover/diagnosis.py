@@ -120,8 +120,6 @@ def _explain_failure(
     holder = evidence.holder
     witness = min(failing, key=lambda node: failing[node].streak.first_ms)
     seen = failing[witness]
-    if own is None and holder in evidence.observations:
-        return Finding(condition=Condition.UNCONFIRMED)  # It is about to ask.
     if own is None or own.outcome is Outcome.CHECKER:
         own, is_unverified = seen, True
     else:
@@ -167,7 +165,12 @@ def address_of(evidence: Evidence, check: ServiceCheck) -> str:
 
 def _compare(evidence: Evidence, seen: Sighting, own: Sighting, address: str) -> Condition:
     """Explain a witness's failure with the active node's own request and its traffic."""
-    traffic, began_ms = evidence.traffic or Traffic(), seen.changed_ms
+    traffic = evidence.traffic or Traffic()
+    is_shut_out = seen.outcome in _NOT_CONNECTED
+    if is_shut_out and _has_new_clients(evidence, traffic, seen, address):
+        # The port is open, so only the active node can tell what those clients get.
+        is_shut_out, seen = False, seen if own.outcome.passes else own
+    began_ms = seen.changed_ms
     # A full queue drops new connections as a firewall does.
     is_waiting = seen.outcome is Outcome.NO_ANSWER or (
         seen.outcome is Outcome.UNREACHABLE and traffic.queued > 0
@@ -179,25 +182,18 @@ def _compare(evidence: Evidence, seen: Sighting, own: Sighting, address: str) ->
         return Condition.UNCONFIRMED
     if own.outcome.passes and not overlap(own.streak, _not_before(seen.streak, began_ms)):
         return Condition.UNCONFIRMED
-    if is_waiting and own.outcome.is_timeout:
-        return Condition.HUNG
     if own.outcome is Outcome.REFUSED and seen.outcome in _NOT_CONNECTED:
         return Condition.REFUSING
-    if seen.outcome in _NOT_CONNECTED:
-        has_new_clients = any(
-            address in ("", each.address) and seen.port in (0, each.port)
-            for each in traffic.new_clients
-            if _is_since(evidence, each.age_ms, began_ms)
-        )
-        # New clients prove little if what they get is an error page.
-        is_served = has_new_clients and own.outcome not in (Outcome.ERROR, Outcome.MISSING)
-        return Condition.CHECKER_FAILS if is_served else Condition.BLOCKED
-    if own.outcome is not Outcome.SERVED:
-        return Condition.HUNG if is_waiting else Condition.ERRORS
+    if is_waiting and own.outcome is not Outcome.SERVED:
+        return Condition.HUNG
+    # If the server answers only its own node, the other answers get lost, as with a wrong MTU.
+    if is_shut_out or seen.outcome is Outcome.NO_ANSWER:
+        return Condition.BLOCKED
+    if seen.outcome not in _NOT_CONNECTED and own.outcome is not Outcome.SERVED:
+        return Condition.ERRORS
     if seen.outcome is Outcome.ERROR and traffic.is_crowded:
         return Condition.UNCONFIRMED  # A full queue admits a request now and then.
-    # The server answers its own node, so its other answers get lost, as with a wrong MTU.
-    return Condition.BLOCKED if is_waiting else Condition.CHECKER_FAILS
+    return Condition.CHECKER_FAILS
 
 
 def _confirm_block(finding: Finding, link: Link) -> Finding:
@@ -210,11 +206,15 @@ def _confirm_block(finding: Finding, link: Link) -> Finding:
     return replace(finding, streak=_not_before(finding.streak, link.streak.first_ms))
 
 
-def _is_since(evidence: Evidence, age_ms: int, began_ms: int) -> bool:
-    """Say whether a new client is recent, and came clearly after a failure began."""
-    if age_ms > NEW_CLIENT_MS:
-        return False
-    return evidence.observations[evidence.holder].traffic_ms - age_ms > began_ms + TRANSIT_MS
+def _has_new_clients(evidence: Evidence, traffic: Traffic, seen: Sighting, address: str) -> bool:
+    """Say whether a client has connected recently, and clearly after a witness began to fail."""
+    return any(
+        evidence.observations[evidence.holder].traffic_ms - each.age_ms
+        > seen.changed_ms + TRANSIT_MS
+        for each in traffic.new_clients
+        if address in ("", each.address) and seen.port in (0, each.port)
+        if each.age_ms <= NEW_CLIENT_MS
+    )
 
 
 def _not_before(streak: Streak, first_ms: int) -> Streak:

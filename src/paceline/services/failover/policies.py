@@ -91,28 +91,25 @@ class PlainPolicy:
 
     def objection(self, memory: Memory, finding: Finding, node: str, now_ms: int) -> Reason | None:
         """Return why the service should not go to this node now, in spite of a trouble."""
-        evidence, search = self._evidence, memory.search
-        is_better = not finding.failing or passes_check(evidence, finding, node, now_ms)
-        is_blind = finding.condition in _OF_APPLICATION and not (is_better or finding.is_frozen)
-        is_worse_here = _is_worse_than_before(memory, finding)
+        evidence = self._evidence
         is_starting = not memory.stay.has_served and not evidence.watched.is_warm
         wait_ms = _confirmation_ms(evidence, memory, finding, is_starting=is_starting)
-        if (is_blind or finding.may_be_load or finding.may_be_witness) and not is_worse_here:
-            wait_ms = max(wait_ms, DEADLINE_MS)
         if not _has_lasted(memory, finding, wait_ms):
             return Reason.TOO_EARLY
-        if search is None or is_worse_here or _is_new_trouble(memory, search, finding):
+        if finding.condition in NETWORK_TROUBLES or _is_worse_than_before(memory, finding):
             return None
-        # An idle server also passes if the trouble is load. So that takes back only the first move,
-        # unless the trouble has clearly not followed the service.
-        has_helped = memory.stay.has_served and not finding.may_be_load
-        if is_better and (has_helped or not search.rounds):
+        # Any node is better off than a closed port. Errors and timeouts need one that passes.
+        passes = passes_check(evidence, finding, node, now_ms)
+        is_guess = not (passes or _is_closed(finding))
+        needs_deadline = is_guess or finding.may_be_load or finding.may_be_witness
+        if needs_deadline and not _has_lasted(memory, finding, DEADLINE_MS):
+            return Reason.TOO_EARLY
+        if (search := memory.search) is None or _is_new_trouble(memory, search, finding):
             return None
-        if search.is_on_try and finding.condition is Condition.BLOCKED:
-            return None  # The other port may have seemed blocked only to this node, its witness.
-        must_pause = bool(search.tried) if is_blind else node in search.tried
-        pause_ms = doubled_ms(PAUSE_MS_MIN, search.rounds, PAUSE_MS_MAX)
-        return Reason.BACKING_OFF if must_pause and now_ms - search.tried_ms < pause_ms else None
+        # The trouble has followed the service. It stays, unless the other node is seen to work.
+        if passes and _is_passing_enough(memory, search, finding):
+            return None
+        return Reason.BACKING_OFF if _is_paused(search, node, now_ms, is_guess=is_guess) else None
 
     def handover(self, _finding: Finding, /) -> None:
         """Return None: a standby needs nothing."""
@@ -239,9 +236,33 @@ def _is_new_trouble(memory: Memory, search: Search, finding: Finding) -> bool:
     return memory.stay.has_served or finding.condition in NETWORK_TROUBLES
 
 
+def _is_closed(finding: Finding) -> bool:
+    return finding.condition not in _OF_APPLICATION or finding.is_frozen
+
+
+def _is_passing_enough(memory: Memory, search: Search, finding: Finding) -> bool:
+    """Say whether a warm server that passes the check may get the service again without a pause.
+
+    An idle server also passes if the trouble is load. So that takes back the first move, and a
+    later one only if the service has worked here and has no sign of load.
+    """
+    return not search.rounds or (memory.stay.has_served and not finding.may_be_load)
+
+
+def _is_paused(search: Search, node: str, now_ms: int, *, is_guess: bool) -> bool:
+    """Say whether it is too soon for another guess, or for another try of the same node."""
+    is_further_try = bool(search.tried) if is_guess else node in search.tried
+    pause_ms = doubled_ms(PAUSE_MS_MIN, search.rounds, PAUSE_MS_MAX)
+    return is_further_try and now_ms - search.tried_ms < pause_ms
+
+
 def _is_worse_than_before(memory: Memory, finding: Finding) -> bool:
     """Say whether the last move has made things worse for the clients."""
-    if (search := memory.search) is None or memory.stay.has_served:
+    if (search := memory.search) is None:
+        return False
+    if finding.condition is Condition.BLOCKED and search.is_on_try:
+        return True  # The old port may have seemed blocked only to this node, its witness.
+    if memory.stay.has_served:
         return False
     before = _harm(search.trouble, is_partial=search.was_partial)
     return _harm(finding.condition, is_partial=finding.is_partial) > before

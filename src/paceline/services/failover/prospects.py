@@ -22,25 +22,19 @@ _BARRIERS = (CERTIFICATE_EXPIRED, FIREWALL, NO_ROUTE, BAD_ADDRESS, BAD_INTERFACE
 """These obstacles can keep all clients from a server that passes the check at its own address."""
 
 
-def assess(
-    evidence: Evidence, finding: Finding, node: str, *, has_failed: bool, now_ms: int
-) -> Prospect:
-    """Return a standby's prospect. With `has_failed`, the service has recently had to leave it."""
+def assess(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> Prospect:
+    """Return a standby's prospect."""
     if not _has_network(evidence, finding, node, now_ms):
         return Prospect.NO_NETWORK
     if evidence.is_older_release(node) and evidence.standing.marks[node] == Mark.FAILED:
         return Prospect.FAILS
     prospect = _ask_warm(evidence, finding, node, now_ms)
-    is_dead = finding.condition is Condition.NO_CARRIER and not finding.is_partial
-    if is_dead and prospect in (Prospect.UNASKED, Prospect.FAILS):
-        # No node can be worse than one without a carrier, so no answer is waited for.
-        prospect = Prospect.READY if prospect is Prospect.UNASKED else Prospect.DOUBTFUL
     obstacles = set(evidence.standing.not_ready.get(node, ()))
     if prospect is Prospect.ANSWERS and obstacles - {SERVER_SILENT}:  # Its answer is newer.
         return Prospect.READY if obstacles.isdisjoint(_BARRIERS) else Prospect.DOUBTFUL
     if prospect is Prospect.READY and (obstacles or is_last_seen_cut_off(evidence, node)):
         return Prospect.DOUBTFUL
-    return Prospect.FAILED_EARLIER if prospect is Prospect.READY and has_failed else prospect
+    return prospect
 
 
 def passes_check(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> bool:
@@ -100,10 +94,11 @@ def _proven_checks(evidence: Evidence) -> list[str]:
 def _ask_warm(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> Prospect:
     """A standby is better if it passes a check that fails now, and no other check would suffer."""
     checks, seen = _proven_checks(evidence), evidence.observations.get(node)
-    if not checks or finding.streak is None or (seen is not None and not seen.address):
+    # No node can be worse than one without a carrier, so no answer is waited for.
+    is_dead = finding.condition is Condition.NO_CARRIER and not finding.is_partial
+    can_be_asked = checks and seen and seen.address
+    if is_dead or not can_be_asked or finding.streak is None:
         return Prospect.READY
-    if seen is None:
-        return Prospect.DOUBTFUL
     found = {x: _ask_check(evidence, finding, finding.streak, node, x, now_ms) for x in checks}
     order = list(Prospect)
     gained = (each for key, each in found.items() if key in (finding.failing or checks))
@@ -118,17 +113,20 @@ def _ask_check(
     if own is None:
         return Prospect.UNASKED
     if not own.outcome.passes:
-        return Prospect.FAILS if is_telling(evidence, own) else Prospect.DOUBTFUL
+        return Prospect.FAILS if is_telling(evidence, own) else Prospect.READY
     if now_ms - own.streak.ended_ms > ANSWER_MS_MAX or not overlap(own.streak, trouble):
         return Prospect.UNASKED
     remote = _from_holder(evidence, check, node)
-    # A holder that has only lost its gateway or its default route still reaches the standby.
-    is_holder_cut_off = finding.condition is Condition.NO_CARRIER or (
-        finding.condition is Condition.CUT_OFF and not evidence.hears_service(node)
-    )
-    if remote is None or remote.outcome.passes or is_holder_cut_off:
-        return Prospect.ANSWERS
-    if finding.condition is Condition.BLOCKED:
-        return Prospect.READY  # The active node's firewall may block its own requests too.
-    is_closed = remote.has_passed and is_telling(evidence, remote)
-    return Prospect.FAILS if is_closed else Prospect.ANSWERS
+    if remote and not remote.outcome.passes:
+        if _is_holder_shut_in(evidence, finding, node):
+            return Prospect.READY
+        if remote.has_passed and is_telling(evidence, remote):
+            return Prospect.FAILS
+    return Prospect.ANSWERS
+
+
+def _is_holder_shut_in(evidence: Evidence, finding: Finding, node: str) -> bool:
+    """Say whether the active node's trouble may also stop its own requests to a standby."""
+    if finding.condition is Condition.CUT_OFF:
+        return not evidence.hears_service(node)  # Otherwise it has only lost its gateway.
+    return finding.condition in (Condition.NO_CARRIER, Condition.BLOCKED)

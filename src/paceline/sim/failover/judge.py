@@ -1,7 +1,7 @@
 """Judge a history by what its clients got, with failover and without.
 
 The judge knows the troubles, where the address was, and what each node could have served. It never
-sees an observation, a decision or a mark, and shares no constant with the decision. It does not ask
+sees an observation, a decision or a mark, and imports nothing from the decision. It does not ask
 whether the nodes could have known better: the tests list the accepted harm, with its size.
 """
 
