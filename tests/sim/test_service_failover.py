@@ -192,6 +192,12 @@ def test_further_tries_are_minutes_apart_and_back_off():
     assert [each.at_ms // 1000 for each in moves] == pytest.approx([33, 155, 397], abs=8)
 
 
+@pytest.mark.long
+def test_long_polls_delay_no_move_to_a_warm_standby_beyond_the_deadline():
+    result = play("backend node1 0 38, backend node2 42 80, backend node1 90 160", long_polls=15)
+    assert path(result) == "node2 node1 node2"
+
+
 def test_crash_loop_moves_the_service():
     assert path(play("deaf node1 0 3, deaf node1 8 11, deaf node1 16 19")) == "node2"
 

@@ -107,7 +107,9 @@ class PlainPolicy:
         if (search := memory.search) is None or _is_new_trouble(memory, search, finding):
             return None
         # The trouble has followed the service. It stays, unless the other node is seen to work.
-        if passes and _is_passing_enough(memory, search, finding):
+        # An idle server also passes if the trouble is load. So that takes back the first move, and
+        # a later one only if the service has worked here.
+        if passes and (not search.rounds or memory.stay.has_served):
             return None
         return Reason.BACKING_OFF if _is_paused(search, node, now_ms, is_guess=is_guess) else None
 
@@ -238,15 +240,6 @@ def _is_new_trouble(memory: Memory, search: Search, finding: Finding) -> bool:
 
 def _is_closed(finding: Finding) -> bool:
     return finding.condition not in _OF_APPLICATION or finding.is_frozen
-
-
-def _is_passing_enough(memory: Memory, search: Search, finding: Finding) -> bool:
-    """Say whether a warm server that passes the check may get the service again without a pause.
-
-    An idle server also passes if the trouble is load. So that takes back the first move, and a
-    later one only if the service has worked here and has no sign of load.
-    """
-    return not search.rounds or (memory.stay.has_served and not finding.may_be_load)
 
 
 def _is_paused(search: Search, node: str, now_ms: int, *, is_guess: bool) -> bool:
