@@ -92,6 +92,8 @@ def slow(*values):
         ("firewall node1 35 55", {}, 12),
         ("cable node2 0 20, api-down node2 10 45, cable node1 30 40", {}, 2),
         ("api-down node1 0 60, backend node1 10 60", {}, 36),
+        slow("api-down node2 0 90, backend node1 10 90 1", {"checks": 2}, 20),
+        slow("backend node1 5 90 1", {"checks": 2, "needs_address": True}, 20),
         slow("dns node1 0 60, backend node1 10 60", {}, 36),
         ("cable node1 0 6", {"failover_after": "45s"}, 2),
     ],
@@ -188,6 +190,12 @@ def test_further_tries_are_minutes_apart_and_back_off():
     moves = play("backend all 0 420", size=3, **COLD).moves
     assert [each.target for each in moves] == ["node2", "node3", "node1"]
     assert [each.at_ms // 1000 for each in moves] == pytest.approx([33, 155, 397], abs=8)
+
+
+@pytest.mark.long
+def test_long_polls_delay_no_move_to_a_warm_standby_beyond_the_deadline():
+    result = play("backend node1 0 38, backend node2 42 80, backend node1 90 160", long_polls=15)
+    assert path(result) == "node2 node1 node2"
 
 
 def test_crash_loop_moves_the_service():
