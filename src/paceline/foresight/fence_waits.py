@@ -96,7 +96,7 @@ def foresee_fence_waits(
     own: list[Waiting] = []
     for cluster in _WithoutFencing(now, ()).follow(steps):
         then, named = find_fence_waits(cluster), primitives_of(cluster.configuration, resources)
-        if not then.targets:
+        if not then.targets or changes_fencing(now.configuration, cluster.configuration):
             break
         if not named and any(node in resources for node in then.targets):
             named = {each.subject for each in then.waiting if each.is_implied}
@@ -106,6 +106,19 @@ def foresee_fence_waits(
             if each.subject in named or not (each.is_implied or each in before.waiting)
         )
     return before._replace(waiting=tuple(own)) if own else None
+
+
+def changes_fencing(old: Configuration, new: Configuration) -> bool:
+    """Say whether the fence devices or levels differ, so that a failed fencing may now work."""
+    before, after = (
+        {
+            (each.id, each.agent, each.parameters)
+            for each in primitives_in(configuration.resources)
+            if each.agent.agent_class == "stonith"
+        }
+        for configuration in (old, new)
+    )
+    return before != after or old.fencing_levels != new.fencing_levels
 
 
 def interrupts_service(now: Snapshot, waits: FenceWaits) -> bool:

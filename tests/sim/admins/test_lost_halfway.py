@@ -90,3 +90,14 @@ def test_failed_server_is_restarted_and_the_survivor_can_shut_down(stateless):
     assert stateless.nodes_of("v1") == ["node1"]
     stateless.do("pcs cluster stop --force")
     assert stateless.nodes_of("v1") == stateless.nodes_of("w") == []
+
+
+def test_command_that_adds_a_working_fence_device_waits_for_the_next_attempt(with_data):
+    with_data.unplug("node2")
+    with_data.wait(90)
+    argv = ("pcs", "stonith", "create", "pdu", "fence_sim", "pcmk_host_list=node2", "--wait")
+    job = with_data.world.operators.type(Line(argv=argv), with_data.machine("node1"))
+    with_data.wait(5)
+    with_data.world.devices.unplugged.clear()
+    with_data.wait(90)
+    assert (job.end.status, with_data.fenced()) == (0, ["node2"]), job.end.err

@@ -122,15 +122,18 @@ def find_end_of_wait(
     ports: ClusterPorts,
     resources: Collection[str],
     unrelated: Callable[[], Collection[str]] | None = None,
+    before: CibSnapshot | None = None,
 ) -> DaemonAnswer | None:
     """Return the answer for a wait that only a fencing prolongs; None if it should go on.
 
     It `is_ok`, as from an idle cluster, if nothing is left to do for the `resources`. Without any,
     the wait is for all work that is not `unrelated`. Without that too, it includes the fencing.
+    It does not give up if the fence devices differ from those `before` the command's change.
     """
     if not may_need_fencing(read := ports.cib.read()):
         return None
-    from paceline.foresight.fence_waits import find_fence_waits, primitives_of
+    from paceline.cib.parse.document import read_configuration
+    from paceline.foresight.fence_waits import changes_fencing, find_fence_waits, primitives_of
     from paceline.model.stateless import find_stateless_parts
 
     now = cluster_of(read, ports.now_ms())
@@ -146,6 +149,8 @@ def find_end_of_wait(
     found = found._replace(waiting=tuple(x for x in found.waiting if x.subject in awaited))
     if (own or unrelated) and not found.waiting:
         return None if found.busy else DaemonAnswer({"ok": True})
+    if before and changes_fencing(read_configuration(before.document), now.configuration):
+        return None
     return DaemonAnswer({"code": NEEDS_FENCING, "message": f"{_reason(found)}\n{_advice(found)}"})
 
 

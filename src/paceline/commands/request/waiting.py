@@ -77,7 +77,8 @@ def wait_until_idle(
     nothing else can be done for it. See `find_end_of_wait` for `resource_ids` and `unrelated`.
     """
     waited_ms = min(request.waits.spent_ms(), limit_ms) if request.has("wait") else 0
-    end = None if outlasts_fencing else partial(find_end_of_wait, ports, resource_ids, unrelated)
+    find_end = partial(find_end_of_wait, ports, resource_ids, unrelated, ports.read_before_change())
+    end = None if outlasts_fencing else find_end
     with saying_obstacles(request, ports):
         return ask_until_idle(ports.daemon, limit_ms, is_done, ports.monotonic_ms, waited_ms, end)
 
