@@ -66,13 +66,18 @@ def temporary_problems(known: Known) -> Iterator[Problem]:
     for name, change in temporary_changes(known.snapshot.configuration):
         if change.purpose is Purpose.RESUME:  # See `maintenance`.
             continue
+        cause = (
+            "The cluster undoes this when the command ends or is killed, or when "
+            f"{change.owner.node} is known to be down."
+        )
+        if not known.view.is_quorate and known.view.settings.no_quorum_policy != "ignore":
+            cause = "The cluster cannot undo this until it has quorum."
         yield Problem(
             code="temporary-change",
             severity=Severity.BUSY,
             subject=resource(name),
             title=change.describe(),
-            cause="The cluster undoes this when the command ends or is killed, or when "
-            f"{change.owner.node} is known to be down.",
+            cause=cause,
         )
 
 
