@@ -112,13 +112,18 @@ def is_all_stateless(configuration: Configuration) -> bool:
     return bool(find_stateless(configuration)) and not find_needing_fencing(configuration)
 
 
-def may_leave_unfenced(configuration: Configuration, *, is_pair: bool) -> bool:
+def may_leave_unfenced(
+    configuration: Configuration, *, is_pair: bool, has_startup_fencing: bool
+) -> bool:
     """Say whether a node shuts down without waiting for the fencing of a lost one.
 
     The wait would keep a stateless service down in a reboot. The last node of a pair leaves nobody
     who needs the result, and starts nothing with data before it has met or fenced its partner.
+    That relies on `startup-fencing`, because the next daemon does not know that the node was lost.
     """
-    return bool(find_stateless(configuration)) if is_pair else is_all_stateless(configuration)
+    if is_pair and has_startup_fencing:
+        return bool(find_stateless(configuration))
+    return is_all_stateless(configuration)
 
 
 def why_not_stateless(configuration: Configuration, resource: ConfiguredResource) -> str:

@@ -7,6 +7,7 @@ from test_stateless_shown import said, serves_on_node2, snapshot
 
 from paceline.foresight.events import Events, apply_events
 from paceline.scheduler import schedule
+from paceline.sim.admins.drawing import Line
 from paceline.sim.client_network import GATEWAY
 from paceline.sim.faults import Fault
 
@@ -215,3 +216,23 @@ def test_survivor_with_data_shuts_down_and_then_starts_only_what_is_stateless():
         cluster.machine("node1").start_stack()
         cluster.wait(SERVED_S)
         assert (serving(cluster), cluster.nodes_of("data")) == (["node1"], [])
+
+
+def test_survivor_waits_for_a_fencing_that_its_next_daemon_would_not_repeat():
+    with web(2, "pcs property set startup-fencing=false no-quorum-policy=ignore") as cluster:
+        cluster.world.devices.unplugged.add("node1")
+        cluster.machine("node1").freeze()
+        cluster.wait(60)
+        assert "stonith confirm node1" in cluster.run("pcs cluster stop", "node2").err
+        assert cluster.run("pcs cluster stop --force", "node2") is None
+        assert cluster.nodes_of("data") == ["node1"]
+
+
+def test_overview_says_that_an_interrupted_restart_is_not_undone_without_quorum():
+    with web() as cluster:
+        restart = Line(argv=("pcs", "resource", "restart", "w-clone"))
+        cluster.world.operators.type(restart, cluster.machine("node2"))
+        while holders(cluster):
+            cluster.wait(0.02)
+        boot_node2_alone(cluster)
+        assert "cannot undo this until it has quorum" in said(cluster, "paceline overview")

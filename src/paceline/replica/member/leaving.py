@@ -162,9 +162,11 @@ class Leaving:
         """Say whether other members still need this one's vote, and log what for."""
         need = ""
         if not self._has_waited_enough:
-            configuration = self._settings.whole()
+            configuration, settings = self._settings.whole(), self._settings.read()
             may_leave = configuration is not None and may_leave_unfenced(
-                configuration, is_pair=is_pair(self._log.view, self._settings.read())
+                configuration,
+                is_pair=is_pair(self._log.view, settings),
+                has_startup_fencing=settings.has_startup_fencing,
             )
             need = find_need_for_vote(self._log, self._let_go, ignores_lost=may_leave)
         if need and need != self._waited_for:

@@ -291,7 +291,11 @@ def _order_fences(work: Work, fences: list[Action], dc_fence: Action | None) -> 
     for shutdown in shutdowns:
         if shutdown.node is dc:
             now = work.snapshot
-            may_leave = may_leave_unfenced(now.configuration, is_pair=now.status.is_pair)
+            may_leave = may_leave_unfenced(
+                now.configuration,
+                is_pair=now.status.is_pair,
+                has_startup_fencing=work.options.startup_fencing,
+            )
             for fence in fences:
                 if not may_leave or (fence.node is not None and fence.node.is_online):
                     tie(fence, shutdown, Tie.ORDER)
