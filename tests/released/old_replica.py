@@ -88,7 +88,8 @@ class Classes:
     def _add(self, module: ModuleType) -> None:
         for name, value in vars(module).items():
             if isinstance(value, type) and value.__module__ == module.__name__:
-                # A name of two classes names none: it fails where it is used.
+                # A name of two classes needs its module.
+                self._found[f"{module.__name__}.{name}"] = value
                 self._found[name] = None if name in self._found else value
 
     def get(self, name: str) -> Any:
@@ -100,35 +101,44 @@ class Classes:
         if isinstance(value, msgspec.Struct):
             return self._take_struct(value)
         if isinstance(value, enum.Enum):
-            return self._found[type(value).__name__](value.value)
+            return self._counterpart(type(value))(value.value)
         if isinstance(value, tuple):
             return tuple(map(self.take, value))
         if isinstance(value, dict):
             return {self.take(key): self.take(each) for key, each in value.items()}
         return value
 
+    def _counterpart(self, kind: type) -> Any:
+        name = kind.__name__
+        found = self._found.get(name) or self._found.get(f"{kind.__module__}.{name}")
+        return found or self._found[FORMER_NAMES[name]]
+
     def _take_struct(self, value: msgspec.Struct) -> Any:
         kind = type(value)
-        if self._found.get(kind.__name__) is kind:
+        if (target := self._counterpart(kind)) is kind:
             return value
-        target = self._found.get(kind.__name__) or self._found[FORMER_NAMES[kind.__name__]]
         # A field that only one of them has is passed over, as where it is read from bytes.
         common = [name for name in kind.__struct_fields__ if name in target.__struct_fields__]
         return target(**{name: self.take(getattr(value, name)) for name in common})
 
 
 @contextmanager
-def modules_of(release: Release) -> Iterator[None]:
-    """Let a release's modules be found instead of today's; those that are loaded stay in use."""
+def modules_of(release: Release, loaded: dict[str, ModuleType] | None = None) -> Iterator[None]:
+    """Let a release's modules be found instead of today's; those that are loaded stay in use.
+
+    `loaded` keeps them for the next block, which code that imports inside functions needs.
+    """
+    loaded = {} if loaded is None else loaded
     kept, finders = _taken_out(), list(sys.meta_path)
     # Today's hook would send the old release to modules that it does not have.
     sys.meta_path[:] = [each for each in finders if not isinstance(each, MovedModules)]
+    sys.modules.update(loaded)
     sys.path.insert(0, str(release.source))
     try:
         yield
     finally:
         sys.path.remove(str(release.source))
-        _taken_out()
+        loaded.update(_taken_out())
         sys.modules.update(kept)
         sys.meta_path[:] = finders
 
