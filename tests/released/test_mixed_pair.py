@@ -16,6 +16,8 @@ from paceline.sim.cli import read_seed
 from paceline.sim.pair.world import PairWorld
 from paceline.sim.planner import Planner
 
+pytestmark = pytest.mark.usefixtures("_common_status")
+
 RELEASE = "8f639dd6"
 LOG, DIGEST_EVERY = "paceline.replica.log.log", 10
 NOT_PROMISED = ("A5", "A7")

@@ -16,6 +16,8 @@ from paceline.sim.release import OLDER_VERSION
 from paceline.sim.run import run_seed
 from paceline.sim.world import RunOptions
 
+pytestmark = pytest.mark.usefixtures("_common_status")
+
 SEEDS = [
     pytest.param(range(1, 4), id="some"),
     pytest.param(range(4, 80), id="many", marks=pytest.mark.long),

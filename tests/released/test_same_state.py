@@ -14,6 +14,8 @@ from paceline.replica import Replica
 from paceline.sim.run import run_seed
 from paceline.sim.world import RunOptions
 
+pytestmark = pytest.mark.usefixtures("_common_status")
+
 LOG = "paceline.replica.log.log"
 FAULTS = ("crash", "cut", "kill-daemon", "shutdown", "freeze", "agent", "race", "power-all")
 REMOTE_FAULTS = ("remote-crash", "remote-cut", "remote-move", "remote-leave")
