@@ -87,8 +87,7 @@ def foresee_fence_waits(
 ) -> FenceWaits | None:
     """Return what a command would wait for if the present fencings never ended; None if nothing.
 
-    That is the work for its `resources`, and any other work that its steps add. A command that
-    names a lost node instead waits for the resources there.
+    That is the work for its `resources`, and any other work that its steps add.
     """
     before = find_fence_waits(now)
     if not before.targets:
@@ -96,10 +95,8 @@ def foresee_fence_waits(
     own: list[Waiting] = []
     for cluster in _WithoutFencing(now, ()).follow(steps):
         then, named = find_fence_waits(cluster), primitives_of(cluster.configuration, resources)
-        if not then.targets or changes_fencing(now.configuration, cluster.configuration):
+        if not then.targets:
             break
-        if not named and any(node in resources for node in then.targets):
-            named = {each.subject for each in then.waiting if each.is_implied}
         own += (
             each
             for each in then.waiting

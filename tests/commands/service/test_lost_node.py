@@ -108,14 +108,13 @@ def test_service_on_the_survivor_is_not_stopped_if_it_could_not_start_again(tmp_
     admin.run("resource cleanup web")
     assert admin.running()
     if kind == "warm":
-        for line in ("service stop web", "service remove web", "node standby node1 --wait"):
+        for line in ("service stop web", "service remove web"):
             assert CONFIRM in admin.refused(line)
     else:
         assert "cannot start until node2 is fenced" in admin.run("service stop web")
         assert not admin.running()
-        for line in ("service start web", "config undo"):
-            assert CONFIRM in admin.refused(line)
-        assert CONFIRM in admin.run("resource enable web")
+        assert "resource enable web" in admin.refused("service start web")
+        assert CONFIRM in admin.run("config undo")
         assert not admin.running()
     admin.run(f"{CONFIRM} --force")
     admin.run("service start web")
@@ -127,10 +126,12 @@ def test_service_on_the_lost_node_is_left_as_it_is(tmp_path):
     admin.unplug()
     for verb in ("restart", "start", "stop", "remove"):
         assert CONFIRM in admin.refused(f"service {verb} web")
-    for line in ("service move web node1", "node standby node2 --wait"):
-        assert CONFIRM in admin.refused(line)
+    assert CONFIRM in admin.refused("service move web node1")
+    assert CONFIRM in admin.run("node standby node2 --wait", 1)
     admin.run("property set batch-limit=9 --wait")
-    admin.run("resource disable web")
+    assert CONFIRM in admin.run("resource disable web --wait", 1)
+    admin.run(f"{CONFIRM} --force")
+    admin.run("status wait")
     assert not admin.running()
 
 

@@ -13,7 +13,6 @@ from paceline.cib.validate import new_errors
 from paceline.commands.config.epochs import Conflict, Epochs, epoch_of, parse_epoch
 from paceline.commands.config.proposal import OPTIONS, Proposal, carry_out, deleted_resources
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request
-from paceline.commands.request.unfenced import check_can_finish, configuring
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.ports.cib_store import CibSnapshot
@@ -24,10 +23,10 @@ SKIPPED_MAX = 50
 def undo(request: Request, ports: Ports) -> Outcome:
     """Revert changes: `config undo [EPOCH]...`."""
     wanted = {parse_epoch(each) for each in request.arguments}
-    return carry_out(request, ports, partial(_revert, request, ports, wanted))
+    return carry_out(request, ports, partial(_revert, ports, wanted))
 
 
-def _revert(request: Request, ports: Ports, wanted: Collection[int], read: CibSnapshot) -> Proposal:
+def _revert(ports: Ports, wanted: Collection[int], read: CibSnapshot) -> Proposal:
     epochs = Epochs(ports, read.document)
     root = live = epochs.live.root
     whole = {
@@ -56,9 +55,6 @@ def _revert(request: Request, ports: Ports, wanted: Collection[int], read: CibSn
     if errors := new_errors(live, root):
         why = "; ".join(each.message for each in errors)
         raise refusal("undo-invalid", f"cannot undo: a later change depends on this one ({why})")
-    if not request.is_forced:
-        otherwise = "To undo it anyway, add --force."
-        check_can_finish(ports, request.waits, [configuring(root)], otherwise=otherwise)
     no_effect = (
         f"Nothing to undo: the changes with the epochs {', '.join(map(str, sorted(whole)))} cancel "
         f"each other out. To undo the change before them:  pcs config undo {min(whole) - 1}"

@@ -74,8 +74,6 @@ def edit_cib(
         is_forced = _check_valid(request, before, root, stored) or request.is_forced
         if ports.cib.is_live:
             is_forced |= check_own_values(request, before, after, is_restored=stored is not None)
-        if request.has("wait") and not sees_temporary:
-            _check_can_wait(request, ports, root)
         if request.has("dry-run"):
             preview(request, ports, snapshot, after, first=first, then=then)
             return text
@@ -95,19 +93,6 @@ def edit_cib(
         f"the configuration was changed by others {ATTEMPTS_MAX} times while this "
         "change was being made; nothing was changed, try again",
     )
-
-
-def _check_can_wait(request: Request, ports: Ports, root: Element) -> None:
-    """Refuse a command's first change if `--wait` could only fail."""
-    from paceline.commands.request.unfenced import check_can_finish, configuring  # Few wait.
-    from paceline.commands.request.waiting import wait_limit_ms
-
-    if ports.cib.is_live and not request.is_forced and ports.read_before_change() is None:
-        steps, limit_ms = [configuring(root)], wait_limit_ms(request)
-        otherwise = "To store the change anyway, run this command without --wait."
-        check_can_finish(
-            ports, request.waits, steps, request.arguments, limit_ms=limit_ms, otherwise=otherwise
-        )
 
 
 def preview(

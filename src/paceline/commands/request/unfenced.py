@@ -2,7 +2,8 @@
 
 A command that waits for its own result refuses before its first change, if that result needs a
 fencing that has failed. If the node is lost later, its wait ends. A plain edit is made, with a
-warning. The scheduler loads slowly, so it is imported only if a node may have to be fenced.
+warning, also with `--wait`. The scheduler loads slowly, so it is imported only if a node may have
+to be fenced.
 """
 
 from collections.abc import Callable, Collection, Sequence

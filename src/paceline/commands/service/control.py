@@ -6,7 +6,7 @@ from itertools import dropwhile
 
 from paceline.cib.edit.temporary import add_location
 from paceline.cib.parse.document import read_configuration
-from paceline.cib.tree import Element
+from paceline.cib.tree import Element, parse_cib
 from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
@@ -14,6 +14,7 @@ from paceline.commands.request.restarting import temporary_stop
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps, step_failure
 from paceline.commands.request.temporary_change import Naming, Temporary, check_can_end, temporarily
+from paceline.commands.request.unfenced import check_can_finish, configuring, may_need_fencing
 from paceline.commands.request.waiting import wait_limit_ms
 from paceline.commands.service.kinds import find_recipe
 from paceline.commands.service.lookup import check_no_maintenance, find_job, unknown_service
@@ -42,6 +43,7 @@ def start(request: Request, ports: Ports) -> Outcome:
     service = find_service(request, ports)
     check_managed(request, ports, service)
     check_needs_run(request, ports, service.needs, service.name)
+    _check_no_fencing_needed(request, ports, service, "enable")
     retry_failed_starts(Steps(request, ports), ports, service.resources)
     return _run(request, ports, service, "resource", "enable", *service.resources, "--wait")
 
@@ -50,11 +52,21 @@ def stop(request: Request, ports: Ports) -> Outcome:
     """Disable all resources of a service, and wait until they have stopped."""
     service = find_service(request, ports)
     check_managed(request, ports, service)
+    _check_no_fencing_needed(request, ports, service, "disable")
     for each in find_needing(ports, service.name):
         if serving_nodes(view_of_snapshot(ports.cib.read(), ports.now_ms()), each.resources):
             message = f"service '{each.name}' needs '{service.name}', and keeps running without it"
             request.findings.warn("service-needed", message)
     return _run(request, ports, service, "resource", "disable", *service.resources, "--wait")
+
+
+def _check_no_fencing_needed(request: Request, ports: Ports, service: Service, verb: str) -> None:
+    if request.has("dry-run") or not may_need_fencing(ports.cib.read()):
+        return
+    words = ("resource", verb, *service.resources)
+    change = configuring(parse_cib(Steps(request, ports).check_configure([words])))
+    otherwise = f"To store the change anyway:  pcs {' '.join(words)}"
+    check_can_finish(ports, request.waits, [change], service.resources, otherwise=otherwise)
 
 
 def restart(request: Request, ports: Ports) -> Outcome:
