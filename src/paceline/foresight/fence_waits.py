@@ -87,8 +87,7 @@ def foresee_fence_waits(
 ) -> FenceWaits | None:
     """Return what a command would wait for if the present fencings never ended; None if nothing.
 
-    That is the work for its `resources`, and any other work that its steps add. A command that
-    names a lost node instead waits for the resources there.
+    That is the work for its `resources`, and any other work that its steps add.
     """
     before = find_fence_waits(now)
     if not before.targets:
@@ -98,14 +97,25 @@ def foresee_fence_waits(
         then, named = find_fence_waits(cluster), primitives_of(cluster.configuration, resources)
         if not then.targets:
             break
-        if not named and any(node in resources for node in then.targets):
-            named = {each.subject for each in then.waiting if each.is_implied}
         own += (
             each
             for each in then.waiting
             if each.subject in named or not (each.is_implied or each in before.waiting)
         )
     return before._replace(waiting=tuple(own)) if own else None
+
+
+def changes_fencing(old: Configuration, new: Configuration) -> bool:
+    """Say whether the fence devices or levels differ, so that a failed fencing may now work."""
+    before, after = (
+        {
+            (each.id, each.agent, each.parameters)
+            for each in primitives_in(configuration.resources)
+            if each.agent.agent_class == "stonith"
+        }
+        for configuration in (old, new)
+    )
+    return before != after or old.fencing_levels != new.fencing_levels
 
 
 def interrupts_service(now: Snapshot, waits: FenceWaits) -> bool:
