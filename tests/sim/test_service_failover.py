@@ -198,6 +198,10 @@ def test_long_polls_delay_no_move_to_a_warm_standby_beyond_the_deadline():
     assert path(result) == "node2 node1 node2"
 
 
+def test_node_without_a_carrier_is_left_even_for_a_standby_that_fails():
+    assert play("backend node2 0 20, cable node1 5 15").moves[0].at_ms < 7_000
+
+
 def test_crash_loop_moves_the_service():
     assert path(play("deaf node1 0 3, deaf node1 8 11, deaf node1 16 19")) == "node2"
 
