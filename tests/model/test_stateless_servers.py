@@ -76,3 +76,10 @@ def test_recorded_server_needs_no_fencing():
 )
 def test_anything_that_may_mean_data_brings_the_wait_back(change):
     assert needs_fencing(cib(**change))
+
+
+def test_promotable_clone_waits_even_if_the_address_does_not_follow_it():
+    colocation = b'<rsc_colocation id="own" rsc="v" with-rsc="w-clone" score="INFINITY"/>'
+    legacy = cib().replace(b"<clone", b"<master").replace(b"</clone", b"</master")
+    for document in (cib(clone=SERVER + meta("promotable", "true")), legacy):
+        assert needs_fencing(document.replace(colocation, b""))

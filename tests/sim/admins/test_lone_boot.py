@@ -236,3 +236,9 @@ def test_overview_says_that_an_interrupted_restart_is_not_undone_without_quorum(
             cluster.wait(0.02)
         boot_node2_alone(cluster)
         assert "cannot undo this until it has quorum" in said(cluster, "paceline overview")
+
+
+def test_lone_node_starts_no_data_even_if_a_plan_says_so():
+    with web(2, "pcs resource meta data requires=nothing") as cluster:
+        boot_node2_alone(cluster)
+        assert (serving(cluster), cluster.nodes_of("data")) == (["node2"], [])
