@@ -21,7 +21,8 @@ LIFETIME_S, RENEWAL_S = 8, 1
 """Without fencing, the kernel removes an address this long after its last renewal. The difference
 lets a daemon start on a busy machine, after it was killed together with the renewing process."""
 UNHEARD_PREFIX = "#unheard-"
-"""With a resource's id, the attribute of a node that no host has answered since it took that."""
+"""With a resource's id, the attribute of a node that no host has answered since it took that,
+or gave it up to another holder."""
 
 
 class Obstacle(StrEnum):
@@ -39,7 +40,7 @@ class AddressProbe(Struct, frozen=True, gc=False, kw_only=True):
 
     This node must then also have a carrier, and reach the gateway if the network has one.
     `interface` is the one that the address is configured for, if any. `is_held`: this node has
-    started the address, and asks only whether it is heard as the sole holder.
+    started the address or given it up, and asks only who answers. It claims nothing.
     """
 
     number: int

@@ -613,6 +613,15 @@ class WarmAddress(NamedTuple):
     """The node that it would have gone to, if that were ready."""
 
 
+class ReachedAddress(NamedTuple):
+    """A stateless address that clients reach at `holder`, and perhaps not at `unheard` nodes."""
+
+    holder: Node
+    unheard: frozenset[str]
+    awaited: Node | None = None
+    """The node that it would have gone to, if that were heard."""
+
+
 class Work:
     """One run of the scheduler: its input and everything it has made so far."""
 
@@ -652,6 +661,8 @@ class Work:
         """Carrying this placement out will lead to another one."""
         self.warm_addresses: dict[Resource, WarmAddress] = {}
         """By the first primitive of each service, which chooses the node for all."""
+        self.reached_addresses: dict[Resource, ReachedAddress] = {}
+        """By the first primitive too."""
         self.to_forget: list[Resource] = []
         """Removed resources whose history goes with a later plan, once they were stopped."""
         self.anon_ids: dict[str, Resource] = {}

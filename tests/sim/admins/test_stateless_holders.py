@@ -2,6 +2,7 @@
 
 import pytest
 from test_stateless import TAKEN_S, clients_at, holders, most_holders, web
+from test_stateless_shown import said
 
 from paceline.model.address_probe import LIFETIME_S
 
@@ -98,3 +99,25 @@ def test_holder_whose_network_returns_before_the_ring_does_not_draw_the_clients_
         for _ in range(100):
             cluster.wait(0.1)
             assert clients_at(cluster) == "node2"
+
+
+@pytest.mark.parametrize(("score", "has_gateway"), [("1000", True), ("INFINITY", False)])
+def test_address_returns_to_a_preferred_node_only_with_its_network(score, has_gateway):
+    with web(2, f"pcs constraint location v prefers node1={score}") as cluster:
+        cluster.world.network.has_gateway = has_gateway
+        count = len(cluster.events("v1", "v2"))
+        cluster.world.network.disconnect("node1", 30_000)
+        cluster.wait(25)
+        assert (holders(cluster), clients_at(cluster)) == (["node2"], "node2")
+        assert events_since(cluster, count, "node2") == ["start", "start"]
+        assert "hears the clients' network" in said(cluster, "paceline why v1")
+        assert (most_holders(cluster, 20), clients_at(cluster)) == (1, "node1")
+        assert "#unheard" not in cluster.do("pcs cluster cib")
+
+
+def test_address_returns_to_a_preferred_node_after_a_partition():
+    with web(2, NO_FENCING, "pcs resource disable data") as cluster:
+        cluster.change("pcs constraint location v prefers node1=1000")
+        cut_off(cluster, 1, 15)
+        cluster.wait(15)
+        assert (holders(cluster), clients_at(cluster)) == (["node1"], "node1")

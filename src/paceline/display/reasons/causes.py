@@ -42,6 +42,8 @@ _SIMPLE = {
     " unmanaged.",
     "left-running": "It was left running on {node}, which is unreachable, and fencing cannot"
     " confirm that it has stopped. The cluster is waiting for {node}.",
+    "awaits-network": "It prefers {node}, and moves there when that node hears the clients'"
+    " network again.",
     "awaits-server": "It prefers {node}, and moves there when {server} has started there and that"
     " node's API service has seen it answer.",
     "maintenance": "It is unmanaged because it is in maintenance mode (maintenance=true is set on"

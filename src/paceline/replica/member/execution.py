@@ -219,6 +219,8 @@ class Execution:
 
     def _begin(self, flight: Flight, *, taken_from: str = "") -> None:
         action, is_first = self.activations.begin(flight)
+        if action.task == "stop" and action.node == self._identity.node:
+            self.guard.stop_begins(action)
         operation = self._number(action)
         if action.interval_ms == 0 and action.task not in MONITORS and action.task != "notify":
             self._end_recurring(action.node, action.resource)

@@ -238,6 +238,9 @@ def _awaited(work: Work, rsc: Resource) -> Iterator[Cause]:
     warm = work.warm_addresses.get(rsc)
     if warm is not None and warm.awaited is not None:
         yield cause("awaits-server", node=warm.awaited.name, server=warm.clone.id)
+    reached = work.reached_addresses.get(rsc)
+    if reached is not None and reached.awaited is not None:
+        yield cause("awaits-network", node=reached.awaited.name)
 
 
 def _moved(work: Work, rsc: Resource) -> Iterator[Cause]:

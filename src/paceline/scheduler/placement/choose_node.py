@@ -93,6 +93,8 @@ def _decide(work: Work, rsc: Resource, prefer: Node | None, *, is_tentative: boo
     node = choose(work, rsc, prefer)
     if node is not None and rsc in work.warm_addresses:
         node = _choose_answering(work, rsc, node)
+    if node is not None and rsc in work.reached_addresses:
+        node = _choose_heard(work, rsc, node)
     if node is None and is_tentative:
         return
     assign(work, rsc, node)
@@ -108,6 +110,16 @@ def _choose_answering(work: Work, rsc: Resource, best: Node) -> Node:
         return best
     work.warm_addresses[rsc] = warm._replace(awaited=best)
     return max(ready, key=lambda each: (rsc.scores[each.name], each is warm.holder))
+
+
+def _choose_heard(work: Work, rsc: Resource, best: Node) -> Node:
+    """Keep a stateless address at its holder, rather than where clients may not reach it."""
+    reached = work.reached_addresses[rsc]
+    may_stay = reached.holder.can_run() and rsc.scores.get(reached.holder.name, MINUS_INFINITY) >= 0
+    if best.name not in reached.unheard or not may_stay:
+        return best
+    work.reached_addresses[rsc] = reached._replace(awaited=best)
+    return reached.holder
 
 
 def choose(work: Work, rsc: Resource, prefer: Node | None) -> Node | None:

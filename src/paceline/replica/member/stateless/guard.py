@@ -16,7 +16,7 @@ from paceline.model.plan import PlannedAction
 from paceline.replica.effects import ClaimAddress, ProbeAddress
 from paceline.replica.events import AddressProbed
 from paceline.replica.identity import Identity
-from paceline.replica.log.apply_activations import is_lost
+from paceline.replica.log.apply_activations import is_lost, is_reachable
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence
 from paceline.replica.member.outlet import Outlet, Timer
@@ -62,19 +62,35 @@ class AddressGuard:
                 self._outlet.emit(ClaimAddress(address=address, lasts_ms=2 * start.timeout_ms))
                 if has_rival and not question.answer.is_heard:
                     self.unheard.add(start.resource, question.probe)
+                else:
+                    self.unheard.discard(start.resource)
                 return True
             if question.answer.obstacle and age_ms < self._pause_ms():
                 return False
-        self._probes += 1
-        interface = interface_of(dict(start.parameters).get("nic", ""))
-        probe = AddressProbe(
-            number=self._probes, address=address, has_rival=has_rival, interface=interface
-        )
+        probe = self._new_probe(start, address, has_rival=has_rival)
         is_repeated = question is not None and question.probe.has_rival == has_rival
         since_ms = question.blocked_since_ms if question is not None and is_repeated else None
         self._questions[address] = _Question(probe=probe, blocked_since_ms=since_ms)
         self._outlet.emit(ProbeAddress(probe=probe))
         return False
+
+    def stop_begins(self, stop: PlannedAction) -> None:
+        """If a stateless address gives way to another holder, find out when it may return."""
+        if stop.resource not in self._log.plans.limits.stateless:
+            return
+        address = dict(stop.parameters).get("ip")
+        if address and any(
+            is_reachable(self._state, x) for x in self._other_holders(stop.resource)
+        ):
+            probe = self._new_probe(stop, address, has_rival=True)
+            self.unheard.add(stop.resource, probe, has_given_way=True)
+
+    def _new_probe(self, action: PlannedAction, address: str, *, has_rival: bool) -> AddressProbe:
+        self._probes += 1
+        interface = interface_of(dict(action.parameters).get("nic", ""))
+        return AddressProbe(
+            number=self._probes, address=address, has_rival=has_rival, interface=interface
+        )
 
     def start_ended(self, start: PlannedAction) -> None:
         """End the claim of an address, which now answers for itself or has failed."""

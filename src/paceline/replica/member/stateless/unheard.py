@@ -1,9 +1,11 @@
-"""Tell the scheduler of an address that this node took without any sign that clients reach it.
+"""Tell the scheduler of an address for which this node has no sign that clients reach it.
 
 Without a gateway, a standby that is cut off cannot tell that from the loss of the holder. So it
-takes the address, but must not keep it when the two meet again.
+takes the address, but must not keep it when the two meet again. And a node that gives way to
+another holder may have lost the network, so the address must not return to it yet.
 
     started without a witness --> unheard --a host answers, and no other holder does--> heard
+    stopped for another holder --> unheard --a host or that holder answers--> heard
 """
 
 from dataclasses import dataclass
@@ -11,7 +13,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from paceline.model.address_probe import UNHEARD_PREFIX, AddressProbe
+from paceline.model.address_probe import UNHEARD_PREFIX, AddressProbe, Obstacle
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.replica.effects import ProbeAddress
 from paceline.replica.events import AddressProbed
@@ -27,6 +29,7 @@ PAUSE_MS_MIN, PAUSE_MS_MAX = 100, 5_000
 @dataclass(slots=True, kw_only=True)
 class _Unheard:
     probe: AddressProbe
+    has_given_way: bool
     pause_ms: int = PAUSE_MS_MIN
 
 
@@ -41,15 +44,21 @@ class UnheardAddresses:
         self._told: set[str] = set()
         """The attributes that the log has, once what was sent in that view is delivered."""
 
-    def add(self, resource: str, probe: AddressProbe) -> None:
-        """A start begins, although no host has answered this probe."""
-        self._unheard[resource] = _Unheard(probe=replace(probe, is_held=True))
+    def add(self, resource: str, probe: AddressProbe, *, has_given_way: bool = False) -> None:
+        """Repeat the probe until a host answers."""
+        probe = replace(probe, is_held=True)
+        self._unheard[resource] = _Unheard(probe=probe, has_given_way=has_given_way)
         self._ask_later(resource)
+
+    def discard(self, resource: str) -> None:
+        """Forget an address, because a newer probe has succeeded."""
+        self._unheard.pop(resource, None)
 
     def probed(self, event: AddressProbed) -> None:
         """Take the answer of a probe."""
         for resource in [name for name, x in self._unheard.items() if x.probe == event.probe]:
-            if event.is_heard:
+            has_given_way = self._unheard[resource].has_given_way
+            if event.is_heard or (has_given_way and event.obstacle is Obstacle.ANSWERED):
                 del self._unheard[resource]
             else:
                 self._ask_later(resource)
@@ -58,7 +67,11 @@ class UnheardAddresses:
         """Update the attributes. A new view may have the state of the other partition."""
         if self._unheard:
             held = {each.resource for each in own.addresses()}
-            self._unheard = {name: x for name, x in self._unheard.items() if name in held}
+            self._unheard = {
+                name: x
+                for name, x in self._unheard.items()
+                if name in held or (x.has_given_way and self._log.state.activations.get(name))
+            }
         if (view := self._log.own_view(self._node)) is None:
             return
         if view.id != self._view:
