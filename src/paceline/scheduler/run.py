@@ -37,7 +37,11 @@ from paceline.scheduler.transition.anti_colocation import order_anti_colocations
 from paceline.scheduler.transition.cleanup import make_cleanup_actions
 from paceline.scheduler.transition.fencing import block_unfenced_starts, make_fence_actions
 from paceline.scheduler.transition.former_names import order_former_names
-from paceline.scheduler.transition.held_moves import hold_for_fencing, hold_for_probes
+from paceline.scheduler.transition.held_moves import (
+    hold_for_fencing,
+    hold_for_probes,
+    hold_last_stateless,
+)
 from paceline.scheduler.transition.in_flight import wait_for_unwanted_flights
 from paceline.scheduler.transition.leftovers import (
     block_successors,
@@ -196,6 +200,7 @@ def _make_actions(
     wait_for_unwanted_flights(work)
     hold_for_probes(work)
     make_notifications(work)
+    hold_last_stateless(work)
 
 
 def _want_role(rsc: Resource) -> None:

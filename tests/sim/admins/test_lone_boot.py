@@ -242,3 +242,17 @@ def test_lone_node_starts_no_data_even_if_a_plan_says_so():
     with web(2, "pcs resource meta data requires=nothing") as cluster:
         boot_node2_alone(cluster)
         assert (serving(cluster), cluster.nodes_of("data")) == (["node2"], [])
+
+
+@pytest.mark.parametrize("lost", ["node1", "node2"])
+def test_survivor_serves_while_its_shutdown_waits_for_the_fencing(lost):
+    survivor = "node2" if lost == "node1" else "node1"
+    with web(2, "pcs resource create other ocf:heartbeat:Dummy clone") as cluster:
+        cluster.unplug(lost)
+        cluster.wait(40)
+        assert cluster.run("pcs cluster stop --force", survivor) is None
+        assert (serving(cluster), cluster.nodes_of("other")) == ([survivor], [survivor])
+        cluster.world.judge.saw_confirmed_off(lost)
+        cluster.do(f"pcs stonith confirm {lost} --force", on=survivor)
+        cluster.wait(20)
+        assert (holders(cluster), cluster.machine(survivor).daemon) == ([], None)

@@ -77,6 +77,31 @@ def hold_for_fencing(work: Work) -> None:
                 tie(fence, stop, Tie.ORDER)
 
 
+def hold_last_stateless(work: Work) -> None:
+    """Keep stateless services up while the last node's shutdown waits for a lost one's fencing.
+
+    Another clone stops only after that fencing, because it may be a cluster file system.
+    """
+    online = [node for node in work.nodes if node.is_online and not node.is_remote]
+    if len(online) != 1 or not online[0].is_shutting_down or online[0].is_unclean:
+        return
+    healthy = (rsc for rsc in work.primitives() if rsc.is_stateless and not rsc.failed)
+    stops = [stop for rsc in healthy for stop, _ in _required(rsc, "stop")]
+    for fence in work.fences.values() if stops else ():
+        if fence.node is not None and not fence.node.is_remote and _delays_shutdown(fence):
+            for stop in stops:
+                tie(fence, stop, Tie.ORDER)
+
+
+def _delays_shutdown(fence: Action) -> bool:
+    seen, waiting = {fence}, [fence]
+    while waiting:
+        following = {x for x, _ in waiting.pop().before if is_required(x)} - seen
+        seen |= following
+        waiting += following
+    return any(each.task == "do_shutdown" for each in seen)
+
+
 def _required(rsc: Resource, task: str) -> Iterator[tuple[Action, Node]]:
     """Yield the actions that must be carried out on nodes that can do so."""
     for action in rsc.actions_of(task):
