@@ -202,3 +202,13 @@ def test_successor_is_promised_only_while_it_reaches_the_gateway_of_that_address
         )
         found = explain_stateless(run(now))["v2"]
         assert (found.successor, found.why_none, list(find_probe_obstacles(now, "v"))) == expected
+
+
+@pytest.mark.parametrize("has_data", [False, True])
+def test_foresee_advises_fencing_for_a_failed_stop_only_if_something_needs_it(has_data):
+    with web(2, "pcs property set stonith-enabled=false") as cluster:
+        if not has_data:
+            cluster.change("pcs resource delete data")
+        text = said(cluster, "paceline foresee")
+        assert "is blocked after its failure" in text
+        assert ("stonith-enabled=true" in text) == has_data

@@ -21,7 +21,7 @@ from paceline.model.configuration import LocationConstraint
 from paceline.model.explanation import Explanation, NodeVerdict, ScoreReason
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.snapshot import Snapshot
-from paceline.model.stateless import find_without_quorum
+from paceline.model.stateless import find_without_quorum, is_all_stateless
 from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.run import run
 from paceline.scheduler.work import Kind, Resource, Role
@@ -478,7 +478,10 @@ def _blocked(steady: Steady, blocked: _Explained) -> Reason:
         code="stop-needs-fencing",
         why=f"{blocked.resource.agent_id} is blocked after its failure. It may still be running,"
         " and without fencing the cluster cannot make sure that it is not.",
-        advice=_ENABLE_FENCING,
+        advice="Set up an alert for this failure. When it occurs, fix its cause, then run `pcs"
+        " resource cleanup`."
+        if is_all_stateless(steady.snapshot.configuration)
+        else _ENABLE_FENCING,
     )
 
 
