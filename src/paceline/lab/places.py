@@ -11,7 +11,8 @@ from pathlib import Path
 
 from paceline.lab.layout import NODES_MAX, BmcSpec, LabPaths, LabSpec
 
-_GONE_TIMEOUT_S = 15.0
+_GONE_TIMEOUT_S = 120.0
+"""A lab ends only when its disk images are unmounted, which takes long on a busy machine."""
 _SOCKET_PATH_BYTES_MAX = 107
 
 
