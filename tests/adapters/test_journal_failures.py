@@ -337,10 +337,10 @@ def test_configuration_that_lost_is_kept_without_complaint(tmp_path):
     assert play(tmp_path, story) == ([], [])
 
 
-@pytest.mark.parametrize("method", ["write_cib", "keep_cib"])
-def test_bug_while_a_configuration_is_written_reaches_the_daemon(tmp_path, method):
+@pytest.mark.parametrize(("method", "effect"), [("write_cib", WriteCib), ("keep_cib", KeepCib)])
+def test_bug_while_a_configuration_is_written_reaches_the_daemon(tmp_path, method, effect):
     async def story(journal, _, errors):
-        getattr(journal, method)(WriteCib(configuration="not bytes", version="1"))
+        getattr(journal, method)(effect(configuration="not bytes", version="1"))
         await until(lambda: errors)
 
     problems, (error,) = play(tmp_path, story)

@@ -192,8 +192,39 @@ def _restarting() -> Snapshot:
     return replace(snapshot, status=replace(snapshot.status, nodes=nodes))
 
 
+def _awaiting_failback() -> Snapshot:
+    """Two addresses prefer a2. It has no server for one, and no host has heard it for the other."""
+
+    def pairs(tag: str, owner: str, values: dict[str, str]) -> str:
+        each = (
+            f'<nvpair id="{owner}-{tag}-{number}" name="{name}" value="{value}"/>'
+            for number, (name, value) in enumerate(values.items())
+        )
+        return f'<{tag} id="{owner}-{tag}">{"".join(each)}</{tag}>'
+
+    root = etree.parse(CASES / "keep-what-runs/cib.xml").getroot()
+    resources = root.find("configuration/resources")
+    etree.SubElement(resources, "clone", id="servers").append(resources[0])
+    warm = {"paceline-service-resources": "servers", "paceline-service-options": "warm=yes"}
+    for number, meta in enumerate((warm, {"paceline-stateless": "true"}), start=1):
+        name = f"ip{number}"
+        agent = {"class": "ocf", "provider": "heartbeat", "type": "IPaddr2"}
+        address = etree.SubElement(resources, "primitive", agent, id=name)
+        address.append(etree.XML(pairs("meta_attributes", name, meta)))
+        address.append(etree.XML(pairs("instance_attributes", name, {"ip": f"192.0.2.{number}"})))
+        constraints = root.find("configuration/constraints")
+        etree.SubElement(constraints, "rsc_location", id=f"l{name}", rsc=name, node="a2", score="9")
+        for history in root.iter("lrm_resources"):
+            text = etree.tostring(history[0], encoding="unicode")
+            history.append(etree.XML(text.replace("web", name).replace("Dummy", "IPaddr2")))
+    attributes = etree.SubElement(root.find("status")[1], "transient_attributes", id="2")
+    attributes.append(etree.XML(pairs("instance_attributes", "a2", {"#unheard-ip2": "1"})))
+    return snapshot_of_file(etree.tostring(root), NOW_S * 1000)
+
+
 def _codes() -> Iterator[str]:
-    for resource in (*explain_all(_left_running()), *explain_all(_restarting())):
+    snapshots = (_left_running(), _restarting(), _awaiting_failback())
+    for resource in (each for snapshot in snapshots for each in explain_all(snapshot)):
         assert why_text(resource, resource.resource)
         yield from (cause.code for cause in resource.causes)
     for folder in CASES.iterdir():
