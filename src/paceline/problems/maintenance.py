@@ -99,7 +99,8 @@ class _Maintenance:
         if code in ("unmanaged", "resource-stopped"):
             return self._is_whole
         if code in ("not-ready", "database-fault", "standby-not-streaming"):
-            return self._covers(problem.key.partition(":")[0])
+            node, _, _fault = problem.key.partition(":")
+            return self._covers(node)
         return code in (*_OF_CHECKS, *_OF_DATABASES) and self._covers_holder()
 
     def _covers(self, node: str) -> bool:
