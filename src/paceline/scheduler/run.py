@@ -30,8 +30,7 @@ from paceline.scheduler.state.resources import (
     sort_resources,
     wanted_role,
 )
-from paceline.scheduler.state.stateless import find_reached_addresses
-from paceline.scheduler.state.warm_servers import find_warm_addresses
+from paceline.scheduler.state.working_addresses import find_working_addresses
 from paceline.scheduler.transition.activations import find_unheard, order_after_activations
 from paceline.scheduler.transition.anti_colocation import order_anti_colocations
 from paceline.scheduler.transition.cleanup import make_cleanup_actions
@@ -118,8 +117,7 @@ def _decide(work: Work, reader: HistoryReader) -> Work:
     if settled.assumed is not None:
         placed = _place(*read_state(snapshot, with_reasons=with_reasons), settled.assumed)
         work.discard()
-    is_waiting = any(each.awaited for each in placed.work.warm_addresses.values())
-    is_waiting |= any(each.awaited for each in placed.work.reached_addresses.values())
+    is_waiting = any(each.awaited for each in placed.work.working_addresses.values())
     placed.work.is_unsettled = settled.has_more or is_waiting
     _make_actions(*placed)
     return placed.work
@@ -146,8 +144,7 @@ def _place(work: Work, reader: HistoryReader, assumed: Layout | None) -> _Placed
     doubts = find_doubts(work)
     unheard = find_unheard(work)
     read_colocations(work)
-    find_warm_addresses(work)
-    find_reached_addresses(work)
+    find_working_addresses(work)
     sort_resources(work)
     with assuming(work, assumed):
         sort_by_wishes(work)

@@ -5,7 +5,7 @@ Phases fill and change it in the order that `scheduler/__init__` lists.
 """
 
 from collections.abc import Iterator
-from enum import IntEnum
+from enum import Enum, IntEnum
 from typing import Final, NamedTuple, Protocol
 
 from msgspec import Struct
@@ -603,23 +603,22 @@ class Action:
         return True
 
 
-class WarmAddress(NamedTuple):
-    """A working address of a warm service. `ready` are the nodes whose server answers."""
+class Lack(Enum):
+    """Why a node could not serve an address's clients yet."""
 
-    clone: Resource
-    holder: Node
-    ready: frozenset[str]
-    awaited: Node | None = None
-    """The node that it would have gone to, if that were ready."""
+    NETWORK = "network"
+    SERVER = "server"
 
 
-class ReachedAddress(NamedTuple):
-    """A stateless address that clients reach at `holder`, and perhaps not at `unheard` nodes."""
+class WorkingAddress(NamedTuple):
+    """An address that serves clients at `holder`, and what other nodes lack to do the same."""
 
     holder: Node
-    unheard: frozenset[str]
+    lacks: dict[Node, Lack]
+    server: Resource | None
+    """The clone of a warm service."""
     awaited: Node | None = None
-    """The node that it would have gone to, if that were heard."""
+    """The node that it would have gone to, if that lacked nothing."""
 
 
 class Work:
@@ -659,10 +658,8 @@ class Work:
         self.is_blocked = False
         self.is_unsettled = False
         """Carrying this placement out will lead to another one."""
-        self.warm_addresses: dict[Resource, WarmAddress] = {}
+        self.working_addresses: dict[Resource, WorkingAddress] = {}
         """By the first primitive of each service, which chooses the node for all."""
-        self.reached_addresses: dict[Resource, ReachedAddress] = {}
-        """By the first primitive too."""
         self.to_forget: list[Resource] = []
         """Removed resources whose history goes with a later plan, once they were stopped."""
         self.anon_ids: dict[str, Resource] = {}

@@ -26,10 +26,11 @@ def wait_for_server(request: Request, ports: Ports, resource_id: str, node: str)
 
 def _find_awaited_server(ports: Ports, resource_id: str, node: str) -> str:
     from paceline.scheduler.run import run  # slow to load
+    from paceline.scheduler.work import Lack
 
     work = run(cluster_of(ports.cib.read(), ports.now_ms()))
-    for first, warm in work.warm_addresses.items():
+    for first, (_, lacks, server, awaited) in work.working_addresses.items():
         is_named = any(each.id == resource_id for each in first.top.walk())
-        if is_named and warm.awaited is not None and warm.awaited.name == node:
-            return warm.clone.id
+        if is_named and server and awaited and awaited.name == node:
+            return server.id if lacks[awaited] is Lack.SERVER else ""
     return ""

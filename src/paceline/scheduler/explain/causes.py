@@ -24,7 +24,7 @@ from paceline.scheduler.state.stateless import needs_no_quorum, present_holders
 from paceline.scheduler.transition.activations import is_awaited
 from paceline.scheduler.transition.ordering import ANY_OF_SET
 from paceline.scheduler.transition.propagate_flags import is_possible, is_required
-from paceline.scheduler.work import Action, Node, OnFail, Resource, Role, Work, role_of_word
+from paceline.scheduler.work import Action, Lack, Node, OnFail, Resource, Role, Work, role_of_word
 
 _RISING = ("start", "running", "promote", "promoted")
 """Only these are impossible for the reasons that keep a resource stopped."""
@@ -235,12 +235,13 @@ def _why_left_alone(node: Node) -> str:
 
 
 def _awaited(work: Work, rsc: Resource) -> Iterator[Cause]:
-    warm = work.warm_addresses.get(rsc)
-    if warm is not None and warm.awaited is not None:
-        yield cause("awaits-server", node=warm.awaited.name, server=warm.clone.id)
-    reached = work.reached_addresses.get(rsc)
-    if reached is not None and reached.awaited is not None:
-        yield cause("awaits-network", node=reached.awaited.name)
+    address = work.working_addresses.get(rsc)
+    if address is None or (node := address.awaited) is None:
+        return
+    if address.lacks[node] is Lack.NETWORK:
+        yield cause("awaits-network", node=node.name)
+    elif address.server is not None:
+        yield cause("awaits-server", node=node.name, server=address.server.id)
 
 
 def _moved(work: Work, rsc: Resource) -> Iterator[Cause]:

@@ -91,35 +91,23 @@ def _decide(work: Work, rsc: Resource, prefer: Node | None, *, is_tentative: boo
         assign(work, rsc, None)
         return
     node = choose(work, rsc, prefer)
-    if node is not None and rsc in work.warm_addresses:
-        node = _choose_answering(work, rsc, node)
-    if node is not None and rsc in work.reached_addresses:
-        node = _choose_heard(work, rsc, node)
+    if node is not None and rsc in work.working_addresses:
+        node = _choose_serving(work, rsc, node)
     if node is None and is_tentative:
         return
     assign(work, rsc, node)
 
 
-def _choose_answering(work: Work, rsc: Resource, best: Node) -> Node:
-    """Keep a working address off a node whose warm server is not ready, if it has another."""
-    warm = work.warm_addresses[rsc]
-    if best.name in warm.ready:
+def _choose_serving(work: Work, rsc: Resource, best: Node) -> Node:
+    """Keep a working address off a node that could not serve its clients, if it has another."""
+    address = work.working_addresses[rsc]
+    if best not in address.lacks:
         return best
     usable = [x for x in sort_nodes(work, rsc) if x.can_run() and rsc.scores[x.name] >= 0]
-    if not (ready := [each for each in usable if each.name in warm.ready]):
+    if not (ready := [each for each in usable if each not in address.lacks]):
         return best
-    work.warm_addresses[rsc] = warm._replace(awaited=best)
-    return max(ready, key=lambda each: (rsc.scores[each.name], each is warm.holder))
-
-
-def _choose_heard(work: Work, rsc: Resource, best: Node) -> Node:
-    """Keep a stateless address at its holder, rather than where clients may not reach it."""
-    reached = work.reached_addresses[rsc]
-    may_stay = reached.holder.can_run() and rsc.scores.get(reached.holder.name, MINUS_INFINITY) >= 0
-    if best.name not in reached.unheard or not may_stay:
-        return best
-    work.reached_addresses[rsc] = reached._replace(awaited=best)
-    return reached.holder
+    work.working_addresses[rsc] = address._replace(awaited=best)
+    return max(ready, key=lambda each: (rsc.scores[each.name], each is address.holder))
 
 
 def choose(work: Work, rsc: Resource, prefer: Node | None) -> Node | None:

@@ -8,7 +8,7 @@ Begin with `nodes`, `resources` and `op_history`.
     op_history     what runs and what has failed, from each node's operation history
                    (op_history_names, op_history_migrations, op_history_effects)
     stateless      stateless services do not wait for fencing
-    warm_servers   the nodes whose server could take the clients of a working address
+    working_addresses  the nodes that could not serve an address's clients yet (warm_servers)
     narrowing      with many remote nodes, scores are kept only where a resource can run
     remote_keys    connections stay off nodes that have no key for them
     remote         the state of a remote or guest node follows its connection

@@ -6,7 +6,7 @@ The daemon's probe of the network protects the addresses instead (`replica.membe
 from paceline.model.address_probe import UNHEARD_PREFIX
 from paceline.model.stateless import find_stateless, find_stateless_parts
 from paceline.model.status import OperationOutcome
-from paceline.scheduler.work import Node, OnFail, ReachedAddress, Resource, Work
+from paceline.scheduler.work import Node, OnFail, Resource, Work
 
 
 def settle_stateless(work: Work) -> None:
@@ -65,22 +65,15 @@ def find_staying_holder(top: Resource) -> Node | None:
     return max((x for x in holders if x.is_online and not x.is_unclean), key=rank, default=None)
 
 
-def find_reached_addresses(work: Work) -> None:
-    """Note where each working address must not go yet. Call this with the real state."""
-    for top in work.resources:
-        addresses = top.primitives() if top.is_stateless else []
-        holders = [x for rsc in addresses if rsc.stateless_address for x in rsc.running_on]
-        if not holders:
-            continue
-        staying = find_staying_holder(top)
-        marks = {UNHEARD_PREFIX + rsc.id for rsc in addresses}
-        unheard = {x.name for x in work.nodes if not marks.isdisjoint(x.attributes)}
-        if staying is not None:
-            unheard.update(x.name for x in holders)
-        holder = staying or holders[0]
-        if not any(_is_ending(rsc, holder) for rsc in addresses):
-            others = frozenset(unheard - {holder.name})
-            work.reached_addresses[addresses[0]] = ReachedAddress(holder, others)
+def find_unheard_nodes(work: Work, top: Resource, holder: Node) -> list[Node]:
+    """Return the other nodes that clients may not reach, such as a holder that gives way."""
+    addresses = [rsc for rsc in top.primitives() if rsc.stateless_address]
+    if any(_is_ending(rsc, holder) for rsc in addresses):
+        return []
+    marks = {UNHEARD_PREFIX + rsc.id for rsc in addresses}
+    doubled = {x for rsc in addresses if len(rsc.running_on) > 1 for x in rsc.running_on}
+    others = (node for node in work.nodes if node is not holder)
+    return [x for x in others if x in doubled or not marks.isdisjoint(x.attributes)]
 
 
 def _is_ending(rsc: Resource, node: Node) -> bool:

@@ -1,10 +1,5 @@
-"""Phase: find the nodes whose warm server could not yet serve the clients of a working address.
+"""Compare the warm servers of a service with the one that has its clients."""
 
-Placement passes over them if it can (`choose_node`). No score changes, so the address is never
-stopped for this, and such a node is still its successor.
-"""
-
-from collections.abc import Iterator
 from contextlib import suppress
 
 from paceline.cib.features.services import parse_answers
@@ -12,34 +7,28 @@ from paceline.cib.options.service_meta import OPTIONS, RESOURCES
 from paceline.model.service.decision import AVOID_PREFIX
 from paceline.model.service.server_answer import ANSWER_PREFIX, find_call_id, parse_server_answer
 from paceline.model.service.services import WARM
-from paceline.scheduler.work import Kind, Node, Resource, WarmAddress, Work
+from paceline.scheduler.work import Kind, Node, Resource, Work
 
 
-def find_warm_addresses(work: Work) -> None:
-    """Note each warm service that works. Call this with the real state, not an assumed one."""
-    for top, clone in _warm_services(work):
-        first = top.primitives()[0]
-        if len(first.running_on) != 1:
-            continue
-        holder = first.running_on[0]
-        servers = {
-            node: instance.primitives()[-1]
-            for instance in clone.children
-            for node in instance.primitives()[-1].running_on
-            if _is_steady(instance, node) and AVOID_PREFIX + top.id not in node.attributes
-        }
-        if holder in servers and not any(each.failed for each in top.primitives()):
-            ready = (x.name for x, own in servers.items() if _answers_as_well(own, x, holder))
-            work.warm_addresses[first] = WarmAddress(clone, holder, frozenset(ready))
+def find_warm_server(work: Work, top: Resource) -> Resource | None:
+    """Return the server's clone, if these are the addresses of a warm service."""
+    if RESOURCES not in top.extra_meta or top.kind not in (Kind.PRIMITIVE, Kind.GROUP):
+        return None
+    clone = work.by_id.get(top.extra_meta[RESOURCES].rpartition(",")[2])
+    return clone if clone is not None and clone.kind is Kind.CLONE and _is_warm(top) else None
 
 
-def _warm_services(work: Work) -> Iterator[tuple[Resource, Resource]]:
-    """Yield the addresses and the server's clone of each service whose record says "warm"."""
-    for top in work.resources:
-        if RESOURCES in top.extra_meta and top.kind in (Kind.PRIMITIVE, Kind.GROUP):
-            clone = work.by_id.get(top.extra_meta[RESOURCES].rpartition(",")[2])
-            if clone is not None and clone.kind is Kind.CLONE and _is_warm(top):
-                yield top, clone
+def find_silent_servers(work: Work, top: Resource, clone: Resource, holder: Node) -> list[Node]:
+    """Return the nodes where no server answers as the holder's does; none if that has failed."""
+    servers = {
+        node: instance.primitives()[-1]
+        for instance in clone.children
+        for node in instance.primitives()[-1].running_on
+        if _is_steady(instance, node) and AVOID_PREFIX + top.id not in node.attributes
+    }
+    if holder not in servers or any(each.failed for each in top.primitives()):
+        return []
+    return [x for x in work.nodes if not (x in servers and _answers_as_well(servers[x], x, holder))]
 
 
 def _is_warm(top: Resource) -> bool:

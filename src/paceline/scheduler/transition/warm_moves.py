@@ -5,20 +5,20 @@ up: the node must be emptied, and the command has warned of it.
 """
 
 from paceline.scheduler.actions import is_in_flight, tie
-from paceline.scheduler.work import Action, Tie, Work
+from paceline.scheduler.work import Action, Lack, Tie, Work
 
 
 def order_warm_moves(work: Work) -> None:
     """Order the stops of such addresses after the start. Call this when all orders are made."""
-    for first, warm in work.warm_addresses.items():
-        target = first.assigned
-        if target is None or target.name in warm.ready:
+    for first, address in work.working_addresses.items():
+        target, clone = first.assigned, address.server
+        if target is None or clone is None or address.lacks.get(target) is not Lack.SERVER:
             continue
-        starts = [x for rsc in warm.clone.primitives() if (x := rsc.find_action("start", target))]
+        starts = [x for rsc in clone.primitives() if (x := rsc.find_action("start", target))]
         if all(each.is_optional and not is_in_flight(each) for each in starts):
             continue
-        stops = [each for rsc in first.top.primitives() for each in rsc.actions_of("stop")]
-        stopped, begin = warm.clone.find_action("stopped"), warm.clone.find_action("start")
+        stops = [x for r in first.top.primitives() if (x := r.find_action("stop", address.holder))]
+        stopped, begin = clone.find_action("stopped"), clone.find_action("start")
         if stopped is None or begin is None or _leads_to(stops, starts, (stopped, begin)):
             continue
         # A clone stops before it starts. But these servers may all run at the same time.
