@@ -23,6 +23,13 @@ def test_clients_are_served_whenever_one_node_could(seed):
     assert violations(seed) == set()
 
 
+@pytest.mark.parametrize(
+    "seed", [871390, *(pytest.param(x, marks=pytest.mark.long) for x in (871352, 871438, 871739))]
+)
+def test_start_that_waits_for_its_probe_does_not_displace_the_holder_when_a_cut_heals(seed):
+    assert violations(seed) == set()
+
+
 def test_judge_notices_a_lone_node_that_waits_for_quorum(monkeypatch):
     seed = "1 --quorum-device none"
     assert violations(seed, LONE_BOOT) == set()

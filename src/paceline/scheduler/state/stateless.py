@@ -51,15 +51,18 @@ def find_staying_holder(top: Resource) -> Node | None:
     """If an address has two holders, return the one at which the whole group should stay.
 
     The clients have learned the MAC of the last one to start it, unless no host has heard that one.
+    A start that has not ended does not count: its probe may be waiting for the other holder.
     """
     doubled = [rsc for rsc in top.primitives() if len(rsc.running_on) > 1]
 
-    def rank(node: Node) -> tuple[bool, bool, int]:
-        held = [rsc for rsc in top.primitives() if node in rsc.running_on]
-        is_intact = not any(_is_ending(rsc, node) for rsc in held)
+    def rank(node: Node) -> tuple[bool, bool, bool, int]:
+        active = [rsc for rsc in top.primitives() if node in rsc.running_on]
+        held = [rsc for rsc in active if rsc.in_flight.get(node.name) != "start"]
+        is_intact = not any(_is_ending(rsc, node) for rsc in active)
         is_heard = any(UNHEARD_PREFIX + rsc.id not in node.attributes for rsc in held)
         rows = (row for rsc in held for row in rsc.history.get(node.name, ()))
-        return is_intact, is_heard, max((x.position for x in rows if x.task == "start"), default=-1)
+        starts = (row.position for row in rows if row.task == "start")
+        return is_intact, bool(held), is_heard, max(starts, default=-1)
 
     holders = (node for rsc in doubled for node in rsc.running_on)
     return max((x for x in holders if x.is_online and not x.is_unclean), key=rank, default=None)

@@ -160,7 +160,7 @@ def _up(
     if rsc.is_managed:
         if rsc.role <= Role.STOPPED or needs_stop:
             start.require(reason or "starting")
-        elif rsc.start_pending and is_here:
+        elif rsc.start_pending and is_here and not _starts_only_elsewhere(rsc, chosen):
             start.require("start pending")
             start.is_repeated = True
     elif chosen.name in rsc.dead_on and not rsc.blocked:
@@ -173,6 +173,12 @@ def _up(
             if not was_promoted or needs_stop or (rsc.failed and rsc.on_fail is OnFail.DEMOTE):
                 promote.require(reason or "promoting")
     return start, promote
+
+
+def _starts_only_elsewhere(rsc: Resource, node: Node) -> bool:
+    """Say whether the pending start of a stateless address is that of a node that gives way."""
+    is_elsewhere = node.name not in rsc.in_flight and "start" in rsc.in_flight.values()
+    return is_elsewhere and bool(rsc.stateless_address)
 
 
 def _tie_own(
