@@ -22,6 +22,10 @@ FENCES_REMOTE = ("remote", "true")
 """In the meta attributes of a fencing: the target is a remote node."""
 
 
+AWAIT_ANSWER = "await-answer"
+"""The task of a pseudo action that never ends. Its plan has a recheck time, and is replaced."""
+
+
 class ActionKind(StrEnum):
     """Who carries an action out."""
 

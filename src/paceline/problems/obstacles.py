@@ -23,7 +23,7 @@ from paceline.scheduler.run import run
 
 OBSTACLES = (
     "blocked", "blocked-several", "cannot", "cannot-after", "cannot-ask", "cannot-with",
-    "no-quorum", "waits-for-fencing",
+    "leaves-after-server", "no-quorum", "waits-for-fencing",
 )  # fmt: skip
 """Causes for which something that is wanted does not happen."""
 BLOCKING = ("corosync-blocked", "node-silent", "address-awaited")

@@ -619,6 +619,8 @@ class WorkingAddress(NamedTuple):
     """The clone of a warm service."""
     awaited: Node | None = None
     """The node that it would have gone to, if that lacked nothing."""
+    is_held: bool = False
+    """It has to leave, and its stop waits for the next server."""
 
 
 class Work:

@@ -80,7 +80,7 @@ def test_failback_waits_for_an_answer_of_this_start_that_is_as_good():
         assert holder(cluster) == ["node2"]
 
 
-@pytest.mark.parametrize("fault", ["mark", "plug", "standby"])
+@pytest.mark.parametrize("fault", ["mark", "plug"])
 def test_address_that_cannot_stay_does_not_wait_for_an_answer(fault):
     with away_from_node1() as cluster:
         answer(cluster, "node2")
@@ -88,8 +88,7 @@ def test_address_that_cannot_stay_does_not_wait_for_an_answer(fault):
         if fault == "plug":
             cluster.unplug("node2")
         else:
-            mark = "attrd_updater -N node2 -n paceline-avoid-v -U failed"
-            cluster.do(mark if fault == "mark" else "pcs node standby node2")
+            cluster.do("attrd_updater -N node2 -n paceline-avoid-v -U failed")
         cluster.wait(2.4 if fault == "plug" else 6)
         assert holder(cluster) == ["node1"]
 
@@ -127,3 +126,50 @@ def test_move_waits_a_while_for_the_answer_and_otherwise_says_what_is_missing():
         answer(cluster, "node1")
         cluster.wait(5)
         assert (move.end.status, holder(cluster)) == (0, ["node1"])
+
+
+@pytest.mark.parametrize(
+    ("line", "does_answer"),
+    [
+        ("pcs node standby node2 --wait", True),
+        ("pcs resource ban v node2 --wait", False),
+        ("pcs cluster stop node2", True),
+        ("pcs cluster stop node2", False),
+    ],
+)
+def test_address_that_must_leave_waits_for_the_answer_but_not_for_ever(line, does_answer):
+    with away_from_node1() as cluster:
+        answer(cluster, "node2")
+        come_back(cluster, "linger")
+        job = cluster.world.operators.type(Line(argv=tuple(line.split())), cluster.machine("node1"))
+        cluster.wait(40)
+        assert (holder(cluster), cluster.nodes_of("w")) == (["node2"], ["node1", "node2"])
+        assert job.end is None
+        assert "It keeps serving until w-clone" in cluster.do("paceline why v")
+        if does_answer:
+            began_ms = cluster.world.clock.now_ms
+            answer(cluster, "node1")
+            assert cluster.world.clock.now_ms - began_ms < 8_000
+        cluster.wait(5 if does_answer else 25)
+        assert (holder(cluster), job.end.status) == (["node1"], 0)
+
+
+def test_address_does_not_wait_for_a_server_that_has_long_been_silent():
+    with away_from_node1() as cluster:
+        answer(cluster, "node2")
+        cluster.change("pcs node unstandby node1")
+        cluster.wait(30)
+        cluster.do("pcs node standby node2")
+        cluster.wait(6)
+        assert holder(cluster) == ["node1"]
+
+
+def test_move_to_a_node_without_its_api_service_says_so_at_once():
+    with away_from_node1("500") as cluster:
+        answer(cluster, "node2")
+        cluster.change("pcs node unstandby node1")
+        report = '{"node":"node1","api_down_since_ms":1}'
+        cluster.do(f"attrd_updater -p -N node1 -n paceline-report -U '{report}'")
+        began_ms = cluster.world.clock.now_ms
+        assert "systemctl start paceline-api" in cluster.run("pcs resource move v node1").err
+        assert cluster.world.clock.now_ms - began_ms < 5_000

@@ -46,6 +46,8 @@ _SIMPLE = {
     " network again.",
     "awaits-server": "It prefers {node}, and moves there when {server} has started there and that"
     " node's API service has seen it answer.",
+    "leaves-after-server": "It keeps serving until {server} has started on {node}, and has answered"
+    " there or had the time to.",
     "maintenance": "It is unmanaged because it is in maintenance mode (maintenance=true is set on"
     " {by}).",
     "unmanaged": "It is unmanaged, so the cluster does not start, stop or recover it"

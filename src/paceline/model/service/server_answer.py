@@ -15,6 +15,8 @@ ANSWER_PREFIX = "#answers-"
 """Followed by the id of the server's primitive, this is the name of a transient attribute."""
 POINTS_PASSED, POINTS_MISSING = 2, 1
 """For a check that passes, and for one that gets a 403 or a 404. Any other result has none."""
+ANSWER_MS_MAX = 30_000
+"""How long a move waits for the answer of a started server. Clients are served meanwhile."""
 
 
 class ServerAnswer(NamedTuple):

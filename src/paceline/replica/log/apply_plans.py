@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from paceline.model.activation import Activation, Refusal
 from paceline.model.errors import InvariantError
 from paceline.model.identifiers import NodeName, base_name
-from paceline.model.plan import UNMANAGED_ON, ActionKind, PlannedAction
+from paceline.model.plan import AWAIT_ANSWER, UNMANAGED_ON, ActionKind, PlannedAction
 from paceline.model.status import Reach
 from paceline.replica.log import apply_activations as activations
 from paceline.replica.log import apply_remotes as remotes
@@ -62,6 +62,8 @@ PlanEntry = Halted | Results | FenceReported | SeenDeadline
 WITH_PATIENT_HOLDS = 4
 """From this feature level on, an action that is held behind older work in flight gets its next plan
 when that work ends. Planning at once only repeated the notifications of the other nodes."""
+WITH_AWAITED_ANSWERS = 7
+"""From this feature level on, a plan can wait for the answer of a warm server."""
 REFUSALS_MAX = 20
 """How many refusals are kept, and reported of one plan: a few show the bug."""
 
@@ -269,6 +271,9 @@ class PlanApplier:
     def _start_one(self, run: PlanRun, each: Eligible) -> tuple[Eligible, ...]:
         action = each.action
         match action.kind:
+            case ActionKind.PSEUDO if action.task == AWAIT_ANSWER:
+                is_known = self._state.core.value.level >= WITH_AWAITED_ANSWERS
+                return () if is_known else run.finish_at_once(action)
             case ActionKind.PSEUDO:
                 if action.task == remotes.GUEST_FENCED and action.node in self._state.remotes:
                     self._happened.extend(remotes.put_down(self._state, action.node))

@@ -236,6 +236,8 @@ def _why_left_alone(node: Node) -> str:
 
 def _awaited(work: Work, rsc: Resource) -> Iterator[Cause]:
     address = work.working_addresses.get(rsc)
+    if address is not None and address.is_held and address.server and rsc.assigned:
+        yield cause("leaves-after-server", node=rsc.assigned.name, server=address.server.id)
     if address is None or (node := address.awaited) is None:
         return
     if address.lacks[node] is Lack.NETWORK:

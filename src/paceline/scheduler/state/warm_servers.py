@@ -5,7 +5,12 @@ from contextlib import suppress
 from paceline.cib.features.services import parse_answers
 from paceline.cib.options.service_meta import OPTIONS, RESOURCES
 from paceline.model.service.decision import AVOID_PREFIX
-from paceline.model.service.server_answer import ANSWER_PREFIX, find_call_id, parse_server_answer
+from paceline.model.service.server_answer import (
+    ANSWER_PREFIX,
+    ServerAnswer,
+    find_call_id,
+    parse_server_answer,
+)
 from paceline.model.service.services import WARM
 from paceline.scheduler.work import Kind, Node, Resource, Work
 
@@ -31,6 +36,11 @@ def find_silent_servers(work: Work, top: Resource, clone: Resource, holder: Node
     return [x for x in work.nodes if not (x in servers and _answers_as_well(servers[x], x, holder))]
 
 
+def read_answer(server: Resource, node: Node) -> ServerAnswer:
+    """Return how well a node's server has last answered there."""
+    return parse_server_answer(node.attributes.get(ANSWER_PREFIX + server.agent_id))
+
+
 def _is_warm(top: Resource) -> bool:
     with suppress(ValueError):
         return bool(top.primitives() and parse_answers(top.extra_meta.get(OPTIONS, "")).get(WARM))
@@ -46,11 +56,8 @@ def _is_steady(resource: Resource, node: Node) -> bool:
 
 def _answers_as_well(server: Resource, node: Node, holder: Node) -> bool:
     """If the holder has no points, as without a check, it is enough that the server has started."""
-    name = server.agent_id
-    own, held = (
-        parse_server_answer(x.attributes.get(ANSWER_PREFIX + name)) for x in (node, holder)
-    )
+    own, held = read_answer(server, node), read_answer(server, holder)
     if node is holder or not held.points:
         return True
     history = node.status.history if node.status is not None else ()
-    return own.points >= held.points and own.call_id == find_call_id(history, name)
+    return own.points >= held.points and own.call_id == find_call_id(history, server.agent_id)

@@ -17,7 +17,7 @@ Begin with `primitives` and `ordering`. Roughly in the order in which they run:
     former_names          instances that run under a former name stop first
     leftovers             what a change has left behind stops before its successor starts
     held_moves            healthy resources change only after pending fencings and probes
-    warm_moves            a working address waits for the start of its next server
+    warm_moves            a working address waits for its next server
     propagate_flags       "required" and "impossible" spread along the order
     limits                what cannot stop counts against clone-max and promoted-max
     migration             moves become live migrations where possible
