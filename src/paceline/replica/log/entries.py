@@ -23,7 +23,7 @@ from paceline.replica.remote.messages import Hold
 MAGIC = b"PCLN"
 FORMAT = 1
 """The newest format that is written; it grows when an old reader could not read an entry."""
-FEATURE_LEVEL = 6
+FEATURE_LEVEL = 7
 """What this release's `apply` can do; the cluster works at its lowest member's level.
 
 2: an order to fence names who can carry it out; attributes may be given time to settle.
