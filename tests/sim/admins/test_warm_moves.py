@@ -1,11 +1,14 @@
 """A working address moves only to a node whose warm server answers."""
 
 from contextlib import contextmanager
+from functools import partial
 
 import pytest
 from calm_cluster import calm_cluster
 from lxml import etree
 
+from paceline.model.health.node_report import NodeReport
+from paceline.sim.admins import daemon_socket
 from paceline.sim.admins.drawing import Line
 from paceline.sim.agents import Trouble
 
@@ -132,8 +135,8 @@ def test_move_waits_a_while_for_the_answer_and_otherwise_says_what_is_missing():
     ("line", "does_answer"),
     [
         ("pcs node standby node2 --wait", True),
-        ("pcs resource ban v node2 --wait", False),
-        ("pcs cluster stop node2", True),
+        pytest.param("pcs resource ban v node2 --wait", False, marks=pytest.mark.long),
+        pytest.param("pcs cluster stop node2", True, marks=pytest.mark.long),
         ("pcs cluster stop node2", False),
     ],
 )
@@ -164,12 +167,13 @@ def test_address_does_not_wait_for_a_server_that_has_long_been_silent():
         assert holder(cluster) == ["node1"]
 
 
-def test_move_to_a_node_without_its_api_service_says_so_at_once():
+def test_move_to_a_node_without_its_api_service_says_so_at_once(monkeypatch):
+    report = NodeReport(node="node1", api_down_since_ms=1)
+    reporting = partial(daemon_socket.Answerer, reports=lambda *_: (report,))
+    monkeypatch.setattr(daemon_socket, "Answerer", reporting)
     with away_from_node1("500") as cluster:
         answer(cluster, "node2")
         cluster.change("pcs node unstandby node1")
-        report = '{"node":"node1","api_down_since_ms":1}'
-        cluster.do(f"attrd_updater -p -N node1 -n paceline-report -U '{report}'")
         began_ms = cluster.world.clock.now_ms
         assert "systemctl start paceline-api" in cluster.run("pcs resource move v node1").err
         assert cluster.world.clock.now_ms - began_ms < 5_000

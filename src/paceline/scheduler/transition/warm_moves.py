@@ -38,8 +38,8 @@ def _await_answer(
     rows = (row for rsc in servers for row in rsc.history.get(target.name, ()))
     ends_ms = (row.last_run_ms + row.exec_ms for row in rows if row.task == "start")
     started_ms = now_ms if starts else max(ends_ms, default=0)
-    # The target's clock may be far ahead.
-    if abs(now_ms - started_ms) >= ANSWER_MS_MAX or not read_answer(servers[-1], holder).points:
+    is_recent = abs(now_ms - started_ms) < ANSWER_MS_MAX  # The target's clock may be far ahead.
+    if not (is_recent and work.has_quorum and read_answer(servers[-1], holder).points):
         return []
     work.moment.note_change_at(started_ms + ANSWER_MS_MAX)
     answer = pseudo(work, AWAIT_ANSWER)
@@ -52,20 +52,30 @@ def _await_answer(
 def _may_start_first(clone: Resource, starts: list[Action], stops: list[Action]) -> bool:
     """Free the starts from the clone's own stops, unless other orders make them wait anyway."""
     stopped, begin = clone.find_action("stopped"), clone.find_action("start")
-    if stopped is None or begin is None or _leads_to(stops, starts, (stopped, begin)):
+    if stopped is None or begin is None:
         return False
-    # A clone stops before it starts. But these servers may all run at the same time.
-    stopped.before[:] = [each for each in stopped.before if each[0] is not begin]
-    begin.after[:] = [each for each in begin.after if each[0] is not stopped]
+    # A clone stops before it starts, and so does an instance that changes its node. But these
+    # servers may all run at the same time.
+    needless = [(stopped, begin)]
+    if not clone.is_unique and not all(each.is_active() for each in clone.children):
+        own = ((x, start) for start in starts for x, _ in start.after if x.task == "stop")
+        needless += [(x, y) for x, y in own if x.resource is y.resource and x.node is not y.node]
+    if _leads_to(stops, starts, needless):
+        return False
+    for first, then in needless:
+        first.before[:] = [each for each in first.before if each[0] is not then]
+        then.after[:] = [each for each in then.after if each[0] is not first]
     return True
 
 
-def _leads_to(firsts: list[Action], thens: list[Action], ignored: tuple[Action, Action]) -> bool:
-    """Say whether any of `thens` waits for any of `firsts`, other than through one tie."""
+def _leads_to(
+    firsts: list[Action], thens: list[Action], ignored: list[tuple[Action, Action]]
+) -> bool:
+    """Say whether any of `thens` waits for any of `firsts`, other than through these ties."""
     seen, waiting = set(firsts), list(firsts)
     while waiting:
         action = waiting.pop()
-        following = {x for x, _ in action.before if (action, x) != ignored} - seen
+        following = {x for x, _ in action.before if (action, x) not in ignored} - seen
         seen |= following
         # An instance that stays has a stop too, which nobody waits for.
         waiting += (x for x in following if x.is_summary or x.task != "stop" or not x.is_optional)
