@@ -256,3 +256,34 @@ def test_survivor_serves_while_its_shutdown_waits_for_the_fencing(lost):
         cluster.do(f"pcs stonith confirm {lost} --force", on=survivor)
         cluster.wait(20)
         assert (holders(cluster), cluster.machine(survivor).daemon) == ([], None)
+
+
+def begin_restart(cluster, what, on):
+    line = Line(argv=("pcs", "resource", "restart", *what.split()))
+    cluster.world.operators.type(line, cluster.machine(on))
+    while "node2" in cluster.nodes_of("w") and holders(cluster):
+        cluster.wait(0.005)
+
+
+@pytest.mark.parametrize(("what", "on"), [("w-clone node2", "node1"), ("v", "node2")])
+def test_lone_node_ends_the_restart_that_a_power_cut_has_interrupted(what, on):
+    with web() as cluster:
+        begin_restart(cluster, what, on)
+        boot_node2_alone(cluster)
+        cluster.wait(5)
+        assert serving(cluster) == ["node2"]
+        before = cluster.events("v1")
+        boot(cluster, "node1")
+        cluster.wait(30)
+        assert (cluster.events("v1"), notes(cluster, "copy-superseded")) == (before, [])
+
+
+def test_restart_ends_although_the_node_of_its_command_cannot_be_fenced():
+    with web() as cluster:
+        begin_restart(cluster, "w-clone node2", "node1")
+        cluster.unplug("node1")
+        cluster.wait(SERVED_S)
+        assert serving(cluster) == ["node2"]
+        boot(cluster, "node1")
+        cluster.wait(60)
+        assert notes(cluster, "copy-superseded") == []
