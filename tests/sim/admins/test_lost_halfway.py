@@ -64,6 +64,17 @@ def test_restart_goes_on_if_the_fencing_succeeds(with_data):
     assert job.end.status == 0, job.end.err
 
 
+def test_wait_outlasts_one_failed_attempt(with_data):
+    job = unplug_during(with_data, "pcs resource restart data")
+    replica = with_data.machine("node1").daemon.replica
+    while not any(each.state == "failed" for each in replica.status().fencing):
+        with_data.wait(0.5)
+    with_data.wait(3)
+    with_data.world.devices.unplugged.clear()
+    with_data.wait(60)
+    assert job.end.status == 0, job.end.err
+
+
 def test_restart_ends_and_names_the_next_command(with_data):
     job = unplug_during(with_data, "pcs resource restart data")
     with_data.wait(90)

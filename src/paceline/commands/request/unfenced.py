@@ -19,6 +19,7 @@ from paceline.ports.waits import Waits
 if TYPE_CHECKING:
     from paceline.foresight.course import Change
     from paceline.foresight.fence_waits import FenceWaits
+    from paceline.model.status import ClusterStatus
 
 NEEDS_FENCING = "needs-fencing"
 """The code of the refusal, and of the answer that ends a wait."""
@@ -150,9 +151,17 @@ def find_end_of_wait(
     found = found._replace(waiting=tuple(x for x in found.waiting if x.subject in awaited))
     if (own or unrelated) and not found.waiting:
         return None if found.busy else DaemonAnswer({"ok": True})
+    if not any(_keeps_failing(now.status, node) for node in found.failed):
+        return None
     if before and changes_fencing(read_configuration(before.document), now.configuration):
         return None
     return DaemonAnswer({"code": NEEDS_FENCING, "message": f"{_reason(found)}\n{_advice(found)}"})
+
+
+def _keeps_failing(status: "ClusterStatus", node: str) -> bool:
+    """A busy BMC often fails one attempt, and the next follows within seconds."""
+    ends = [x.state for x in status.fencing if x.target == node and x.state != "pending"]
+    return ends[-2:] == ["failed", "failed"]
 
 
 def check_not_given_up(answer: DaemonAnswer, what: str) -> None:
