@@ -197,3 +197,12 @@ def test_only_an_error_about_the_disk_itself_is_excused():
     warning = "AH00112: Warning: DocumentRoot [/data/www] does not exist\nAH00526: Syntax error"
     for output in (warning, "cannot open /var/data/key", "cannot open /database/key"):
         assert not is_excused(output, ["/data"])
+
+
+def test_sync_without_quorum_says_that_the_files_are_in_use_and_how_to_finish(cluster):
+    cluster.run(SYNC)
+    cluster.lose("node2")
+    page(cluster, "node1").write_text("second")
+    said = cluster.run(SYNC, 1)
+    assert "keep the new files" in said and f"{SYNC} --from node1" in said
+    assert "nothing was changed" not in said

@@ -17,7 +17,7 @@ from paceline.commands.service.sync.declared import declare
 from paceline.commands.service.sync.site import FileNodes, Site
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import view_of
-from paceline.model.errors import refusal
+from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.service.file_state import Generation
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
@@ -110,4 +110,15 @@ def _record(job: Job, expected: Generation | None, new: Generation) -> bool:
         write_generations(root, stored | {job.name: new})
         return "recorded"
 
-    return bool(edit_cib(job.request, job.ports, change))
+    try:
+        return bool(edit_cib(job.request, job.ports, change))
+    except InvalidRequestError as error:
+        if (code := error.reports[0].code) not in ("no-quorum", "copy-awaited"):
+            raise
+        message = (
+            "the nodes that are online keep the new files, but the sync was not recorded: the "
+            "cluster accepts no change without its other nodes"
+        )
+        again = f"{job.request.program} service sync {job.name} --from {new.source}"
+        advice = f"  Those do not catch up by themselves. When they are back, run: {again}"
+        raise refusal(code, message, advice=advice) from error
