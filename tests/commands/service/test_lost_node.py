@@ -151,3 +151,15 @@ def test_database_keeps_its_primary_when_a_standby_is_lost(tmp_path):
     admin.unplug()
     for line in ("restart pg", "switchover pg node3", "stop pg", "remove pg"):
         assert CONFIRM in admin.refused(f"service {line}")
+
+
+def test_update_that_needs_nothing_of_the_lost_node_keeps_it_in_the_service(tmp_path):
+    admin = pair(tmp_path, f"{WEB} --stateless")
+    admin.unplug()
+    constraints = admin.run("constraint config")
+    for option in ("--address 192.168.222.35/24", "--check tcp://192.168.222.35:80"):
+        assert "node2 is offline, and was not checked" in admin.run(f"service update web {option}")
+    configured = admin.run("resource config web")
+    assert "ip=192.168.222.35" in configured and "tcp://192.168.222.35:80" in configured
+    assert admin.running() == ["web-ip", "web-server"]
+    assert admin.run("constraint config") == constraints

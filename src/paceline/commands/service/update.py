@@ -23,6 +23,7 @@ from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.unfenced import check_can_finish, configuring
 from paceline.commands.request.waiting import check_wait
+from paceline.commands.service.absent_nodes import with_known_interfaces, without_absent
 from paceline.commands.service.addresses import find_network_problem, with_interfaces
 from paceline.commands.service.answers import (
     NEEDS,
@@ -98,8 +99,10 @@ def update(request: Request, ports: Ports) -> Outcome:
     answers = read_answers(request, all_options(recipe), cluster_names(ports), before.answers)
     job = make_job(request, ports, service.name, answers, is_configured=True)
     _check_needs(job, service)
+    whole, job = job, without_absent(job, _changed_options(request))
     had = {each.partition("/")[0] for each in addresses_in(before.answers)}
     job = with_interfaces(job, [x for x in addresses_in(answers) if x.partition("/")[0] not in had])
+    job = job if job.nodes == whole.nodes else with_known_interfaces(job)
     recorded = make_job(request, ports, service.name, service.answers, is_configured=True)
     old = plan_recorded(recipe, for_one_node(recorded, job.nodes[0]).on(*job.nodes))
     plan = recipe.plan(job)
@@ -112,7 +115,7 @@ def update(request: Request, ports: Ports) -> Outcome:
         *adjusting,
         *_resource_changes(job, old, plan),
         *order_changes(job, plan, service, adjusting),
-        *(bans(job, plan) if request.has("nodes") or plan.resources != service.resources else ()),
+        *(bans(whole, plan) if request.has("nodes") or plan.resources != service.resources else ()),
         *(failover(job, plan) if not had or (plan.check and not old.check) else ()),
         record(recipe, job, plan, _change_checks(job, plan, old, before, recorded)),
     )
