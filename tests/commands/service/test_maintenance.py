@@ -117,6 +117,19 @@ def test_files_from_before_and_during_it_do_not_end_it(cluster):
     assert "stays in maintenance" in cluster.run("paceline cluster apply before.yaml")
     cluster.run("paceline cluster apply during.yaml")
     assert (managed(cluster), cluster.versions) == ({False}, versions)
+    cluster.run("pcs resource meta web priority=5")
+    for _ in range(2):
+        assert "stays in maintenance" in cluster.run("paceline cluster apply before.yaml")
+
+
+def test_file_ends_the_maintenance_that_a_file_or_pcs_has_set(cluster):
+    cluster.run(WEB)
+    cluster.run("paceline cluster export before.yaml --output-format=yaml")
+    cluster.run("pcs resource meta web maintenance=true")
+    cluster.run("paceline cluster export during.yaml --output-format=yaml")
+    for name, is_managed in (("before", True), ("during", False), ("before", True)):
+        cluster.run(f"paceline cluster apply {name}.yaml")
+        assert managed(cluster) == {is_managed}
 
 
 @pytest.mark.long

@@ -9,6 +9,7 @@ from paceline.cib.access.masking import secrets_of_document
 from paceline.cib.diff.compare import Difference, difference_records, differences, things_of
 from paceline.cib.edit.option_messages import bad_value
 from paceline.cib.edit.resources import find_resource, is_stonith
+from paceline.cib.edit.service_maintenance import is_commanded, mark_commanded
 from paceline.cib.edit.temporary import META
 from paceline.cib.nvsets import set_values, update_first_set
 from paceline.cib.parse.document import read_configuration
@@ -131,15 +132,17 @@ def _wanted(
 
 
 def _keep_maintenance(request: Request, wanted: Element, current: Element) -> None:
-    """As with a node, a file that does not mention a service's maintenance does not end it."""
+    """A file that does not mention it does not end what `service maintenance` has begun."""
     configuration = read_configuration(current)
     for name, service in read_services(configuration).items():
-        if not is_in_maintenance(configuration, service):
+        main = service.resources[0]
+        if not (is_in_maintenance(configuration, service) and is_commanded(current, main)):
             continue
         tops = [x for each in service.resources if (x := find_resource(wanted, each)) is not None]
         if tops and not any(MAINTENANCE in set_values(each, META) for each in tops):
             for each in tops:
                 update_first_set(wanted, each, META, {MAINTENANCE: "true"})
+            mark_commanded(wanted, main)
             end = f"{request.program} service unmaintenance {name}"
             message = f"Service '{name}' stays in maintenance. To end that: {end}"
             if all(each.message != message for each in request.findings.reports):

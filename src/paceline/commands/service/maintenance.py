@@ -3,6 +3,7 @@
 from functools import partial
 
 from paceline.cib.edit.resources import RESOURCE_TAGS, find_resource
+from paceline.cib.edit.service_maintenance import mark_commanded
 from paceline.cib.edit.temporary import META, add_marker
 from paceline.cib.nvsets import set_values, update_first_set
 from paceline.cib.options.service_meta import RESOURCES
@@ -111,6 +112,7 @@ def _begin(service: Service, root: Element) -> str:
     for each in _elements(root, service):
         if each.get("id") in service.resources or MAINTENANCE in set_values(each, META):
             update_first_set(root, each, META, {MAINTENANCE: "true"})
+    mark_commanded(root, service.resources[0])
     return ""
 
 
