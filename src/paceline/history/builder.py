@@ -31,7 +31,7 @@ from paceline.history.pages import Memory, Pages
 from paceline.history.picture import Change, Picture, Tables
 from paceline.history.secrets import KeptConfiguration
 from paceline.history.services import Services
-from paceline.history.takeovers import Takeovers
+from paceline.history.takeovers import Takeover, Takeovers
 from paceline.model.history import Episode, HistoryEvent, Outage
 from paceline.model.identifiers import base_name
 from paceline.model.plan import ActionKind, Plan, PlannedAction
@@ -331,8 +331,19 @@ class HistoryBuilder:
         elif action.kind is ActionKind.FENCE and problem != NO_RESULT:
             self._tell("fencing-failed", f"could not {task} {node}: {problem}", node=node)
         if not problem and (taken := self._takeovers.find_resolved(task, resource, node)):
+            self._tell_given_up(taken, node)
+
+    def _tell_given_up(self, taken: Takeover, node: str) -> None:
+        """The successor gives way only if no host has heard it, so the clients had never left."""
+        resource = taken.resource
+        if node == taken.holder:
             text = f"{node} gave up {resource}, which it and {taken.node} had both held"
-            self._tell("address-given-up", text, node=node, resource=resource)
+        elif self._episode and taken.holder in self._services.nodes.get(Service(resource), ()):
+            self._episode.withdraw_outage(taken.as_outage())
+            text = f"{node} gave up {resource}; {taken.holder} had kept it, so that was no downtime"
+        else:
+            return
+        self._tell("address-given-up", text, node=node, resource=resource)
 
     def _problem_of(self, action: PlannedAction) -> str:
         """Return what was wrong with an action that ended in this moment."""

@@ -76,6 +76,6 @@ class Takeovers:
         return found
 
     def find_resolved(self, task: str, resource: str, node: str) -> Takeover | None:
-        """Take in an action that went well. Return the takeover whose old holder it has stopped."""
+        """Take in an action that went well. Return the takeover if it has stopped either holder."""
         taken = self._unresolved.pop(resource, None) if task in ("start", "stop") else None
-        return taken if taken and (task, node) == ("stop", taken.holder) else None
+        return taken if taken and task == "stop" and node in (taken.holder, taken.node) else None

@@ -150,6 +150,19 @@ def test_history_has_the_takeover_with_its_true_downtime(fault):
         assert ("address-given-up" in kinds) == (fault == "pause")
 
 
+def test_takeover_by_a_standby_that_was_cut_off_is_no_downtime():
+    with web() as cluster:
+        history = Recorder(cluster)
+        cluster.world.network.has_gateway = False
+        cluster.world.network.disconnect("node2", 1800)
+        cluster.world.engine.cut([frozenset({2})])
+        history.wait(1.8)
+        cluster.world.engine.heal()
+        history.wait(10)
+        assert history.taken_ms and holders(cluster) == ["node1"]
+        assert not history.outages("v1")
+
+
 def test_foresee_moves_the_address_without_fencing():
     with web() as cluster:
         text = said(cluster, "paceline foresee")
