@@ -151,7 +151,8 @@ def remove_nodes(request: Request, ports: Ports) -> Outcome:
         elif request.has("skip-offline"):
             request.findings.warn(
                 "node-not-destroyed",
-                f"{name} is not responding. Before it is used again, run there:  pcs cluster "
+                f"{name} is not responding. If it boots with its old configuration, it can take a "
+                "pair's stateless addresses. Before it is used again, run there:  pcs cluster "
                 "destroy",
             )
         else:
