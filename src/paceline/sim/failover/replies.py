@@ -60,17 +60,23 @@ class Replies:
         self._measuring_since_ms = self._measured_ms = 0
         self._owners = {site.layout.own_address(each): each for each in site.layout.nodes}
 
-    def request(self, target: Target, timeout_ms: int, deliver: Callable[[Answer], None]) -> None:
+    def request(
+        self,
+        target: Target,
+        timeout_ms: int,
+        deliver: Callable[[Answer], None],
+        connect_ms: int = CONNECT_MS_MAX,
+    ) -> None:
         """Make a request. One that gets no answer succeeds if a repair comes in time."""
         answer, wait_ms = self._try(target)
-        if answer is _UNREACHABLE:
-            timeout_ms = min(timeout_ms, CONNECT_MS_MAX)
-        if wait_ms is None and timeout_ms > RESEND_MS:
-            again = partial(self.request, target, timeout_ms - RESEND_MS, deliver)
+        limit_ms = min(timeout_ms, connect_ms) if answer is _UNREACHABLE else timeout_ms
+        if wait_ms is None and limit_ms > RESEND_MS:
+            connect_ms -= RESEND_MS if answer is _UNREACHABLE else 0
+            again = partial(self.request, target, timeout_ms - RESEND_MS, deliver, connect_ms)
             self._site.clock.after_ms(RESEND_MS, again)
             return
         if wait_ms is None:
-            wait_ms = timeout_ms
+            wait_ms = limit_ms
         elif wait_ms >= timeout_ms:
             answer, wait_ms = _ANSWERS[Response.SILENCE], timeout_ms
         self._site.clock.after_ms(wait_ms + self._chance.between(1, 30), partial(deliver, answer))
