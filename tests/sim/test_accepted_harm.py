@@ -49,13 +49,6 @@ HARM = {
         450,
         450,
     ),
-    "the deciding node restarts just before the deadline": (
-        "backend node1 0 100, api-down node1 28 30",
-        {"long_polls": 15},
-        "not-served",
-        323,
-        500,
-    ),
     "no node can run the check": ("dns all 0 90, backend node1 5 90", {}, "not-served", 425, 425),
 }
 

@@ -301,6 +301,7 @@ def test_answer_of_the_former_active_node_does_not_count():
         ("stall node1 0 45, cable node2 5 40", {"size": 3, "first": "node2"}, 15),
         ("stall node2 0 55, backend node1 5 50", {"size": 3}, 40),
         ("stuck node1 0 120, api-down node3 25 27", {"size": 3}, 40),
+        ("backend node1 0 100, api-down node1 28 30", {"long_polls": 15}, 40),
     ],
 )
 def test_hidden_fault_only_delays_the_move(script, layout, downtime_s):
@@ -384,6 +385,7 @@ def test_more_seeds_pass():
         pytest.param(100030, id="holder without a gateway finds the standby blocked"),
         pytest.param(102092, id="server sheds load and denies the page to its witness"),
         pytest.param(105853, id="maintenance stops a move that has begun"),
+        pytest.param(881696, id="only the witness's request times out in a spike"),
     ],
 )
 def test_seed_that_found_a_wrong_decision_passes(seed):

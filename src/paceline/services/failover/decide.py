@@ -76,7 +76,9 @@ def recall(evidence: Evidence, last: Decision | None, now_ms: int) -> Memory:
         move = Move(decision=last, marks=marks, decided_ms=now_ms, active_ms=now_ms)
     stay = Stay()
     if last is not None:
-        stay = Stay(holder=last.holder, condition_ms=now_ms, excused_ms=now_ms)
+        # A wait that has begun goes on: the witnesses know for how long the check has failed.
+        excused_ms = 0 if last.has_served else now_ms
+        stay = Stay(holder=last.holder, condition_ms=now_ms, excused_ms=excused_ms)
         stay = replace(stay, had_route=last.had_route, has_served=last.has_served)
     return Memory(
         stay=stay,

@@ -131,7 +131,7 @@ def _explain_failure(
         condition=condition,
         streak=_not_before(seen.streak, _last_right_ms(evidence, seen, askers)),
         outcome=seen.outcome,
-        may_be_load=_may_be_load(evidence, condition),
+        may_be_load=_may_be_load(evidence, condition, seen),
         is_frozen=condition is Condition.HUNG and _accepts_nothing(evidence.traffic),
         may_be_witness=is_unverified,
     )
@@ -151,10 +151,11 @@ def _accepts_nothing(traffic: Traffic | None) -> bool:
     return traffic is not None and traffic.queued > 0 and not traffic.is_crowded
 
 
-def _may_be_load(evidence: Evidence, condition: Condition) -> bool:
+def _may_be_load(evidence: Evidence, condition: Condition, seen: Sighting) -> bool:
     if (traffic := evidence.traffic) is None:
         return condition is Condition.HUNG
-    return condition in (Condition.HUNG, Condition.ERRORS) and traffic.is_crowded
+    is_port_open = condition in (Condition.HUNG, Condition.ERRORS)
+    return (is_port_open or seen.outcome is Outcome.NO_ANSWER) and traffic.is_crowded
 
 
 def address_of(evidence: Evidence, check: ServiceCheck) -> str:
