@@ -5,26 +5,36 @@ import asyncio
 import pytest
 
 from paceline.adapters.executor.results import Answer
-from paceline.cib.fencing.device_checks import choose_device_checks
+from paceline.cib.fencing.device_checks import choose_device_checks, choose_retries
 from paceline.cib.parse.document import read_configuration
 from paceline.daemon.device_checks import DeviceChecks
-from paceline.model.status import ClusterStatus, FencingRecord, NodeStatus, OperationOutcome
+from paceline.model.status import (
+    ClusterStatus,
+    FencingRecord,
+    HistoryEntry,
+    NodeStatus,
+    OperationOutcome,
+)
 
 DONE = OperationOutcome.DONE
+ONLINE = {"is_member": True, "is_online": True, "is_expected": True}
 DEVICE = """<primitive id="bmc{0}" class="stonith" type="fence_ipmilan">
 <instance_attributes id="i{0}">
 <nvpair id="h{0}" name="pcmk_host_list" value="n{0}"/></instance_attributes></primitive>"""
 
 
-def questions(count=2, local="n1", constraints="", **more):
+def configuration(count=2, constraints=""):
     devices = "".join(DEVICE.format(n) for n in range(1, count + 1))
     cib = f"""<cib validate-with="pacemaker-3.9"><configuration><crm_config/><nodes/>
     <resources>{devices}</resources><constraints>{constraints}</constraints></configuration></cib>"""
-    online = {"is_member": True, "is_online": True, "is_expected": True}
-    nodes = tuple(NodeStatus(name=f"n{n}", node_id=n, **online) for n in range(1, count + 1))
+    return read_configuration(cib.encode())
+
+
+def questions(count=2, local="n1", constraints="", **more):
+    nodes = tuple(NodeStatus(name=f"n{n}", node_id=n, **ONLINE) for n in range(1, count + 1))
     status = ClusterStatus(now_ms=0, is_quorate=True, local_node=local, nodes=nodes, **more)
     return choose_device_checks(
-        read_configuration(cib.encode()), status, command="reboot", timeout_ms=45_000
+        configuration(count, constraints), status, command="reboot", timeout_ms=45_000
     )
 
 
@@ -77,3 +87,29 @@ NO_STATUS = Answer(outcome=OperationOutcome.NOT_SUPPORTED, rc=3)
 )
 def test_only_two_failures_in_a_row_are_reported(answers, faults):
     assert faults_after(*answers) == faults
+
+
+@pytest.mark.parametrize(
+    ("device", "task", "peer", "retried"),
+    [
+        ("bmc2", "start", {**ONLINE, "member_since_ms": 9_000}, ("bmc2",)),
+        ("bmc2", "monitor", {**ONLINE, "member_since_ms": 9_000}, ("bmc2",)),
+        ("bmc2", "stop", {**ONLINE, "member_since_ms": 9_000}, ()),
+        ("bmc1", "start", {**ONLINE, "member_since_ms": 9_000}, ()),
+        ("bmc2", "start", {**ONLINE, "member_since_ms": 1_000, "online_since_ms": 9_000}, ()),
+        ("bmc2", "start", {"member_since_ms": 9_000}, ()),
+    ],
+)
+def test_failed_device_is_tried_again_only_after_its_node_has_returned(device, task, peer, retried):
+    failure = HistoryEntry(
+        entry_id=f"{device}_last_failure_0",
+        resource=device,
+        agent_class="stonith",
+        agent_type="fence_ipmilan",
+        task=task,
+        outcome=OperationOutcome.TIMED_OUT,
+        last_rc_change_ms=5_000,
+    )
+    nodes = (NodeStatus(name="n1", history=(failure,), **ONLINE), NodeStatus(name="n2", **peer))
+    status = ClusterStatus(now_ms=10_000, is_quorate=True, local_node="n1", nodes=nodes)
+    assert choose_retries(configuration(), status) == retried

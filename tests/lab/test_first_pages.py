@@ -12,7 +12,7 @@ from tests.harness.waiting import wait_until
 from paceline.lab.lab import Lab
 from paceline.lab.layout import BmcSpec
 
-pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long]
+pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.smoke]
 
 FETCH = "curl -sm 2 http://192.168.222.30/"
 OVERVIEW = "paceline overview | xargs -d '\\n' | tr -s ' '"

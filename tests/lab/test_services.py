@@ -100,7 +100,6 @@ def test_nginx_is_taken_over_and_its_check_sees_what_the_monitor_cannot(nodes: N
     fail_over_and_remove(holder, other)
 
 
-@pytest.mark.smoke
 def test_apache_gets_its_status_page_and_fails_over(nodes: Nodes) -> None:
     holder, other = add(nodes, "web --server apache")
     assert "Apache Server Status" not in run(other, f"{FETCH}server-status")

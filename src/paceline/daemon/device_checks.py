@@ -1,22 +1,34 @@
-"""Ask the fence devices regularly about the other members, for this node's report."""
+"""Ask the fence devices regularly about the other members, for this node's report.
+
+A device that has failed while its node was away gets another try when that node is back.
+"""
 
 import asyncio
 import re
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
+from itertools import count
 
 from msgspec.structs import replace
 
 from paceline.adapters.executor.results import Answer
-from paceline.cib.fencing.device_checks import choose_device_checks
+from paceline.cib.fencing.device_checks import (
+    choose_device_checks,
+    choose_retries,
+    find_failed_devices,
+)
 from paceline.cib.parse.document import read_configuration
+from paceline.daemon.answers import ANSWER_MS_MAX
 from paceline.daemon.driver import Driver
 from paceline.model.errors import InvalidRequestError
 from paceline.model.health.node_report import DeviceFault
+from paceline.model.identifiers import RequestId
 from paceline.model.operation import FenceOperation
 from paceline.model.status import ClusterStatus, OperationOutcome
+from paceline.replica.identity import Identity
 from paceline.replica.member.fencing.summary import STATUS_OFF
 from paceline.replica.member.settings import read_settings
+from paceline.replica.requests import ClearHistory
 
 LOOK_S = 15.0
 LOOKS_PER_ROUND = 4
@@ -40,14 +52,24 @@ class DeviceChecks:
         """Return what has failed twice in a row. Any thread."""
         return self._faults
 
-    async def run(self, driver: Driver) -> None:
+    async def run(self, driver: Driver, me: Identity) -> None:
         """Check until cancelled."""
-        while True:
-            for number in range(LOOKS_PER_ROUND):
-                await asyncio.sleep(LOOK_S)
-                if number == 0 or self._failed:
-                    wanted = await _read_questions(driver)
-                    await self.check([x for x in wanted if number == 0 or x in self._failed])
+        for number in count():
+            await asyncio.sleep(LOOK_S)
+            await driver.wait_for_whole()
+            document, is_round = driver.replica.configuration, number % LOOKS_PER_ROUND == 0
+            if driver.is_leaving or not _DEVICE.search(document):
+                await self.check([])
+                continue
+            status = driver.replica.status()
+            if not (is_round or self._failed or find_failed_devices(status)):
+                continue
+            wanted, retries = await asyncio.to_thread(_choose, document, status)
+            if retries:
+                name = RequestId(f"{me.node}/{me.boot_id}/{me.incarnation}/devices-{number}")
+                request = ClearHistory(resources=retries, nodes=(me.node,), origin=me.node)
+                await driver.submit(name, request, timeout_ms=ANSWER_MS_MAX)
+            await self.check([x for x in wanted if is_round or x in self._failed])
 
     async def check(self, questions: list[FenceOperation]) -> None:
         """Ask these questions, one after the other, and forget the answers to any others."""
@@ -85,22 +107,17 @@ def _without_time(reason: str) -> str:
     return reason.partition("ERROR: ")[2] or reason
 
 
-async def _read_questions(driver: Driver) -> list[FenceOperation]:
-    await driver.wait_for_whole()
-    document = driver.replica.configuration
-    if driver.is_leaving or not _DEVICE.search(document):
-        return []
-    return await asyncio.to_thread(_choose, document, driver.replica.status())
-
-
-def _choose(document: bytes, status: ClusterStatus) -> list[FenceOperation]:
+def _choose(document: bytes, status: ClusterStatus) -> tuple[list[FenceOperation], tuple[str, ...]]:
+    """Return the questions to ask, and the devices whose failures are to be cleared."""
     settings = read_settings(document, status.now_ms)
     with suppress(InvalidRequestError):
         if settings.is_fencing_on and not settings.is_in_maintenance:
-            return choose_device_checks(
-                read_configuration(document),
+            configuration = read_configuration(document)
+            questions = choose_device_checks(
+                configuration,
                 status,
                 command=settings.fence_action,
                 timeout_ms=settings.fence_timeout_ms,
             )
-    return []
+            return questions, choose_retries(configuration, status)
+    return [], ()

@@ -569,7 +569,7 @@ class Daemon:
             asyncio.ensure_future(edit.bring_in(driver, answerer)),
             asyncio.ensure_future(report_remote_key(driver, identity, read_key)),
             asyncio.ensure_future(self._survey.run(driver, read_addresses)),
-            asyncio.ensure_future(devices.run(driver)),
+            asyncio.ensure_future(devices.run(driver, identity)),
             asyncio.ensure_future(AbandonedChanges(driver, answerer, self._notes.say).run()),
             asyncio.ensure_future(addresses.follow(repair_policy(driver, self._notes))),
             asyncio.ensure_future(reporter.run(lambda why: self._notes.say("error", "bug", why))),

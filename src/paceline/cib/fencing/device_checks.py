@@ -4,7 +4,7 @@ A device's monitor runs on one node, which may be the one that the device fences
 nothing about the way from the node that would need the device.
 """
 
-from paceline.cib.fencing.devices import FenceDevice, levels_for
+from paceline.cib.fencing.devices import FenceDevice, levels_for, read_devices
 from paceline.model.configuration import Configuration
 from paceline.model.identifiers import OperationId
 from paceline.model.operation import FenceOperation
@@ -40,6 +40,34 @@ def choose_device_checks(
             for each in dict.fromkeys(x for one in levels for x in one)
         ]
     return found
+
+
+def find_failed_devices(status: ClusterStatus) -> dict[str, int]:
+    """Return the devices whose start or monitor has failed on the local node, and when it began."""
+    return {
+        row.resource: row.last_rc_change_ms
+        for node in status.nodes
+        if node.name == status.local_node
+        for row in node.history
+        if row.agent_class == "stonith" and row.entry_id.endswith("_last_failure_0")
+        if row.task in ("start", "monitor")
+    }
+
+
+def choose_retries(configuration: Configuration, status: ClusterStatus) -> tuple[str, ...]:
+    """Return the failed devices that get another try, because a node that they fence is back.
+
+    A BMC loses its power or its cable together with its node. A device that is still broken fails
+    again, and that failure stays.
+    """
+    failed_ms = find_failed_devices(status)
+    joined_ms = {str(each.name): each.member_since_ms for each in status.nodes if each.has_joined}
+    return tuple(
+        device.id
+        for device in read_devices(configuration)
+        if device.id in failed_ms
+        if any(joined_ms.get(host, 0) > failed_ms[device.id] for host in device.hosts)
+    )
 
 
 def _question(device: FenceDevice, target: NodeStatus, timeout_ms: int) -> FenceOperation:
