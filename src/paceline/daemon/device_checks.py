@@ -67,7 +67,7 @@ class DeviceChecks:
             wanted, retries = await asyncio.to_thread(_choose, document, status)
             if retries:
                 name = RequestId(f"{me.node}/{me.boot_id}/{me.incarnation}/devices-{number}")
-                request = ClearHistory(resources=retries, nodes=(me.node,), origin=me.node)
+                request = ClearHistory(resources=retries, nodes=(me.node,), user="the cluster")
                 await driver.submit(name, request, timeout_ms=ANSWER_MS_MAX)
             await self.check([x for x in wanted if is_round or x in self._failed])
 
