@@ -83,17 +83,23 @@ class Replies:
         is_active = bool(node) and node == self._site.holders[0]
         return is_active and self._site.response(node, PAGES.index(target.path)) is Response.PAGE
 
-    def _send(self, target: Target, left_ms: int, end: Callable[[Answer], None]) -> None:
+    def _send(
+        self,
+        target: Target,
+        left_ms: int,
+        end: Callable[[Answer], None],
+        connect_ms: int = CONNECT_MS_MAX,
+    ) -> None:
         """A request that gets no answer succeeds if a repair comes in time."""
         answer, wait_ms = self._try(target)
-        if answer is _UNREACHABLE:
-            left_ms = min(left_ms, CONNECT_MS_MAX)
-        if wait_ms is None and left_ms > RESEND_MS:
-            again = partial(self._send, target, left_ms - RESEND_MS, end)
+        limit_ms = min(left_ms, connect_ms) if answer is _UNREACHABLE else left_ms
+        if wait_ms is None and limit_ms > RESEND_MS:
+            connect_ms -= RESEND_MS if answer is _UNREACHABLE else 0
+            again = partial(self._send, target, left_ms - RESEND_MS, end, connect_ms)
             self._site.clock.after_ms(RESEND_MS, again)
             return
         if wait_ms is None:
-            wait_ms = left_ms
+            wait_ms = limit_ms
         elif wait_ms >= left_ms:
             answer, wait_ms = _ANSWERS[Response.SILENCE], left_ms
         self._site.clock.after_ms(wait_ms + self._chance.between(1, 30), partial(end, answer))
