@@ -228,11 +228,11 @@ def test_survivor_waits_for_a_fencing_that_its_next_daemon_would_not_repeat():
         assert cluster.nodes_of("data") == ["node1"]
 
 
-def test_overview_says_that_an_interrupted_restart_is_not_undone_without_quorum():
+def test_overview_says_that_a_restart_with_data_is_not_undone_without_quorum():
     with web() as cluster:
-        restart = Line(argv=("pcs", "resource", "restart", "w-clone"))
+        restart = Line(argv=("pcs", "resource", "restart", "data"))
         cluster.world.operators.type(restart, cluster.machine("node2"))
-        while holders(cluster):
+        while cluster.nodes_of("data"):
             cluster.wait(0.02)
         boot_node2_alone(cluster)
         assert "cannot undo this until it has quorum" in said(cluster, "paceline overview")
