@@ -192,7 +192,7 @@ def _restarting() -> Snapshot:
     return replace(snapshot, status=replace(snapshot.status, nodes=nodes))
 
 
-def _awaiting_failback() -> Snapshot:
+def _awaiting_failback(node: str = "a2", score: str = "9") -> Snapshot:
     """Two addresses prefer a2. It has no server for one, and no host has heard it for the other."""
 
     def pairs(tag: str, owner: str, values: dict[str, str]) -> str:
@@ -213,7 +213,8 @@ def _awaiting_failback() -> Snapshot:
         address.append(etree.XML(pairs("meta_attributes", name, meta)))
         address.append(etree.XML(pairs("instance_attributes", name, {"ip": f"192.0.2.{number}"})))
         constraints = root.find("configuration/constraints")
-        etree.SubElement(constraints, "rsc_location", id=f"l{name}", rsc=name, node="a2", score="9")
+        place = {"rsc": name, "node": node, "score": score}
+        etree.SubElement(constraints, "rsc_location", place, id=f"l{name}")
         for history in root.iter("lrm_resources"):
             text = etree.tostring(history[0], encoding="unicode")
             history.append(etree.XML(text.replace("web", name).replace("Dummy", "IPaddr2")))
@@ -223,7 +224,8 @@ def _awaiting_failback() -> Snapshot:
 
 
 def _codes() -> Iterator[str]:
-    snapshots = (_left_running(), _restarting(), _awaiting_failback())
+    banned = _awaiting_failback("a1", "-INFINITY")
+    snapshots = (_left_running(), _restarting(), _awaiting_failback(), banned)
     for resource in (each for snapshot in snapshots for each in explain_all(snapshot)):
         assert why_text(resource, resource.resource)
         yield from (cause.code for cause in resource.causes)
