@@ -287,3 +287,18 @@ def test_restart_ends_although_the_node_of_its_command_cannot_be_fenced():
         boot(cluster, "node1")
         cluster.wait(60)
         assert notes(cluster, "copy-superseded") == []
+
+
+def test_end_of_a_restart_on_a_lone_node_does_not_outrank_an_acknowledged_change():
+    with web() as cluster:
+        begin_restart(cluster, "w-clone node2", "node2")
+        cluster.unplug("node2")
+        cluster.wait(SERVED_S)
+        cluster.do("pcs resource meta v note=acknowledged", on="node1")
+        cluster.unplug("node1")
+        boot(cluster, "node2")
+        cluster.wait(30)
+        assert serving(cluster) == ["node2"]
+        boot(cluster, "node1")
+        cluster.wait(30)
+        assert "note=acknowledged" in cluster.do("pcs resource config v", on="node2")
