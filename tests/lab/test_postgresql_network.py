@@ -135,7 +135,7 @@ def test_hung_primary_moves_each_time_and_can_be_switched_back(database: Databas
         wait_until_served(database, "hang")
         assert database.wait_until_whole() != old.name
         mark = f"attrd_updater -Q -n paceline-avoid-db-clone -N {old.name}"
-        run(old, f"until {mark} | grep -q failed-earlier; do sleep 1; done")
+        run(old, f"while {mark} | grep -q '\"failed\"'; do sleep 1; done")
     run(old, f"paceline service switchover db {old.name}")
     assert database.wait_until_whole() == old.name
     assert database.judge() == []
