@@ -318,7 +318,7 @@ class Daemon:
         """No server may start with the files of a sync that a power cut has interrupted."""
         state = node_paths(os.environ).state
         if any(state.glob("files/*/journal")):
-            from paceline.adapters.service_files.requests import roll_back_interrupted  # rare
+            from paceline.adapters.service_files.recovery import roll_back_interrupted  # rare
 
             for line in roll_back_interrupted(state):
                 self._notes.say("warning", "sync-interrupted", line)

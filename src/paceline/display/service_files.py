@@ -29,7 +29,9 @@ def file_lines(current: Generation | None, results: Sequence[Readiness]) -> Iter
         facts = [files.error or f"{files.count:,} files" * bool(files.digest) or "still reading"]
         facts += ["behind the last sync"] * files.is_behind
         facts += [f"{files.unsynced:,} changed since its last sync"] * bool(files.unsynced)
+        facts += [f"{files.pending:,} skipped by a sync"] * bool(files.pending)
         yield f"{node}: {', '.join(facts)}"
+        yield from (f"  shared, so never written: {each}" for each in files.shared)
         yield from (f"  conflict: {each}" for each in files.conflicts)
         yield from (f"  {line}" for line in difference_lines(files))
 

@@ -10,6 +10,7 @@ from typing import Protocol
 from msgspec import Struct
 
 from paceline.model.service.file_state import FileState, Generation
+from paceline.model.service.file_tree import Harm, Step
 from paceline.ports.host_calls import RunProgram
 
 BATCH_BYTES_MAX = 4 << 20
@@ -20,6 +21,8 @@ OVERTAKEN = "sync-overtaken"
 """The code of a refusal because another sync was faster."""
 BROKEN_BEFORE = "invalid-before-sync"
 """The code of a refusal by a node whose configuration fails its test without the sync too."""
+PROTECTED = "files-protected"
+"""The code of a refusal because the user has not agreed to what the active node would lose."""
 
 
 class Declared(Struct, frozen=True, kw_only=True):
@@ -46,6 +49,15 @@ class Activation(Struct, frozen=True, kw_only=True):
     """If this fails, there is nothing to reload."""
     workers: RunProgram | None = None
     """Prints process ids. A reload that adds none to them has failed."""
+
+
+class Usage(Struct, frozen=True, kw_only=True):
+    """How a service uses its files. Outside /etc, all that is not `configuration` is content."""
+
+    writers: tuple[str, ...] = ()
+    configuration: tuple[str, ...] = ()
+    content: tuple[str, ...] = ()
+    """These are content also below /etc or a path of the configuration."""
 
 
 class Shelf(StrEnum):
@@ -93,6 +105,11 @@ class Propose(Struct, frozen=True, kw_only=True, tag="propose"):
     activation: Activation
     only: tuple[bytes, ...] = ()
     overwrites: bool = False
+    usage: Usage | None = None
+    """None from 0.5.0, whose command would not name the files that are skipped."""
+    is_active: bool = False
+    watches: bool = False
+    """Take a moment to see which files keep changing."""
 
 
 class Prepare(Struct, frozen=True, kw_only=True, tag="prepare"):
@@ -103,12 +120,48 @@ class Prepare(Struct, frozen=True, kw_only=True, tag="prepare"):
     only: tuple[bytes, ...] = ()
     overwrites: bool = False
     replaces_older: bool = False
+    """A user leads this sync, and can be asked. Otherwise harmful steps are postponed."""
+    without: tuple[bytes, ...] = ()
+    usage: Usage | None = None
+    is_active: bool = False
+
+
+class ListMounts(Struct, frozen=True, kw_only=True, tag="list-mounts"):
+    """Name the node's mount points that other nodes could have too."""
+
+
+class PlaceMarkers(Struct, frozen=True, kw_only=True, tag="place-markers"):
+    """Put a marker into the folders of the last scan and of a manifest that are in `mounts`."""
+
+    mounts: tuple[bytes, ...]
+    manifest: str = ""
+
+
+class RemoveMarkers(Struct, frozen=True, kw_only=True, tag="remove-markers"):
+    """Remove the markers, and remember which folders they have shown to be shared."""
+
+    markers: tuple[bytes, ...]
+    shared: tuple[bytes, ...]
+    unshared: tuple[bytes, ...]
+    may_forget: bool
+    """A folder counts as unshared also if it was shared before."""
+
+
+class Assess(Struct, frozen=True, kw_only=True, tag="assess"):
+    """Say what harm the steps to another node's files would do, and which packages own them."""
+
+    usage: Usage
+    steps: tuple[Step, ...] = ()
+    packages: tuple[str, ...] = ()
+    """Further ones, whose versions are wanted too."""
 
 
 class FindNeeded(Struct, frozen=True, kw_only=True, tag="find-needed"):
     """Name the next contents that a plan needs and the node lacks."""
 
     plan: str
+    missing: tuple[str, ...] = ()
+    """Contents that no node has any more. The answer has a plan without them, if they can wait."""
 
 
 class Read(Struct, frozen=True, kw_only=True, tag="read"):
@@ -136,6 +189,10 @@ class Apply(Struct, frozen=True, kw_only=True, tag="apply"):
     activation: Activation
     is_for_all: bool = False
     """All nodes take part, so only a few files are kept for one that may fail yet."""
+    is_active: bool | None = None
+    """None from 0.5.0."""
+    has_consent: bool = False
+    """The user has agreed to the harm that the plan has named."""
 
 
 class Undo(Struct, frozen=True, kw_only=True, tag="undo"):
@@ -164,11 +221,15 @@ class Restore(Struct, frozen=True, kw_only=True, tag="restore"):
     activation: Activation
     only: tuple[bytes, ...] = ()
     is_dry_run: bool = False
+    usage: Usage = Usage()
+    is_active: bool | None = None
+    consent: str = ""
+    """The `harm_code` of a dry run to which the user has agreed."""
 
 
 FileRequest = (
     Examine | Scan | Recover | Propose | Prepare | FindNeeded | Read | Write | Apply | Undo | Adopt
-    | ListBackups | Restore
+    | ListBackups | Restore | ListMounts | PlaceMarkers | RemoveMarkers | Assess
 )  # fmt: skip
 
 
@@ -200,6 +261,15 @@ class Planned(Struct, frozen=True, kw_only=True):
     emptied: Names = Names()
     unmounted: Names = Names()
     needed_bytes: int = 0
+    harm: dict[Harm, Names] = {}
+    """The steps that need the user's consent. `harm_code` stands for all of them."""
+    harm_code: str = ""
+    withheld: Names = Names()
+    """Steps that are postponed because nobody can be asked for that consent."""
+    changing: Names = Names()
+    """Content that is skipped because it is being written."""
+    shared: Names = Names()
+    """Changes that are not made because their folder is shared."""
 
     @property
     def step_count(self) -> int:
@@ -235,6 +305,16 @@ class FilesHandled(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What has failed when the files were tried."""
     is_reloaded: bool = False
     backups: tuple[BackupListed, ...] = ()
+    has_protection: bool = False
+    """The node heeds `is_active` and knows markers, which 0.5.0 does not."""
+    mounts: tuple[bytes, ...] = ()
+    """The mount points that may be shared, and the folders that are known to be."""
+    missing_mounts: tuple[bytes, ...] = ()
+    markers: tuple[Piece, ...] = ()
+    without: tuple[bytes, ...] = ()
+    """For `Propose`, the paths of `planned.changing`."""
+    packages: dict[str, str] = {}
+    """Versions by name."""
 
     def __repr__(self) -> str:
         """Leave the contents out: they may be keys."""

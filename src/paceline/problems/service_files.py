@@ -38,10 +38,36 @@ def file_problems(
         elif files.is_behind:
             yield _behind(service, node, files)
         if difference := find_file_difference(fresh[first][0], result):
+            pair = {first: fresh[first][1], node: files}
+            copying = {x: _copying(service, x, pair, difference, holders or [*pair]) for x in pair}
             for each in difference.written:
-                yield _written(service, each, node if each.node == first else first, holders)
+                other = node if each.node == first else first
+                yield _written(service, each, other, holders, copying[each.node])
             if not difference.is_all_written:
-                yield _differing(service, {first: fresh[first][1], node: files}, difference)
+                yield _differing(service, pair, difference, copying)
+
+
+def _copying(
+    service: Service,
+    source: str,
+    pair: dict[str, FileState],
+    difference: Difference,
+    active: Sequence[str],
+) -> Remedy:
+    """Propose a sync from a node only if it is known to do no harm."""
+    for node, files in pair.items():
+        if files.unmounted:
+            text = f"On {node}, mount what was mounted at the last sync"
+            return Remedy(text=text, command=shlex.join(("mount", files.unmounted[0])))
+    if difference.packages:
+        names = names_text([name for name, _, _ in difference.packages])
+        return Remedy(text=f"Install or upgrade {names}, so that all nodes have the same version")
+    sync = ("sync", service.name, "--from", source)
+    for node in (each for each in pair if each in active):
+        if pair[node].pending or (node != source and node not in difference.harmless_to):
+            text = f"A sync from {source} could harm the service on {node}. To see what it changes"
+            return Remedy(text=text, command=_command(*sync, "--dry-run"))
+    return Remedy(text=f"Copy the changes of {source}", command=_command(*sync))
 
 
 def _command(*words: str) -> str:
@@ -52,18 +78,25 @@ def _at_risk(service: Service) -> tuple[Impact, ...]:
     return (Impact(service=service.resources[0], state=ServiceState.AT_RISK),)
 
 
-def _differing(service: Service, pair: dict[str, FileState], difference: Difference) -> Problem:
+def _differing(
+    service: Service, pair: dict[str, FileState], difference: Difference, copying: dict[str, Remedy]
+) -> Problem:
     name, main, nodes = service.name, service.resources[0], sorted(pair)
     shown, more = difference.names[:TITLE_NAMES_MAX], difference.count - TITLE_NAMES_MAX
     names = f"{', '.join(shown)} and {more:,} more" if more > 0 else names_text(shown)
     changed = [node for node, files in pair.items() if files.unsynced]
     conflicts = sorted({each for files in pair.values() for each in files.conflicts})
-    remedies = [
-        Remedy(text=f"Copy the changes of {node}", command=_command("sync", name, "--from", node))
-        for node in changed or list(pair)[:1]
-    ]
+    remedies = list(dict.fromkeys(copying[node] for node in changed or list(pair)[:1]))
     cause = f"Changed on {names_text(changed)} since the last sync." if changed else ""
-    if conflicts:
+    if waiting := [node for node, files in pair.items() if files.pending]:
+        cause = f"{cause} Some synced files were skipped on {names_text(waiting)}.".strip()
+    if difference.packages:
+        cause = " ".join(
+            f"The package {package} is {first or 'not installed'} on {nodes[0]}, and "
+            f"{last or 'not installed'} on {nodes[1]}."
+            for package, last, first in difference.packages
+        )
+    elif conflicts:
         cause = f"A sync has met changes on both sides, in {names_text(conflicts)}."
         command = _command("sync", name, "PATH", "--from", "NODE", "--overwrite")
         remedies = [Remedy(text="Choose the node whose version is right", command=command)]
@@ -86,7 +119,9 @@ def _differing(service: Service, pair: dict[str, FileState], difference: Differe
     )
 
 
-def _written(service: Service, written: Written, other: str, holders: Sequence[str]) -> Problem:
+def _written(
+    service: Service, written: Written, other: str, holders: Sequence[str], copying: Remedy
+) -> Problem:
     name, node = service.name, written.node
     files = f"{written.count:,} file{'s' * (written.count != 1)}"
     missing = "would be missing after a failover"
@@ -106,10 +141,7 @@ def _written(service: Service, written: Written, other: str, holders: Sequence[s
                 text="For uploads, remove the service, move the folder's files to a disk, and add "
                 "the service again with --device or --drbd, and --directory"
             ),
-            Remedy(
-                text="To copy them once, or if you have put them there yourself",
-                command=_command("sync", name, "--from", node),
-            ),
+            copying,
             Remedy(
                 text="If they are a cache, leave their folder out",
                 command=_command("files", "exclude", name, "PATH"),

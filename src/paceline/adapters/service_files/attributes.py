@@ -11,13 +11,11 @@ import stat
 import struct
 
 from paceline.model.errors import refusal
-from paceline.model.service.file_tree import Acl, Entry, Kind
+from paceline.model.service.file_tree import ACL_GROUP, ACL_USER, Acl, Entry, Kind
 
 _ACL, _DEFAULT_ACL = "system.posix_acl_access", "system.posix_acl_default"
 _LABEL = "security.selinux"
 _ACL_HEADER, _ACL_ENTRY = struct.pack("<I", 2), struct.Struct("<HHI")
-USER, GROUP = 0x02, 0x08
-"""The tags of an ACL's entries that name somebody."""
 _NOBODY = 0xFFFFFFFF
 _ABSENT = (errno.ENODATA, errno.ENOTSUP)
 
@@ -34,7 +32,7 @@ class Accounts:
         """Return the name of a user or group."""
         if (tag, number) not in self.names:
             try:
-                name = pwd.getpwuid(number)[0] if tag == USER else grp.getgrgid(number)[0]
+                name = pwd.getpwuid(number)[0] if tag == ACL_USER else grp.getgrgid(number)[0]
             except KeyError:
                 name = str(number)
             self.names[tag, number] = name
@@ -43,9 +41,9 @@ class Accounts:
     def id_of(self, tag: int, name: str) -> int:
         """Return the number of a user or group. Raises InvalidRequestError."""
         if (tag, name) not in self._ids:
-            what = "user" if tag == USER else "group"
+            what = "user" if tag == ACL_USER else "group"
             try:
-                number = pwd.getpwnam(name)[2] if tag == USER else grp.getgrnam(name)[2]
+                number = pwd.getpwnam(name)[2] if tag == ACL_USER else grp.getgrnam(name)[2]
             except KeyError as error:
                 if not name.isdecimal():
                     message = (
@@ -62,7 +60,7 @@ class Accounts:
     def check_known(self, entry: Entry) -> None:
         """Raise InvalidRequestError unless all that an entry names exist."""
         named = ((tag, name) for tag, name, _ in (*entry.acl, *entry.default_acl) if name)
-        for tag, name in ((USER, entry.owner), (GROUP, entry.group), *named):
+        for tag, name in ((ACL_USER, entry.owner), (ACL_GROUP, entry.group), *named):
             self.id_of(tag, name)
 
 
@@ -83,8 +81,8 @@ def describe(
     return Entry(
         kind,
         stat.S_IMODE(status.st_mode),
-        accounts.name_of(USER, status.st_uid),
-        accounts.name_of(GROUP, status.st_gid),
+        accounts.name_of(ACL_USER, status.st_uid),
+        accounts.name_of(ACL_GROUP, status.st_gid),
         content,
         status.st_size if kind is Kind.FILE else 0,
         0 if kind is Kind.FOLDER else status.st_mtime_ns,
@@ -98,7 +96,7 @@ def set_attributes(descriptor: int, entry: Entry, accounts: Accounts) -> None:
     """Give an open file all that an entry says, except its content."""
     file = _handle(descriptor, entry.kind)
     # The owner comes first, because changing it clears the setuid bit.
-    os.chown(file, accounts.id_of(USER, entry.owner), accounts.id_of(GROUP, entry.group))
+    os.chown(file, accounts.id_of(ACL_USER, entry.owner), accounts.id_of(ACL_GROUP, entry.group))
     if entry.kind is not Kind.LINK:
         _set_acl(descriptor, _ACL, entry.acl, accounts)
         os.chmod(descriptor, entry.mode)
@@ -120,7 +118,11 @@ def _decode_acl(encoded: bytes, accounts: Accounts) -> Acl:
         return ()
     return tuple(
         sorted(
-            (tag, accounts.name_of(tag, number) if tag in (USER, GROUP) else "", permissions)
+            (
+                tag,
+                accounts.name_of(tag, number) if tag in (ACL_USER, ACL_GROUP) else "",
+                permissions,
+            )
             for tag, permissions, number in _ACL_ENTRY.iter_unpack(encoded[len(_ACL_HEADER) :])
         )
     )

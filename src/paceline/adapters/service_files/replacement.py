@@ -19,7 +19,15 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from paceline.adapters.service_files.attributes import set_attributes
-from paceline.adapters.service_files.store import Backup, Flusher, State, Store, write_verified
+from paceline.adapters.service_files.mounts import find_mounts_written
+from paceline.adapters.service_files.store import (
+    FSYNCS_MAX,
+    Backup,
+    Flusher,
+    State,
+    Store,
+    write_verified,
+)
 from paceline.adapters.service_files.tree import (
     FOLDER_FLAGS,
     GONE,
@@ -44,6 +52,7 @@ from paceline.ports.file_calls import Shelf
 from paceline.services.files.scope import TEMPORARY_PREFIX
 
 JOURNAL = "journal"
+CHANGED_MEANWHILE = "changed-meanwhile"
 
 
 class Journal(Struct, frozen=True, kw_only=True):
@@ -54,6 +63,8 @@ class Journal(Struct, frozen=True, kw_only=True):
     state: State
     """The node's, before the change."""
     backup: int = 0
+    mounts: tuple[bytes, ...] | None = None
+    """The mount points in which the steps write. None from 0.5.0."""
 
 
 class Replacement:
@@ -72,9 +83,22 @@ class Replacement:
 
     def write_journal(self, steps: list[Step], state: State, backup: int = 0) -> Journal:
         """Note that these steps may have been made."""
-        journal = Journal(token=os.urandom(8).hex(), steps=steps, state=state, backup=backup)
+        journal = Journal(
+            token=os.urandom(8).hex(),
+            steps=steps,
+            state=state,
+            backup=backup,
+            mounts=find_mounts_written(self._tree, steps),
+        )
         self._store.save(JOURNAL, journal)
         return journal
+
+    def check_mounts(self, steps: Sequence[Step], mounts: Sequence[bytes], advice: str) -> None:
+        """Raise InvalidRequestError if the steps would now write to other file systems."""
+        for path in sorted({*mounts} ^ {*find_mounts_written(self._tree, steps)}):
+            what = "unmounted" if path in mounts else "mounted"
+            message = f"{path_text(path)} was {what} after the sync began; {advice}"
+            raise refusal("not-mounted", message)
 
     def commit(self) -> None:
         """Keep the new files."""
@@ -89,6 +113,9 @@ class Replacement:
         if not (self._store.folder / JOURNAL).exists():
             return False
         if journal := self._store.load(JOURNAL, Journal):
+            if journal.mounts is not None:
+                advice = f"undo that, or keep the files as they are: rm {self._store.folder}/"
+                self.check_mounts(journal.steps, journal.mounts, advice + JOURNAL)
             for step in journal.steps:
                 with _unless_gone(), self._tree.folder(parent_of(step.path)) as folder:
                     os.unlink(_temporary_name(step.path, journal.token), dir_fd=folder)
@@ -179,9 +206,18 @@ class Replacement:
             folders=folders | {each.path for each in steps if is_folder(each.new)},
         )
 
-    def _flush(self, *, folders: Iterable[bytes], files: Iterable[bytes] = ()) -> None:
+    def flush_rewritten(self, paths: Sequence[bytes], roots: Sequence[bytes]) -> None:
+        """Do the same for files that were written again unchanged. Many stand for all."""
+        if len(paths) > FSYNCS_MAX:
+            self._flush(folders={*roots, *map(parent_of, roots)}, fsyncs_max=0)
+        else:
+            self._flush(files=paths, folders={*paths, *map(parent_of, paths)})
+
+    def _flush(
+        self, *, folders: Iterable[bytes], files: Iterable[bytes] = (), fsyncs_max: int = FSYNCS_MAX
+    ) -> None:
         places = chain(map(self._tree.file, files), map(self._tree.folder, sorted(folders)))
-        with Flusher() as flusher:
+        with Flusher(fsyncs_max) as flusher:
             for place in places:
                 with _unless_gone(), place as descriptor:
                     # Some read-only file systems have no fsync.
@@ -276,7 +312,7 @@ def _temporary_name(path: bytes, token: str) -> bytes:
 
 
 def _changed_meanwhile(path: bytes) -> InvalidRequestError:
-    return refusal("changed-meanwhile", f"{path_text(path)} was changed during the sync")
+    return refusal(CHANGED_MEANWHILE, f"{path_text(path)} was changed during the sync")
 
 
 @contextmanager

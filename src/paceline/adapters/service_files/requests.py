@@ -6,22 +6,29 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import assert_never
-from urllib.parse import unquote
 
 from msgspec.structs import replace
 
-from paceline.adapters.service_files import planning
-from paceline.adapters.service_files.replacement import JOURNAL, Replacement
+from paceline.adapters.service_files import planning, sharing
+from paceline.adapters.service_files.application import find_changed
+from paceline.adapters.service_files.assessment import (
+    assess_difference,
+    check_unshared,
+    find_harm_now,
+    refuse_harm,
+)
+from paceline.adapters.service_files.mounts import read_mount_table
+from paceline.adapters.service_files.replacement import CHANGED_MEANWHILE, JOURNAL, Replacement
 from paceline.adapters.service_files.scanner import resolve_roots
 from paceline.adapters.service_files.store import (
     BUSY,
-    FOLDER,
     KEPT_BYTES_MAX,
     Applied,
     State,
     Store,
 )
 from paceline.adapters.service_files.summary import (
+    REWRITTEN,
     describe_skipped,
     forget_summary,
     summarize,
@@ -37,6 +44,7 @@ from paceline.ports import file_calls as calls
 from paceline.ports.file_calls import Activation, FilesHandled, Piece, Shelf
 from paceline.ports.host_calls import HostSystem
 from paceline.services.files.merge import Choice
+from paceline.services.files.scope import Regions, holds_own_files
 
 LOCK_S_MAX = 30.0
 """Longer than an examination holds the lock."""
@@ -44,6 +52,8 @@ KEPT_FILES_MAX = 10_000
 """Of one generation, for nodes that are away. Copying more would slow down a first sync."""
 KEPT_FILES_FEW = 100
 """The same, while no node is away."""
+ATTEMPTS_MAX = 4
+"""Of applying a plan. Each skips the content that has changed under the one before."""
 
 
 class LocalServiceFiles:
@@ -59,8 +69,10 @@ class LocalServiceFiles:
         service = _Service(Tree(self._root), store, self._system)
         is_periodic = isinstance(request, calls.Examine) and request.is_periodic
         try:
-            if isinstance(request, calls.Read):
+            if isinstance(request, calls.Read | calls.ListMounts | calls.Assess):
                 return service.handle(request)
+            if isinstance(request, calls.Examine) and store.is_recovering():
+                return FilesHandled(state=FileState(), is_interrupted=True)
             with store.locked(0 if is_periodic else LOCK_S_MAX):
                 return service.handle(request)
         except InvalidRequestError as error:
@@ -70,21 +82,6 @@ class LocalServiceFiles:
         except OSError as error:
             where = f"{path_text(os.fsencode(error.filename))}: " if error.filename else ""
             raise refusal("file-not-written", f"{where}{error.strerror}") from error
-
-
-def roll_back_interrupted(state: Path, root: Path = Path("/")) -> list[str]:
-    """Go back to the old files after a power cut, before a server starts. Return lines to log."""
-    lines = []
-    for name in sorted(unquote(each.parent.name) for each in state.glob(f"{FOLDER}/*/{JOURNAL}")):
-        store = Store(state, name)
-        try:
-            with store.locked(0):
-                forget_summary(store)
-                Replacement(Tree(root), store).roll_back()
-            lines.append(f"service {name}: an interrupted sync of its files was rolled back")
-        except (OSError, InvalidRequestError) as error:
-            lines.append(f"service {name}: an unfinished sync was not rolled back: {error}")
-    return lines
 
 
 class _Service:
@@ -112,19 +109,39 @@ class _Service:
                     contents=tuple(self._read(request.shelf, x) for x in request.pieces)
                 )
             case calls.Write():
-                write = self._store.write_piece
-                wrong = (x for x, content in request.pieces if not write(request.shelf, x, content))
-                return FilesHandled(needed=tuple(wrong))
+                return self._write(request)
             case calls.FindNeeded():
-                return planning.find_needed(
-                    self._store, planning.get_plan(self._store, request.plan)
-                )
+                plan = planning.get_plan(self._store, request.plan)
+                if request.missing:
+                    return planning.plan_without(self._store, plan, {*request.missing})
+                return planning.find_needed(self._store, plan)
+            case calls.ListMounts() | calls.PlaceMarkers() | calls.RemoveMarkers() | calls.Assess():
+                return self._observe(request)
             case calls.ListBackups():
                 return self._list_backups()
             case _:
                 if self._standing().is_interrupted:
                     raise refusal(BUSY, "an interrupted sync has not been rolled back there yet")
                 return self._change(request)
+
+    def _observe(
+        self, request: calls.ListMounts | calls.PlaceMarkers | calls.RemoveMarkers | calls.Assess
+    ) -> FilesHandled:
+        tree, store = self._tree, self._store
+        match request:
+            case calls.ListMounts():
+                mounts = read_mount_table(tree).values()
+                return FilesHandled(mounts=tuple(x for x in mounts if not holds_own_files(x)))
+            case calls.PlaceMarkers():
+                return FilesHandled(markers=tuple(sharing.place_markers(tree, store, request)))
+            case calls.RemoveMarkers():
+                if sharing.remove_markers(tree, store, request):
+                    forget_summary(store)
+                return FilesHandled()
+            case calls.Assess():
+                return assess_difference(tree, store, self._system, request)
+            case _:
+                assert_never(request)
 
     def _change(
         self,
@@ -139,7 +156,7 @@ class _Service:
             case calls.Propose():
                 if failure := Trial(self._system, request.activation, is_content=False).test():
                     return FilesHandled(failure=failure)
-                return planning.plan_as_source(self._store, self._state(), request)
+                return planning.plan_as_source(self._tree, self._store, self._state(), request)
             case calls.Prepare():
                 return planning.plan_as_target(self._tree, self._store, self._state(), request)
             case calls.Apply():
@@ -156,7 +173,10 @@ class _Service:
     def _standing(self) -> FilesHandled:
         state, has_journal = self._state(), (self._store.folder / JOURNAL).exists()
         return FilesHandled(
-            generation=state.generation, rejected=state.rejected, is_interrupted=has_journal
+            generation=state.generation,
+            rejected=state.rejected,
+            is_interrupted=has_journal,
+            has_protection=True,
         )
 
     def _scan(self, declared: calls.Declared) -> FilesHandled:
@@ -165,13 +185,28 @@ class _Service:
         roots, notes = resolve_roots(self._tree, declared.paths)
         scope = Scope(roots=roots, excludes=declared.excludes)
         found, _ = update_listing(self._tree, self._store, scope)
+        if found.is_complete and (rewritten := self._store.load(REWRITTEN, list[bytes])):
+            self._replacement.flush_rewritten(rewritten, roots)
+            (self._store.folder / REWRITTEN).unlink()
+        mounts, shared = found.listing.mounts, sharing.find_shared(self._tree, self._store)
         return replace(
             standing,
+            mounts=(*(x for x in mounts if not holds_own_files(x)), *shared.meeting(scope)),
+            missing_mounts=tuple(x for x in self._state().mounts if x not in mounts),
             state=FileState(
                 count=found.listing.entries.count, notes=(*notes, *describe_skipped(found.listing))
             ),
             is_complete=found.is_complete,
         )
+
+    def _write(self, request: calls.Write) -> FilesHandled:
+        write = self._store.write_piece
+        try:
+            wrong = tuple(x for x, got in request.pieces if not write(request.shelf, x, got))
+        except OSError:
+            self._prune_after_failure()  # A part of the files would only keep the disk full.
+            raise
+        return FilesHandled(needed=wrong)
 
     def _read(self, shelf: Shelf, piece: Piece) -> bytes | None:
         """The receiver verifies what it gets, so the service's own file serves while unchanged."""
@@ -195,10 +230,36 @@ class _Service:
         return Trial(self._system, activation, is_content=is_content)
 
     def _apply(self, request: calls.Apply) -> FilesHandled:
-        plan, activation = planning.get_plan(self._store, request.plan), request.activation
-        state, merged = self._state(), plan.merge
-        if state != plan.state:
+        plan = planning.get_plan(self._store, request.plan)
+        if self._state() != plan.state:
             raise refusal(calls.OVERTAKEN, "another sync has changed its files meanwhile")
+        try:
+            # A transfer or a question can take long, and the service may have moved here meanwhile.
+            steps, usage = plan.merge.steps, plan.usage or calls.Usage()
+            self._replacement.check_mounts(steps, plan.mounts_written, "repeat it")
+            check_unshared(self._tree, self._store, steps)
+            harm = find_harm_now(self._tree, self._store, usage, steps, request)
+            refuse_harm(harm.keys() - (plan.harm if request.has_consent else ()), request)
+            return self._apply_skipping(plan, request)
+        except (OSError, InvalidRequestError):
+            self._prune_after_failure()
+            raise
+
+    def _apply_skipping(self, plan: planning.Plan, request: calls.Apply) -> FilesHandled:
+        for _ in range(ATTEMPTS_MAX - 1):
+            try:
+                return self._apply_once(plan, request)
+            except InvalidRequestError as error:
+                if error.reports[0].code != CHANGED_MEANWHILE or self._standing().is_interrupted:
+                    raise
+                content = ((x.path, x.old) for x in plan.merge.steps if plan.can_skip(x.path))
+                if not (changed := list(find_changed(self._tree, content))):
+                    raise
+                plan = plan.skipping(changed)
+        return self._apply_once(plan, request)
+
+    def _apply_once(self, plan: planning.Plan, request: calls.Apply) -> FilesHandled:
+        state, merged, activation = plan.state, plan.merge, request.activation
         # Until the generation is current, only what was written here becomes the node's base.
         # The source's own changes stay changes, so that a failed sync cannot lose them.
         after = replace(
@@ -209,23 +270,25 @@ class _Service:
                 plan=request.plan, digest=plan.digest, held=merged.held, mounts=plan.mounts
             ),
             rejected="",
+            configuration=plan.configuration,
         )
         trial = self._trial(activation, (*merged.steps, *merged.changed))
-        keeps = merged.changed[: KEPT_FILES_FEW if request.is_for_all else KEPT_FILES_MAX]
+        configuration = Regions(plan.configuration)
+        keeps = [each for each in merged.changed if each.path in configuration][:KEPT_FILES_MAX]
+        content = [each for each in merged.changed if each.path not in configuration]
+        keeps += content[: KEPT_FILES_FEW if request.is_for_all else KEPT_FILES_MAX]
         written = {each.path for each in merged.steps}
-        try:
-            self._replacement.flush_found([x for x in merged.changed if x.path not in written])
-            failure = self._replace(merged.steps, trial, after, keeps=keeps)
-        except (OSError, InvalidRequestError):
-            self._prune_after_failure()
-            raise
+        self._replacement.flush_found([x for x in merged.changed if x.path not in written])
+        failure = self._replace(merged.steps, trial, after, keeps=keeps)
         if failure:
             self._store.save("state", replace(state, serial=state.serial + 1, rejected=plan.digest))
             self._prune_after_failure()
         if trial.has_failed_test and merged.steps and (earlier := trial.test()):
             # That says nothing about the new files, and must not keep them from the other nodes.
             raise refusal(calls.BROKEN_BEFORE, f"also with its old files, {earlier}")
-        return FilesHandled(failure=failure, is_reloaded=trial.is_reloaded)
+        done = planning.describe_steps(merged.steps, {})
+        done = replace(done, id=request.plan, changing=planning.names_of(plan.changing))
+        return FilesHandled(planned=done, failure=failure, is_reloaded=trial.is_reloaded)
 
     def _replace(
         self, steps: list[Step], trial: Trial, after: State, keeps: Sequence[Step] = ()
@@ -246,9 +309,9 @@ class _Service:
 
     def _keep_for_others(self, changed: Sequence[Step]) -> None:
         """The service's own files may be edited again before a node that is away returns."""
-        files, total = [], 0
+        files, total, total_max = [], 0, min(KEPT_BYTES_MAX, self._store.free_bytes() // 2)
         for step in changed:
-            if step.new and total + step.new.size <= KEPT_BYTES_MAX:
+            if step.new and total + step.new.size <= total_max:
                 total += step.new.size
                 files.append((step.path, step.new))
         with suppress(OSError):  # A full disk must not keep the other nodes from getting the files.
@@ -266,6 +329,7 @@ class _Service:
         state = self._state()
         if state.applied is None or state.applied.plan != request.plan:
             raise refusal(calls.OVERTAKEN, "another sync has changed its files meanwhile")
+        self._replacement.check_mounts(plan.merge.steps, plan.mounts_written, "its new files stay")
         before = replace(plan.state, serial=state.serial + 1)
         self._replacement.write_journal(plan.merge.steps, before)
         self._roll_back(self._trial(activation, plan.merge.steps))
@@ -280,6 +344,7 @@ class _Service:
                 generation=generation,
                 held=applied.held,
                 mounts=applied.mounts,
+                configuration=state.configuration,
             )
             self._store.save("state", after)
             self._prune(is_everywhere=request.is_everywhere)
@@ -293,10 +358,15 @@ class _Service:
                 self._prune(is_everywhere=False)
 
     def _prune(self, *, is_everywhere: bool) -> None:
-        entries = (
-            () if is_everywhere else self._store.base(self._state()).manifest.entries.below(b"")
+        state = self._state()
+        entries, configuration = (
+            self._store.base(state).manifest.entries,
+            Regions(state.configuration),
         )
-        self._store.prune({each.content.hex() for _, each in entries})
+        tops = [x for x in configuration.tops if x in configuration] if is_everywhere else [b""]
+        found = (x for top in tops for x in ((top, entries.get(top)), *entries.below(top)))
+        kept = (x for path, x in found if not is_everywhere or path in configuration)
+        self._store.prune({each.content.hex() for each in kept if each})
 
     def _list_backups(self) -> FilesHandled:
         found = ((x, self._store.find_backup(x)) for x in self._store.backup_numbers())
@@ -324,9 +394,14 @@ class _Service:
             if not is_same(now, entry)
         ]
         trial, failure = self._trial(request.activation, steps), ""
+        check_unshared(self._tree, self._store, steps)
+        harm = find_harm_now(self._tree, self._store, request.usage, steps, request)
+        planned = planning.describe_steps(steps, harm)
         if steps and not request.is_dry_run:
+            refuse_harm(() if request.consent == planned.harm_code else harm, request)
             state = self._state()
             failure = self._replace(steps, trial, replace(state, serial=state.serial + 1))
             self._prune(is_everywhere=False)
-        planned = planning.describe_steps(steps)
-        return FilesHandled(planned=planned, failure=failure, is_reloaded=trial.is_reloaded)
+        return FilesHandled(
+            planned=planned, failure=failure, is_reloaded=trial.is_reloaded, has_protection=True
+        )

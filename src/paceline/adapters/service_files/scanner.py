@@ -9,6 +9,7 @@ from contextlib import contextmanager
 
 from msgspec import Struct, msgpack
 
+from paceline.adapters.service_files.mounts import find_mount_points
 from paceline.adapters.service_files.tree import (
     FOLDER_FLAGS,
     GONE,
@@ -26,6 +27,7 @@ from paceline.model.service.file_tree import (
     Listing,
     Scope,
     is_folder,
+    is_same,
     pack_folder,
     parent_of,
     parents_of,
@@ -56,6 +58,7 @@ class Scanned(Struct, frozen=True, kw_only=True):
     seen: dict[bytes, Seen] = {}
     root_stamps: dict[bytes, int] = {}
     accounts: list[tuple[int, int, str]] = []
+    mount_points: tuple[bytes, ...] = ()
     is_complete: bool = False
 
 
@@ -72,10 +75,13 @@ def resolve_roots(tree: Tree, paths: Iterable[str]) -> tuple[tuple[bytes, ...], 
     return tuple(sorted(roots)), notes
 
 
-def scan(tree: Tree, scope: Scope, last: Scanned, *, reading_s_max: float | None) -> Scanned:
-    """Return the files in a scope. Raises OSError, InvalidRequestError.
+def scan(
+    tree: Tree, scope: Scope, last: Scanned, *, reading_s_max: float | None
+) -> tuple[Scanned, list[bytes]]:
+    """Return the files in a scope, and those that were written again with the same content.
 
     After `reading_s_max`, files that would have to be read are left for the next scan.
+    Raises OSError, InvalidRequestError.
     """
     is_valid = all(tree.accounts.name_of(tag, x) == name for tag, x, name in last.accounts)
     walk = _Walk(tree, scope, last if is_valid else Scanned(), reading_s_max)
@@ -91,13 +97,15 @@ def scan(tree: Tree, scope: Scope, last: Scanned, *, reading_s_max: float | None
         mounts=tuple(sorted(walk.mounts)),
     )
     accounts = sorted((tag, x, name) for (tag, x), name in tree.accounts.names.items())
-    return Scanned(
+    found = Scanned(
         listing=listing,
         seen=walk.seen,
         root_stamps=walk.root_stamps,
         accounts=accounts,
-        is_complete=walk.is_complete,
+        mount_points=walk.mount_points,
+        is_complete=walk.is_complete and walk.mount_points == find_mount_points(tree, scope.roots),
     )
+    return found, walk.rewritten
 
 
 class _Walk:
@@ -106,7 +114,9 @@ class _Walk:
     ) -> None:
         self._tree, self._is_excluded, self._last = tree, excluder(scope.excludes), last
         old = last.listing.scope
-        self._is_same_scope = (old.roots, old.excludes) == (scope.roots, scope.excludes)
+        self.mount_points = find_mount_points(tree, scope.roots)
+        before = old.roots, old.excludes, last.mount_points
+        self._is_same_scope = before == (scope.roots, scope.excludes, self.mount_points)
         self._reading_s_left = float("inf") if reading_s_max is None else reading_s_max
         self._settled_ns, self._count = time.time_ns() - RECENT_NS, 0
         self.folders: dict[bytes, Folder] = {}
@@ -115,7 +125,8 @@ class _Walk:
         self.root_stamps: dict[bytes, int] = {}
         self.parents: dict[bytes, Entry] = {}
         self.skipped: set[bytes] = set()
-        self.mounts: set[bytes] = set()
+        self.mounts = {x for x in self.mount_points if not Coverage(scope).is_excluded(x)}
+        self.rewritten: list[bytes] = []
         self.is_complete = True
 
     def add_root(self, root: bytes) -> None:
@@ -162,7 +173,7 @@ class _Walk:
             with _reading(inner, skipped):
                 status = os.lstat(name, dir_fd=folder)
                 is_beyond = status.st_dev != device or inner.count(b"/") > DEPTH_MAX
-                if is_beyond and stat.S_ISDIR(status.st_mode):
+                if inner in self.mount_points or (is_beyond and stat.S_ISDIR(status.st_mode)):
                     raise UnsupportedFileError()
                 if entry := self._entry(folder, inner, status, known.get(name)):
                     entries[name], stamps[name] = entry, self._stamp(status)
@@ -192,6 +203,8 @@ class _Walk:
             return None
         began_s = time.monotonic()
         entry = self._tree.read_entry(folder, name_of(path))
+        if is_same(known, entry):
+            self.rewritten.append(path)
         # Only new files count: one that keeps changing would otherwise use up every scan.
         self._reading_s_left -= 0 if known else time.monotonic() - began_s
         return entry

@@ -22,16 +22,18 @@ from paceline.adapters.service_files.tree import opened, read_chunks
 from paceline.adapters.storage.durable_files import make_folder, replace_file, write_private
 from paceline.model.errors import refusal
 from paceline.model.service.file_state import Generation
-from paceline.model.service.file_tree import Entry, Manifest, pack, unpack
+from paceline.model.service.file_tree import Entry, Listing, Manifest, is_within, pack, unpack
 from paceline.ports.file_calls import Piece, Shelf
 from paceline.services.files.merge import Base, Held
 
 FOLDER = "files"
 """In the node's state folder."""
 PLANS = "plan"
+RECOVERING = "recovering"
+"""A second lock, which is held while the daemon's start rolls back an interrupted sync."""
 BUSY = "files-busy"
 BACKUPS_MAX, BACKUP_BYTES_MAX = 20, 1 << 30
-"""The newest backup is kept whatever its size."""
+"""The newest backup and the largest other one do not count towards the size."""
 KEPT_BYTES_MAX = 1 << 30
 """Of contents for nodes that are away. Beyond that they depend on the service's own files."""
 PROPOSALS_MAX = 4
@@ -63,6 +65,13 @@ class State(Struct, frozen=True, kw_only=True):
     mounts: tuple[bytes, ...] = ()
     applied: Applied | None = None
     rejected: str = ""
+    configuration: dict[bytes, bool] = {}
+    """The `Regions` whose contents are always kept, because a new node needs all of them."""
+
+    def find_unmounted(self, listing: Listing, paths: Collection[bytes]) -> list[bytes]:
+        """Return the mount points of the last sync that are missing, above any of these paths."""
+        gone = (each for each in self.mounts if each not in listing.mounts)
+        return [each for each in gone if any(is_within(path, each) for path in paths)]
 
 
 class Backup(Struct, frozen=True, kw_only=True):
@@ -75,14 +84,14 @@ class Backup(Struct, frozen=True, kw_only=True):
 class Flusher:
     """Makes many files and folders durable, by the end of its `with` block."""
 
-    def __init__(self) -> None:
-        """Begin with none."""
-        self._count, self._file_systems = 0, dict[int, int]()
+    def __init__(self, fsyncs_max: int = FSYNCS_MAX) -> None:
+        """Flush so many one by one, and for the rest their whole file systems."""
+        self._fsyncs_left, self._file_systems = fsyncs_max, dict[int, int]()
 
     def add(self, descriptor: int) -> None:
         """Flush an open file, now or later."""
-        self._count += 1
-        if self._count <= FSYNCS_MAX:
+        self._fsyncs_left -= 1
+        if self._fsyncs_left >= 0:
             os.fsync(descriptor)
         elif (device := os.fstat(descriptor).st_dev) not in self._file_systems:
             self._file_systems[device] = os.dup(descriptor)
@@ -121,12 +130,12 @@ class Store:
         self.folder = state / FOLDER / quote(service, safe="").replace(".", "%2E")
 
     @contextmanager
-    def locked(self, wait_s_max: float) -> Iterator[None]:
+    def locked(self, wait_s_max: float, name: str = "lock") -> Iterator[None]:
         """Keep other requests out. The lock ends with its process."""
         for each in (Shelf.CONTENT, Shelf.MANIFEST, PLANS, "backup"):
             make_folder(self.folder / each)
         until_s = time.monotonic() + wait_s_max
-        with opened(self.folder / "lock", os.O_RDWR | os.O_CREAT) as lock:
+        with opened(self.folder / name, os.O_RDWR | os.O_CREAT) as lock:
             while True:
                 with suppress(BlockingIOError):
                     fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -135,6 +144,15 @@ class Store:
                     raise refusal(BUSY, "another sync is at work; try again when it has ended")
                 time.sleep(LOCK_LOOK_S)
             yield
+
+    def is_recovering(self) -> bool:
+        """Say whether a process holds the lock `RECOVERING`."""
+        with suppress(FileNotFoundError), opened(self.folder / RECOVERING, os.O_RDONLY) as lock:
+            try:
+                fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+            except BlockingIOError:
+                return True
+        return False
 
     def created_ms(self) -> int:
         """Return when the first request was made. Nothing is ever written to the lock's file."""
@@ -232,9 +250,13 @@ class Store:
             partial.unlink(missing_ok=True)
         return True
 
-    def _check_space(self, size: int) -> None:
+    def free_bytes(self) -> int:
+        """Return how much more may be stored; less than 0 if the reserve is not free."""
         space = os.statvfs(self.folder)
-        if space.f_bavail * space.f_frsize < size + RESERVE_BYTES:
+        return space.f_bavail * space.f_frsize - RESERVE_BYTES
+
+    def _check_space(self, size: int) -> None:
+        if self.free_bytes() < size:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(self.folder))
 
     def backup_numbers(self) -> list[int]:
@@ -248,12 +270,13 @@ class Store:
 
     def prune(self, wanted: Collection[str]) -> None:
         """Remove the oldest backups, and contents that neither a backup needs nor are `wanted`."""
-        needed, total = set[str](), 0
+        needed, sizes = set[str](), list[int]()
         for count, number in enumerate(self.backup_numbers()):
             backup = self.find_backup(number)
             entries = backup.entries.values() if backup else ()
-            total += sum(each.size for each in entries)
-            if count and (count >= BACKUPS_MAX or total > BACKUP_BYTES_MAX):
+            sizes.append(sum(each.size for each in entries) if count else 0)
+            if count >= BACKUPS_MAX or sum(sizes) - max(sizes) > BACKUP_BYTES_MAX:
+                sizes.pop()
                 (self.folder / f"backup/{number}").unlink()
             else:
                 needed.update(each.content.hex() for each in entries)

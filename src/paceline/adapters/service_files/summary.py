@@ -9,15 +9,19 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from paceline.adapters.service_files.scanner import Scanned, resolve_roots, scan
-from paceline.adapters.service_files.store import State, Store
+from paceline.adapters.service_files.sharing import find_shared
+from paceline.adapters.service_files.store import FSYNCS_MAX, State, Store
 from paceline.adapters.service_files.tree import Tree
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.file_state import FileState
-from paceline.model.service.file_tree import Listing, Scope, is_within, path_text
+from paceline.model.service.file_tree import Listing, Scope, path_text
 from paceline.ports.file_calls import Declared, Examine, Shelf
-from paceline.services.files.merge import Verdict, find_own_changes
+from paceline.services.files.merge import Verdict, find_deviations
+from paceline.services.files.scope import Regions
 
 SUMMARY = "summary"
+REWRITTEN = "rewritten"
+"""The record of the first files that were written again unchanged since the last sync."""
 REST_FACTOR = 250
 """A scan is followed by a rest that is this much longer. So scans take 0.4 % of a processor, and
 comparing two nodes, which follows a scan that has found a change, fits into the rest of 1 %."""
@@ -46,7 +50,10 @@ def update_listing(
 ) -> tuple[Scanned, bool]:
     """Scan the files and keep the result. Also say whether anything has changed."""
     last = store.load(Shelf.LISTING, Scanned) or Scanned()
-    found = scan(tree, scope, last, reading_s_max=reading_s_max)
+    found, rewritten = scan(tree, scope, last, reading_s_max=reading_s_max)
+    if rewritten:
+        paths = {*rewritten, *(store.load(REWRITTEN, list[bytes]) or ())}
+        store.cache(REWRITTEN, sorted(paths)[: FSYNCS_MAX + 1])
     if has_changed := found != last:
         forget_summary(store)
         store.cache(Shelf.LISTING, found)
@@ -72,11 +79,11 @@ def summarize(tree: Tree, store: Store, state: State, request: Examine) -> Summa
     if last and request.is_periodic and 0 <= time.monotonic() - last.made_s < last.rest_s:
         return last
     roots, notes = resolve_roots(tree, request.declared.paths)
-    shared = (x for x in tree.shared_mounts() if any(is_within(root, x) for root in roots))
+    shared = find_shared(tree, store)
     files = FileState(
         roots=tuple(map(path_text, roots)),
         watched_since_ms=store.created_ms(),
-        shared=tuple(sorted(map(path_text, shared))),
+        shared=tuple(map(path_text, shared.meeting(Scope(roots=roots)))),
     )
     try:
         scope = Scope(roots=roots, excludes=request.declared.excludes)
@@ -85,7 +92,7 @@ def summarize(tree: Tree, store: Store, state: State, request: Examine) -> Summa
         if last and last.state.digest and not has_changed:
             files = last.state
         elif found.is_complete:
-            files = _with_listing(files, found.listing, store, state)
+            files = _with_listing(files, found.listing, store, state, shared)
     except InvalidRequestError as error:
         files = replace(files, error=error.reports[0].message[: 2 * NAME_LENGTH_MAX])
     except OSError as error:
@@ -108,14 +115,20 @@ def _short(path: bytes) -> str:
     return path_text(path)[:NAME_LENGTH_MAX]
 
 
-def _with_listing(files: FileState, listing: Listing, store: Store, state: State) -> FileState:
+def _with_listing(
+    files: FileState, listing: Listing, store: Store, state: State, shared: Regions
+) -> FileState:
     identities = sorted((path, each.digest) for path, each in listing.entries.folders.items())
-    changes = find_own_changes(store.base(state), listing) if state.generation else {}
-    conflicts = [path for path, verdict in changes.items() if verdict is Verdict.CONFLICT]
+    found = find_deviations(store.base(state), listing) if state.generation else {}
+    found = {path: verdict for path, verdict in found.items() if path not in shared}
+    changes = [path for path, verdict in found.items() if verdict is not Verdict.TAKE]
+    conflicts = [path for path in changes if found[path] is Verdict.CONFLICT]
     return replace(
         files,
         count=listing.entries.count,
         digest=hashlib.sha256(msgspec.msgpack.encode(identities)).hexdigest()[:16],
         unsynced=len(changes),
+        pending=len(found) - len(changes),
+        unmounted=tuple(map(_short, state.find_unmounted(listing, changes)[:NAMES_MAX])),
         conflicts=tuple(map(_short, conflicts[:NAMES_MAX])),
     )

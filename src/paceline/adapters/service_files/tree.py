@@ -58,19 +58,19 @@ class Tree:
 
     def __init__(self, root: Path) -> None:
         """Take all paths as below `root`."""
-        self._root, self.accounts = root, Accounts()
+        self.root, self.accounts = root, Accounts()
 
     def shared_mounts(self) -> set[bytes]:
         """Return where file systems are mounted that several nodes can use at once."""
         with suppress(FileNotFoundError):
-            rows = map(bytes.split, (self._root / "proc/self/mounts").read_bytes().splitlines())
+            rows = map(bytes.split, (self.root / "proc/self/mounts").read_bytes().splitlines())
             return {row[1].replace(rb"\040", b" ") for row in rows if row[2] in _SHARED_TYPES}
         return set()
 
     @contextmanager
     def folder(self, path: bytes) -> Iterator[int]:
         """Open a folder."""
-        descriptor = os.open(self._root, os.O_RDONLY | os.O_DIRECTORY)
+        descriptor = os.open(self.root, os.O_RDONLY | os.O_DIRECTORY)
         try:
             for name in path.split(b"/")[1:]:
                 outer, descriptor = descriptor, os.open(name, FOLDER_FLAGS, dir_fd=descriptor)
@@ -94,6 +94,12 @@ class Tree:
             if error.errno not in GONE:
                 raise
             return None
+
+    def find_status(self, path: bytes) -> os.stat_result | None:
+        """Return the status of what is at a path, or None if that cannot be read."""
+        with suppress(OSError), self.folder(parent_of(path)) as folder:
+            return os.lstat(name_of(path), dir_fd=folder)
+        return None
 
     def read_entry(self, folder: int, name: bytes) -> Entry:
         """Return the entry of a name in a folder. A file is read whole."""

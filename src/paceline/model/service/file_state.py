@@ -38,6 +38,10 @@ class Difference(Struct, frozen=True, kw_only=True):
     written: tuple[Written, ...] = ()
     is_all_written: bool = False
     """Nothing else differs."""
+    harmless_to: tuple[str, ...] = ()
+    """Those of the two nodes that could take the other's changes unasked while they are active."""
+    packages: tuple[tuple[str, str, str], ...] = ()
+    """The packages that own some of the files and differ: name, version here, version there."""
 
 
 class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -62,11 +66,15 @@ class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """How many files were changed here since the last sync."""
     conflicts: tuple[str, ...] = ()
     """The first of those that a sync has changed too."""
+    pending: int = 0
+    """How many synced files the node has not taken: they were protected, or kept changing."""
+    unmounted: tuple[str, ...] = ()
+    """The mount points of the last sync that are missing, and so seem to have changes."""
     writers: tuple[str, ...] = ()
     """The users that the server and its applications run as."""
     watched_since_ms: int = 0
     """When the node first looked at the files, which is when the service came to it."""
     shared: tuple[str, ...] = ()
-    """The mount points of network and cluster file systems on which the files lie."""
+    """The folders with some of the files that the node shares with others."""
     differences: tuple[Difference, ...] = ()
     """Of two nodes, the one whose name sorts last compares them."""

@@ -6,7 +6,7 @@ Paths are absolute, and bytes: a file's name need not be text. They lead through
 import hashlib
 import zlib
 from collections.abc import Iterator, Mapping
-from enum import IntEnum
+from enum import IntEnum, StrEnum
 from functools import cached_property
 from typing import TypeVar
 
@@ -21,6 +21,8 @@ _Stored = TypeVar("_Stored")
 
 Acl = tuple[tuple[int, str, int], ...]
 """For each entry of a POSIX ACL: its tag, the name of its user or group, and its permissions."""
+ACL_USER, ACL_GROUP = 0x02, 0x08
+"""The tags of an ACL's entries that name somebody."""
 
 
 class Kind(IntEnum):
@@ -29,6 +31,16 @@ class Kind(IntEnum):
     FILE = 0
     FOLDER = 1
     LINK = 2
+
+
+class Harm(StrEnum):
+    """Why a change of a file on the active node needs the user's consent."""
+
+    OPEN = "open"
+    WRITTEN = "written"
+    MANY = "many"
+    UNKNOWN = "unknown"
+    """The node runs a release that cannot tell."""
 
 
 class Entry(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False):
@@ -128,7 +140,7 @@ class Listing(Struct, frozen=True, kw_only=True):
     entries: Entries = msgspec.field(default_factory=Entries)
     parents: dict[bytes, Entry] = {}
     mounts: tuple[bytes, ...] = ()
-    """The mount points among the roots and their parents."""
+    """The mount points above, at and below the roots."""
 
 
 class Manifest(Struct, frozen=True, kw_only=True):

@@ -13,12 +13,13 @@ from paceline.model.service.file_tree import (
     Entry,
     Kind,
     Listing,
+    Step,
     differing,
     is_folder,
-    is_within,
     parent_of,
     path_text,
 )
+from paceline.services.files.scope import Regions
 
 NAMES_MAX, NAME_LENGTH_MAX = 10, 300
 """A result must stay one small message."""
@@ -32,11 +33,19 @@ class Side(NamedTuple):
     listing: Listing
 
 
-def compare(ours: Side, theirs: Side) -> Difference:
-    """Return what differs. A file system that both nodes share only seems to, between two scans."""
-    shared = [each.encode() for each in ours.state.shared if each in theirs.state.shared]
-    paths = differing(ours.listing.entries, theirs.listing.entries)
-    paths = {path for path in paths if not any(is_within(path, each) for each in shared)}
+def find_steps(ours: Side, theirs: Side) -> list[Step]:
+    """Return the way from our files to theirs. A shared folder only seems to differ."""
+    here, there = (Regions({x.encode(): True for x in y.state.shared}) for y in (ours, theirs))
+    return [
+        Step(path, ours.listing.entries.get(path), theirs.listing.entries.get(path))
+        for path in sorted(differing(ours.listing.entries, theirs.listing.entries))
+        if not (path in here and path in there)
+    ]
+
+
+def compare(ours: Side, theirs: Side, steps: Sequence[Step]) -> Difference:
+    """Describe the result of `find_steps`."""
+    paths = {each.path for each in steps}
     others, written = set(paths), []
     for side, other in ((ours, theirs), (theirs, ours)):
         entries, there = side.listing.entries, other.listing.entries

@@ -5,11 +5,12 @@ base, nobody has changed the file there, and it may be replaced. Otherwise the n
 its own, which only the user may discard. No clock is needed for that.
 """
 
-from collections.abc import Iterable
+from collections.abc import Collection, Container, Iterable
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from paceline.model.service.file_tree import (
     Entries,
@@ -25,6 +26,7 @@ from paceline.model.service.file_tree import (
     parent_of,
     parents_of,
 )
+from paceline.services.files.protection import with_journals
 from paceline.services.files.scope import Coverage
 
 ANCESTORS_MAX = 1000
@@ -57,9 +59,13 @@ class Choice(Struct, frozen=True, kw_only=True):
     """The source wins all conflicts, and other nodes lose their own changes."""
     replaces_older: bool = False
     """Also a file without a base is replaced if it is older. The user will have to agree."""
+    without: frozenset[bytes] = frozenset()
+    """Files that are being written on the source. They stay as they are on all nodes."""
 
     def selects(self, path: bytes) -> bool:
         """Say whether the sync is about this path."""
+        if path in self.without:
+            return False
         return not self.only or any(is_within(path, each) for each in self.only)
 
 
@@ -85,6 +91,8 @@ class Merge(Struct, kw_only=True):
     """The steps that replace a file only because it is older."""
     emptied: list[bytes] = []
     """The roots that lose all their files."""
+    shared: list[bytes] = []
+    """Changes that are not made, because they are in a folder that the nodes share."""
     held: Held = {}
 
 
@@ -97,26 +105,27 @@ def decide(base: Entry | None, wanted: Entry | None, found: Entry | None) -> Ver
     return Verdict.KEEP if is_same(base, wanted) else Verdict.CONFLICT
 
 
-def find_own_changes(base: Base, listing: Listing) -> dict[bytes, Verdict]:
-    """Return the paths that were changed on a node since its last sync: KEEP or CONFLICT."""
+def find_deviations(base: Base, listing: Listing) -> dict[bytes, Verdict]:
+    """Return where a node differs from its generation. All but TAKE are changes of its own."""
     synced, covered = base.manifest.entries, Coverage(listing.scope)
-    verdicts = {
+    return {
         path: decide(base.held.get(path, synced.get(path)), synced.get(path), found)
         for path in sorted(differing(synced, listing.entries))
         if (found := listing.entries.get(path)) or path in covered
     }
-    return {path: each for path, each in verdicts.items() if each is not Verdict.TAKE}
 
 
-def propose(base: Base, listing: Listing, choice: Choice) -> Manifest:
+def propose(base: Base, listing: Listing, choice: Choice, shared: Container[bytes]) -> Manifest:
     """Return the next generation: the source's own, with the changes that were made there."""
     old, scope = base.manifest, _next_scope(base.manifest.scope, listing.scope, choice)
     covered = Coverage(scope)
     changes = {
         path: listing.entries.get(path)
-        for path, verdict in find_own_changes(base, listing).items()
+        for path, verdict in find_deviations(base, listing).items()
         if choice.selects(path) and path in covered
-        if verdict is Verdict.KEEP or choice.overwrites
+        if verdict is Verdict.KEEP
+        or choice.overwrites
+        or (verdict is Verdict.CONFLICT and path in shared)
     }
     dropped = differing(old.entries, listing.entries) if scope != old.scope else ()
     entries = old.entries.changed({x: None for x in dropped if x not in covered})
@@ -169,7 +178,14 @@ def _next_scope(old: Scope, now: Scope, choice: Choice) -> Scope:
     )
 
 
-def merge(base: Base, digest: str, wanted: Manifest, listing: Listing, choice: Choice) -> Merge:
+def merge(
+    base: Base,
+    digest: str,
+    wanted: Manifest,
+    listing: Listing,
+    choice: Choice,
+    shared: Container[bytes],
+) -> Merge:
     """Return how a node with this base and these files gets to a generation."""
     if base.digest != digest and base.digest[:_ID_LENGTH] not in wanted.ancestors:
         base = Base()  # The generation does not know this node's files, which may be newer.
@@ -185,6 +201,11 @@ def merge(base: Base, digest: str, wanted: Manifest, listing: Listing, choice: C
                 result.kept += () if seen.is_excluded(path) or is_folder(step.new) else (path,)
             continue
         verdict = decide(old.get(path), step.new, step.old)
+        if verdict is not Verdict.SAME and path in shared:
+            if path in changed:
+                result.held[path] = old.get(path)
+                result.shared += [path] * (not is_same(base.manifest.entries.get(path), step.new))
+            continue
         if verdict in (Verdict.KEEP, Verdict.CONFLICT) and choice.selects(path):
             if choice.overwrites:
                 verdict = Verdict.TAKE
@@ -200,13 +221,36 @@ def merge(base: Base, digest: str, wanted: Manifest, listing: Listing, choice: C
     _spare_folders(steps, result)
     result.held |= {path: old.get(path) for path in result.conflicts}
     result.steps = [steps[path] for path in sorted(steps)]
+    # Somebody else writes a shared folder, and the server here must be reloaded all the same.
+    unchanged = result.held.keys() - result.shared
     result.changed = [
         Step(path, old.get(path), wanted.entries.get(path))
         for path in sorted(changed)
-        if path in covered and path not in result.held
+        if path in covered and path not in unchanged
     ]
     result.emptied = _find_emptied(wanted, (*result.steps, *result.changed))
     return result
+
+
+def postpone(merged: Merge, paths: Collection[bytes]) -> Merge:
+    """Drop the steps of some paths, and those that depend on them. The next sync has them again."""
+    if not (left := with_journals(paths, (each.path for each in merged.steps))):
+        return merged
+    above = {folder for path in left for folder in parents_of(path)}
+    held = {
+        each.path: each.old
+        for each in merged.steps
+        if not left.isdisjoint((each.path, *parents_of(each.path)))
+        or (each.path in above and not is_folder(each.new))
+    }
+    return replace(
+        merged,
+        steps=[each for each in merged.steps if each.path not in held],
+        changed=[each for each in merged.changed if each.path not in held],
+        unproven=[each for each in merged.unproven if each not in held],
+        emptied=[x for x in merged.emptied if not any(is_within(path, x) for path in held)],
+        held=merged.held | held,
+    )
 
 
 def _is_older(step: Step) -> bool:

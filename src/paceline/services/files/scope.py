@@ -2,7 +2,8 @@
 
 import fnmatch
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
 
 from paceline.model.service.file_tree import Scope, is_within, parent_of, path_text
 
@@ -36,6 +37,34 @@ def why_forbidden(path: bytes) -> str:
         if is_within(own, path):
             return f"{name} contains {path_text(own)}, which belongs to each node itself"
     return ""
+
+
+def holds_own_files(folder: bytes) -> bool:
+    """Say whether a folder contains what belongs to each node, so that nodes cannot share it."""
+    return any(is_within(own, folder) for own in _OF_THE_NODE)
+
+
+@dataclass(frozen=True, slots=True)
+class Regions:
+    """Answers `path in regions`. The nearest of the `tops` at or above a path decides."""
+
+    tops: Mapping[bytes, bool]
+
+    def top_of(self, path: bytes) -> bytes:
+        """Return the folder that decides about a path; empty if none does."""
+        while path and path not in self.tops:
+            path = parent_of(path)
+        return path
+
+    def __contains__(self, path: bytes) -> bool:
+        """Say whether a path is in one of the regions."""
+        return self.tops.get(self.top_of(path), False)
+
+    def meeting(self, scope: Scope) -> list[bytes]:
+        """Return the tops of the regions that have some of a service's files."""
+        covered = Coverage(scope)
+        places = (*scope.roots, *(top for top, is_in in self.tops.items() if is_in))
+        return sorted({self.top_of(x) for x in places if x in self and x in covered})
 
 
 def excluder(patterns: Iterable[str]) -> Callable[[bytes], bool]:

@@ -14,6 +14,7 @@ from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.lookup import find_job
 from paceline.commands.service.sync.configured import open_site
+from paceline.commands.service.sync.consent import get_consent
 from paceline.commands.service.sync.lines import name_lines, plan_lines
 from paceline.commands.service.sync.syncing import Prepared, carry_out, catch_up, prepare
 from paceline.display.services import is_worked_on
@@ -24,7 +25,7 @@ from paceline.services.files.merge import Choice
 from paceline.services.maintenance import is_in_maintenance
 from paceline.services.records import read_services
 
-_NOT_FOR_CATCHING_UP = ("from", "overwrite", "force", "yes", "dry-run")
+_NOT_FOR_CATCHING_UP = ("from", "overwrite", "force", "yes", "confirm", "dry-run")
 
 
 def absolute_paths(request: Request, paths: Sequence[str]) -> tuple[bytes, ...]:
@@ -58,6 +59,8 @@ def sync(request: Request, ports: Ports) -> Outcome:
         for line in plan_lines(node, plan.planned, is_whole=is_dry_run):
             request.progress(line)
     _check(request, name, prepared)
+    plans = {node: each.planned for node, each in prepared.plans.items()}
+    prepared = replace(prepared, has_consent=get_consent(request, plans))
     failures, text = prepared.failures, f"Nothing to sync: {source} has no new changes."
     if prepared.has_work and is_dry_run:
         text = DRY_RUN_NOTICE
@@ -142,7 +145,9 @@ def _catch_up(request: Request, ports: Ports) -> Outcome:
             for report in error.reports:
                 request.findings.keep(report)
             continue
-        lines.append(f"{node} has the last synced files of '{name}'.")
+        is_partial = planned and (planned.withheld.count or planned.changing.count)
+        rest = ", except those that were skipped" if is_partial else ""
+        lines.append(f"{node} has the last synced files of '{name}'{rest}.")
         if planned and planned.conflicts.count:
             names = "\n".join(name_lines("conflict", planned.conflicts))
             request.findings.warn("files-conflict", f"{node} keeps its own changes of:\n{names}")
@@ -171,13 +176,23 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
         arguments="<name> [<path>...]",
-        options=("dry-run", "from=<node>", "overwrite", "yes", "force", "catch-up"),
+        options=(
+            "dry-run",
+            "from=<node>",
+            "overwrite",
+            "yes",
+            "confirm=<code>",
+            "force",
+            "catch-up",
+        ),
         help="Copy a service's configuration, certificates and content to its other nodes.",
         details="It copies what has changed on this node, or on the node of --from, since the last "
         "sync; with paths, only those. Each node tests the configuration, reloads its server and "
         "runs the service's check, standbys first. If that fails, all go back to their old files. "
         "A file that was also changed on another node is a conflict, and nothing is copied. "
         "--overwrite discards the other nodes' changes; see 'service files restore'. "
+        "On the active node, it replaces or deletes the application's own files, or a large part "
+        "of a folder, only if you enter the code that it shows, or pass that with --confirm. "
         "--yes agrees to replace older files that were never synced. --force accepts a source that "
         "is empty, no longer mounted, or cannot catch up. --catch-up only fetches the last synced "
         "files to this node, which each node also does by itself.",

@@ -1,6 +1,6 @@
 """Make the `Site` of a configured service, from its recipe and the cluster's state."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 from urllib.parse import urlsplit
 
@@ -8,12 +8,12 @@ from paceline.cib.features.synced_files import read_generations, write_generatio
 from paceline.cib.parse.options import option_sets_of
 from paceline.cib.tree import Element
 from paceline.commands.request.edit import edit_cib
-from paceline.commands.request.snapshots import cluster_of
+from paceline.commands.request.snapshots import cluster_of, view_of_snapshot
 from paceline.commands.service.answers import plan_recorded
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.kinds import find_recipe, why_unavailable
 from paceline.commands.service.recipe import Job, address_of
-from paceline.commands.service.sync.declared import declare
+from paceline.commands.service.sync.declared import declare, usage_of
 from paceline.commands.service.sync.site import FileNodes, Site
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import view_of
@@ -54,7 +54,7 @@ def open_site(job: Job, service: Service, node: str) -> Site:
             reload=files.reload if each in running or files.is_running else None,
             is_running=files.is_running,
             workers=files.workers,
-            content=files.content,
+            content=tuple(x for x in files.content if x not in files.paths),
             sites=tuple(_sites(job, now, service, each, each in active)) if each in running else (),
         )
         for each in sorted(online, key=lambda each: (each in active, each == node))
@@ -64,11 +64,21 @@ def open_site(job: Job, service: Service, node: str) -> Site:
         declared=declare(job, service, files),
         online=activations,
         away=tuple(each for each in job.nodes if each not in online),
+        usage=usage_of(files),
+        active=active or job.nodes,
+        find_active=lambda: _find_active(job, service),
+        warn=job.request.findings.warn,
         current=current,
         record=lambda new: _record(job, current, new),
         progress=job.request.progress,
         monotonic_ms=job.ports.monotonic_ms,
     )
+
+
+def _find_active(job: Job, service: Service) -> Collection[str]:
+    """While the service is not up, parts of it may run on any node, or be about to."""
+    view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
+    return serving_nodes(view, service.resources[:1]) or job.nodes
 
 
 def _sites(

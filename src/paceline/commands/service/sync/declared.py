@@ -7,7 +7,7 @@ from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.recipe import Job, SyncedFiles
 from paceline.commands.service.setups import mount_points
 from paceline.model.service.services import Service
-from paceline.ports.file_calls import Declared
+from paceline.ports.file_calls import Declared, Usage
 
 
 def declare(job: Job, service: Service, files: SyncedFiles) -> Declared:
@@ -16,3 +16,9 @@ def declare(job: Job, service: Service, files: SyncedFiles) -> Declared:
     paths = (*files.paths, *files.content, *added.paths)
     excludes = (*files.excludes, *added.excludes, *map(escape, mount_points(job)))
     return Declared(paths=tuple(sorted({*paths})), excludes=tuple(sorted({*excludes})))
+
+
+def usage_of(files: SyncedFiles) -> Usage:
+    """Return how the service uses its files. A path of both kinds is content that is reloaded."""
+    configuration = tuple(each for each in files.paths if each not in files.content)
+    return Usage(writers=files.writers, configuration=configuration, content=files.content)

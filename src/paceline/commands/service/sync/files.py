@@ -21,7 +21,10 @@ from paceline.commands.service.examination_round import examine_services
 from paceline.commands.service.lookup import find_job, read_configured
 from paceline.commands.service.sync.command import absolute_paths, local_node
 from paceline.commands.service.sync.configured import open_site
+from paceline.commands.service.sync.consent import get_consent
 from paceline.commands.service.sync.lines import name_lines, plan_lines
+from paceline.commands.service.sync.older_nodes import judge_plan
+from paceline.commands.service.sync.shared import observe_one
 from paceline.commands.service.sync.site import FileNodes
 from paceline.display.dates import date_text
 from paceline.display.service_files import file_lines, files_record
@@ -138,9 +141,18 @@ def restore(request: Request, ports: Ports) -> Outcome:
         number=int(number[:9]),
         activation=site.online[node],
         only=absolute_paths(request, paths),
-        is_dry_run=is_dry_run,
+        is_dry_run=True,
+        usage=site.usage,
+        is_active=node in site.active,
     )
     done = site.nodes.ask(node, wanted)
+    planned = done.planned if done.has_protection else judge_plan(site, node, done.planned, ())
+    consent = planned.harm_code if get_consent(request, {node: planned}) else ""
+    if not is_dry_run:
+        if done.has_protection:
+            observe_one(site, node)
+        wanted = msgspec.structs.replace(wanted, is_dry_run=False, consent=consent)
+        done = site.nodes.ask(node, wanted)
     if done.failure:
         raise refusal("files-rejected", f"nothing was restored: on {node}, {done.failure}")
     if not done.planned.step_count:
@@ -204,9 +216,9 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
         arguments="<name> <backup> [<path>...]",
-        options=("node", "dry-run"),
+        options=("node", "dry-run", "confirm=<code>"),
         help="Put back files that a sync has replaced or deleted, on this node or another.",
         details="They are tested as in a sync, and then count as changes made on that node. What "
-        "they replace goes into a new backup.",
+        "they replace goes into a new backup. --confirm is as for 'service sync'.",
     ),
 )

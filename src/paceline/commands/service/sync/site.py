@@ -1,13 +1,20 @@
 """The nodes that should have the same files for a service, as a sync reaches them."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 
 from paceline.commands.peers.hosts import report_call_problem
 from paceline.model.errors import InvalidRequestError
 from paceline.model.reports import Report
 from paceline.model.service.file_state import Generation
-from paceline.ports.file_calls import Activation, Declared, FileRequest, FilesHandled, HandleFiles
+from paceline.ports.file_calls import (
+    Activation,
+    Declared,
+    FileRequest,
+    FilesHandled,
+    HandleFiles,
+    Usage,
+)
 from paceline.ports.peers import PeerProblem, Peers
 
 CALL_MS_MAX = 3_600_000
@@ -53,6 +60,12 @@ class Site:
     online: Mapping[str, Activation]
     """How each node that is online tries new files; standbys first."""
     away: tuple[str, ...]
+    usage: Usage
+    active: Collection[str]
+    """The nodes whose files are protected. `find_active` asks the cluster again."""
+    find_active: Callable[[], Collection[str]]
+    warn: Callable[[str, str], None]
+    """Takes a code and a message."""
     current: Generation | None
     record: Callable[[Generation], bool]
     """Makes a generation current, and says so, unless another has replaced `current` meanwhile."""

@@ -1,20 +1,24 @@
 """The order of a sync, and of a node's catching up.
 
-    all nodes scan -> the source proposes a generation -> each node plans its way there
-    -> (the user sees that) -> contents travel -> each node applies and tries it, standbys first
+    all nodes scan -> the source proposes a generation -> the nodes find their shared folders
+    -> each node plans its way -> (the user sees that, and agrees to any harm)
+    -> contents travel -> each node applies and tries it, standbys first
     -> the cluster records the generation -> the nodes adopt it
 
 A generation becomes current only after it was tried, so no node catches up to files that have
 failed. If the command dies before that, the source still has its changes as unsynced ones.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
+from paceline.commands.service.sync.lines import omissions
+from paceline.commands.service.sync.older_nodes import judge_plan
+from paceline.commands.service.sync.shared import observe_all, observe_one
 from paceline.commands.service.sync.site import Site
-from paceline.commands.service.sync.transfer import send_contents, send_manifest
+from paceline.commands.service.sync.transfer import CONTENT_MISSING, send_contents, send_manifest
 from paceline.model.errors import InvalidRequestError, InvariantError, refusal
 from paceline.model.reports import Report
 from paceline.model.service.file_state import Generation
@@ -48,6 +52,10 @@ class Prepared:
     notes: Sequence[str]
     failures: dict[str, Report] = field(default_factory=dict)
     """The nodes that are online and cannot take part."""
+    behind: Collection[str] = ()
+    """The nodes that also need files of earlier syncs."""
+    has_consent: bool = False
+    """The user has agreed to the harm that the plans name."""
 
     @property
     def has_work(self) -> bool:
@@ -68,12 +76,33 @@ def prepare(
     _check_taking_part(failures, source)
     if is_behind(scans[source].generation, site.current):
         _catch_up_source(site, source, is_dry_run=is_dry_run, is_forced=is_forced)
+    prepared = _plan(site, source, choice, scans, dict(failures), watches=False)
+    if any(each.planned.conflicts.count for each in prepared.plans.values()):
+        # A log that grows on two nodes is a conflict, and must not stop the other files.
+        prepared = _plan(site, source, choice, scans, failures, watches=True)
+    for node, plan in prepared.plans.items():
+        _show_omitted(site, node, plan.planned)
+    return prepared
+
+
+def _plan(
+    site: Site,
+    source: str,
+    choice: Choice,
+    scans: Mapping[str, FilesHandled],
+    failures: dict[str, Report],
+    *,
+    watches: bool,
+) -> Prepared:
     known = (site.current, *(each.generation for each in scans.values()))
     proposal = Propose(
         number=1 + max((each.number for each in known if each), default=0),
         activation=site.online[source],
         only=choice.only,
         overwrites=choice.overwrites,
+        usage=site.usage,
+        is_active=source in site.active,
+        watches=watches,
     )
     own = site.nodes.ask(source, proposal)
     if own.failure:
@@ -86,6 +115,8 @@ def prepare(
         only=choice.only,
         overwrites=choice.overwrites,
         replaces_older=True,
+        without=own.without,
+        usage=site.usage,
     )
     targets = [each for each in scans if each != source]
     for node in targets:
@@ -93,9 +124,16 @@ def prepare(
             send_manifest(site, own.generation, (source,), node)
         except InvalidRequestError as error:
             failures[node] = error.reports[0]
-    plans, more = site.nodes.ask_each({x: request for x in targets if x not in failures})
-    _check_taking_part(more, source)
+    shared, unobserved = observe_all(site, scans, own.generation.digest, choice.only)
+    failures |= unobserved
+    plans, more = site.nodes.ask_each(
+        {x: replace(request, is_active=x in site.active) for x in targets if x not in failures}
+    )
+    _check_taking_part(unobserved | more, source)
     plans[source] = own
+    for node in [each for each in plans if not scans[each].has_protection]:
+        judged = judge_plan(site, node, plans[node].planned, shared[node])
+        plans[node] = replace(plans[node], planned=judged)
     state = scans[source].state
     return Prepared(
         source=source,
@@ -103,6 +141,7 @@ def prepare(
         plans={node: plans[node] for node in site.online if node in plans},
         notes=state.notes if state else (),
         failures=failures | more,
+        behind=[each for each in targets if is_behind(scans[each].generation, site.current)],
     )
 
 
@@ -111,18 +150,21 @@ def carry_out(site: Site, prepared: Prepared) -> dict[str, Report]:
 
     Raises InvalidRequestError if it has not become current; the nodes then have their old files.
     """
-    failures, applied = dict(prepared.failures), list[str]()
+    failures, plan_ids, applied = dict(prepared.failures), dict[str, str](), dict[str, str]()
     for node, plan in prepared.plans.items():
         sources = [x for x in dict.fromkeys((prepared.source, *prepared.plans)) if x != node]
         try:
-            send_contents(site, plan, sources, node)
+            plan_ids[node] = send_contents(site, plan, sources, node)
         except InvalidRequestError as error:
-            if error.reports[0].code in ("content-missing", OVERTAKEN):
+            code = error.reports[0].code
+            if code == OVERTAKEN or (code == CONTENT_MISSING and node not in prepared.behind):
                 raise
             failures[node] = error.reports[0]
     for node in (each for each in prepared.plans if each not in failures):
         request = Apply(
-            plan=prepared.plans[node].planned.id,
+            plan=plan_ids[node],
+            is_active=_is_active(site, node, prepared.plans[node].planned),
+            has_consent=prepared.has_consent,
             activation=site.online[node],
             is_for_all=not (failures or site.away),
         )
@@ -134,7 +176,7 @@ def carry_out(site: Site, prepared: Prepared) -> dict[str, Report]:
             continue
         if failure := answers[node].failure:
             raise _undo(site, prepared, applied, _rejection(node, failure))
-        applied.append(node)
+        applied[node] = plan_ids[node]
         _show_applied(site, node, prepared.plans[node].planned, answers[node])
     if not applied:
         raise InvalidRequestError(*failures.values())
@@ -164,19 +206,33 @@ def catch_up(site: Site, node: str) -> Planned | None:
         return None
     others = sorted((x for x in site.online if x != node), key=lambda x: x != current.source)
     send_manifest(site, current, (*others, node), node)
-    plan = site.nodes.ask(node, Prepare(generation=current, excludes=site.declared.excludes))
+    if not scan.has_protection:
+        message = f"{node} runs an older release of Paceline; wait until it has caught up by itself"
+        raise refusal("old-release", message)
+    observe_one(site, node, current.digest)
+    request = Prepare(
+        generation=current,
+        excludes=site.declared.excludes,
+        usage=site.usage,
+        is_active=node in site.active,
+    )
+    plan = site.nodes.ask(node, request)
     for folder in plan.planned.unmounted.first:
         raise refusal("not-mounted", f"{node}: {folder} is no longer mounted; mount it")
-    send_contents(site, plan, others, node)
-    done = site.nodes.ask(node, Apply(plan=plan.planned.id, activation=site.online[node]))
+    plan_id = send_contents(site, plan, others, node)
+    is_active = _is_active(site, node, plan.planned)
+    done = site.nodes.ask(
+        node, Apply(plan=plan_id, activation=site.online[node], is_active=is_active)
+    )
     if done.failure:
         raise InvalidRequestError(_rejection(node, done.failure))
+    _show_omitted(site, node, plan.planned)
     _show_applied(site, node, plan.planned, done)
     answers, _ = site.nodes.ask_each(dict.fromkeys(site.online, Adopt(generation=current)))
     is_everywhere = not any(is_behind(each.generation, current) for each in answers.values())
     if is_everywhere and not site.away and len(answers) == len(site.online):
         site.nodes.ask_each(dict.fromkeys(answers, Adopt(generation=current, is_everywhere=True)))
-    return plan.planned
+    return replace(plan.planned, changing=done.planned.changing)
 
 
 def _scan(site: Site, nodes: Sequence[str]) -> tuple[dict[str, FilesHandled], dict[str, Report]]:
@@ -233,9 +289,8 @@ def _rejection(node: str, failure: str) -> Report:
 
 
 def _undo(
-    site: Site, prepared: Prepared, applied: Sequence[str], why: Report
+    site: Site, prepared: Prepared, plans: Mapping[str, str], why: Report
 ) -> InvalidRequestError:
-    plans = {node: prepared.plans[node].planned.id for node in applied}
     _, failures = site.nodes.ask_each(
         {node: Undo(plan=plan, activation=site.online[node]) for node, plan in plans.items()}
     )
@@ -248,8 +303,18 @@ def _undo(
     return InvalidRequestError(Report(code=why.code, message=why.message, advice=advice))
 
 
+def _is_active(site: Site, node: str, planned: Planned) -> bool:
+    return node in (site.find_active() if planned.step_count else site.active)
+
+
+def _show_omitted(site: Site, node: str, planned: Planned) -> None:
+    for code, message in omissions(site.nodes.service, node, planned):
+        site.warn(code, message)
+
+
 def _show_applied(site: Site, node: str, planned: Planned, done: FilesHandled) -> None:
-    count = planned.step_count
+    _show_omitted(site, node, done.planned)
+    count = (done.planned if done.planned.id else planned).step_count  # 0.5.0 does not say.
     said = [f"changed {count:,} {'file' if count == 1 else 'files'}"] * bool(count)
     if said := said + ["reloaded the server"] * done.is_reloaded:
         site.progress(f"{node}: {', and '.join(said)}")

@@ -17,6 +17,7 @@ from paceline.ports.file_calls import (
     Write,
 )
 
+CONTENT_MISSING = "content-missing"
 PROGRESS_MS = 2_000
 _PIECE_OVERHEAD = 100
 """Bytes on the wire, beside a piece's path and content."""
@@ -27,14 +28,17 @@ _PIECE_BYTES_MAX = BATCH_BYTES_MAX - 8192
 def send_manifest(site: Site, generation: Generation, sources: Sequence[str], node: str) -> None:
     """Give a node the list of a generation's files. Raises InvalidRequestError."""
     whole = [Piece(generation.digest, generation.size)]
-    if _send(site.nodes, Shelf.MANIFEST, whole, sources, node, lambda _: None):
+    if _send(site.nodes, Shelf.MANIFEST, whole, sources, node, lambda _: None)[0]:
         message = f"{node}: no node that answers has generation {generation.number} of the files"
         raise refusal("generation-missing", message)
 
 
-def send_contents(site: Site, plan: FilesHandled, sources: Sequence[str], node: str) -> None:
-    """Give a node all that its plan needs. Raises InvalidRequestError."""
-    sent, shown_ms, page = 0, site.monotonic_ms(), plan
+def send_contents(site: Site, plan: FilesHandled, sources: Sequence[str], node: str) -> str:
+    """Give a node what its plan needs. Raises InvalidRequestError.
+
+    Returns the id of the plan to apply, which skips content that has changed again everywhere.
+    """
+    sent, shown_ms, page, plan_id = 0, site.monotonic_ms(), plan, plan.planned.id
 
     def count(size: int) -> None:
         nonlocal sent, shown_ms
@@ -44,15 +48,22 @@ def send_contents(site: Site, plan: FilesHandled, sources: Sequence[str], node: 
             site.progress(f"{node}: received {sent / 1e6:,.0f} of {total / 1e6:,.0f} MB")
 
     while True:
-        for lacking in _send(site.nodes, Shelf.CONTENT, page.needed, sources, node, count):
-            message = (
-                f"{node}: {path_text(lacking.path)} has changed again, and no node that answers "
-                "still has the version to be copied"
+        lacking, silent = _send(site.nodes, Shelf.CONTENT, page.needed, sources, node, count)
+        if not lacking and page.is_complete:
+            return plan_id
+        if lacking and (not sources or sources[0] in silent):
+            message = f"{node}: no node that answers has the synced {path_text(lacking[0].path)}"
+            raise refusal(CONTENT_MISSING, message)
+        missing = tuple(each.digest for each in lacking)
+        page = site.nodes.ask(node, FindNeeded(plan=plan_id, missing=missing))
+        if lacking and not page.planned.id:
+            name, *_ = page.planned.changing.first or (path_text(lacking[0].path),)
+            raise refusal(
+                CONTENT_MISSING,
+                f"{node}: {name} has changed again, and no node that answers still has the version "
+                "to be copied; sync again, or exclude the file if it keeps changing",
             )
-            raise refusal("content-missing", message)
-        if page.is_complete:
-            return
-        page = site.nodes.ask(node, FindNeeded(plan=plan.planned.id))
+        plan_id = page.planned.id or plan_id
 
 
 def read_listing(nodes: FileNodes, node: str) -> bytes:
@@ -71,8 +82,9 @@ def _send(
     sources: Sequence[str],
     node: str,
     count: Callable[[int], None],
-) -> Sequence[Piece]:
-    """Try one source after the other. Return what none of them had."""
+) -> tuple[Sequence[Piece], list[str]]:
+    """Try one source after the other. Return what none of them had, and which did not answer."""
+    silent = []
     for source in sources:
         delivered, spoilt = set[str](), set[str]()
         for batch in _batches(wanted):
@@ -80,6 +92,7 @@ def _send(
             with suppress(InvalidRequestError):
                 contents = nodes.ask(source, Read(shelf=shelf, pieces=batch)).contents
             if not contents:
+                silent.append(source)
                 break
             pairs = list(zip(batch, contents, strict=True))
             spoilt.update(x.digest for x, got in pairs if got is None or len(got) != x.length)
@@ -90,7 +103,7 @@ def _send(
                 count(sum(each.length for each, _ in pieces))
         delivered -= spoilt
         wanted = [each for each in wanted if each.digest not in delivered]
-    return wanted
+    return wanted, silent
 
 
 def _batches(wanted: Iterable[Piece]) -> Iterator[tuple[Piece, ...]]:

@@ -16,15 +16,17 @@ from paceline.commands.service.sync.syncing import is_behind
 from paceline.commands.service.sync.transfer import read_listing
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.file_state import SYNC_INTERRUPTED, Difference, FileState
-from paceline.model.service.file_tree import Listing, unpack
+from paceline.model.service.file_tree import Listing, Step, unpack
 from paceline.model.service.readiness import Obstacle, Readiness
 from paceline.model.service.services import Service
-from paceline.ports.file_calls import Examine
-from paceline.services.files.comparison import Side, compare
+from paceline.ports.file_calls import Assess, Examine, Usage
+from paceline.services.files.comparison import NAMES_MAX, Side, compare, find_steps
 from paceline.services.readiness import find_result
 
 SCAN_MS_MAX = 30_000
 """A periodic examination that takes a minute loses all results of the node, for all services."""
+ASSESSED_MAX = 5_000
+"""So many differing files fit into one call. More never count as harmless."""
 
 
 class _Scanned(Struct):
@@ -74,7 +76,8 @@ def examine_files(
     obstacle = Obstacle(
         code=SYNC_INTERRUPTED,
         text=f"a sync was interrupted on {node}, which may have some old and some new files",
-        advice=f"It recovers by itself, unless its disk is full. To see why not, run on {node}",
+        advice=f"It recovers by itself, unless a disk is full, frozen or not mounted. "
+        f"To see why not, run on {node}",
         command=f"paceline service sync {job.name} --catch-up",
     )
     return state, [obstacle] * found.is_interrupted
@@ -113,6 +116,27 @@ def _compare(
             continue
         with suppress(InvalidRequestError, ValueError):  # The next examination tries again.
             ours, theirs = (unpack(read_listing(nodes, x), _Scanned) for x in (node, other.node))
-            yield compare(
-                Side(node, files, ours.listing), Side(other.node, other.files, theirs.listing)
-            )
+            sides = Side(node, files, ours.listing), Side(other.node, other.files, theirs.listing)
+            steps = find_steps(*sides)
+            yield _assess(nodes, node, compare(*sides, steps), steps, Usage(writers=files.writers))
+
+
+def _assess(
+    nodes: FileNodes, node: str, difference: Difference, steps: Sequence[Step], usage: Usage
+) -> Difference:
+    """Add what the advice depends on. A node with 0.5.0 does not answer, and is not harmless."""
+    if not steps:
+        return difference
+    forth = tuple(steps[:: (len(steps) - 1) // ASSESSED_MAX + 1])
+    ways = {node: forth, difference.node: tuple(Step(x.path, x.new, x.old) for x in forth)}
+    answers, _ = nodes.ask_each({x: Assess(usage=usage, steps=way) for x, way in ways.items()})
+    harmless = (x for x in sorted(answers) if not answers[x].planned.harm)
+    difference = replace(difference, harmless_to=tuple(harmless) * (len(forth) == len(steps)))
+    names = tuple(sorted({name for each in answers.values() for name in each.packages}))
+    if not names or len(answers) < len(ways):
+        return difference
+    here, there = (nodes.ask(x, Assess(usage=usage, packages=names)).packages for x in ways)
+    packages = [
+        (x, here.get(x, ""), there.get(x, "")) for x in names if here.get(x) != there.get(x)
+    ]
+    return replace(difference, packages=tuple(packages[:NAMES_MAX]))

@@ -46,7 +46,7 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
     mixed = [x for x in content if any(y.startswith(f"{x}/") for y in (*files.texts, *named))]
     return SyncedFiles(
         paths=(folder, *mixed, *outside)[:PATHS_MAX],
-        content=tuple(each for each in content if each not in mixed)[:PATHS_MAX],
+        content=tuple(content)[:PATHS_MAX],
         excludes=(STATUS_FILE, *_CERTBOT_SCRATCH, *_EDITORS),
         test=replace(files.command, argv=(program, test, *options)),
         excuses=(*mount_points(job), *_binding_errors(job)),

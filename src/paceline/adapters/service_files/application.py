@@ -1,0 +1,81 @@
+"""Observe what the programs of this node do with a service's files. Source: proc(5)."""
+
+import os
+import pwd
+import stat
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from pathlib import Path
+
+from paceline.adapters.service_files.scanner import resolve_roots
+from paceline.adapters.service_files.tree import Tree, name_of
+from paceline.model.service.file_tree import ACL_GROUP, ACL_USER, Entry, Harm, Kind, Listing, Step
+from paceline.ports.file_calls import Usage
+from paceline.services.files.protection import Application, find_harm, main_file_of
+from paceline.services.files.scope import Regions
+
+
+def find_configuration(tree: Tree, usage: Usage) -> Regions:
+    """Return which paths are configuration. All others are content."""
+    configuration, content = (
+        resolve_roots(tree, each)[0] for each in (usage.configuration, usage.content)
+    )
+    return Regions(dict.fromkeys(content, False) | dict.fromkeys((b"/etc", *configuration), True))
+
+
+def assess(tree: Tree, usage: Usage, steps: Sequence[Step], listing: Listing) -> dict[bytes, Harm]:
+    """Return the steps that would need the user's consent now, if this node is the active one."""
+    if not steps:
+        return {}
+    users, groups = {*usage.writers, *_service_users(tree)}, set[str]()
+    for user in users:
+        with suppress(KeyError):
+            numbers = os.getgrouplist(user, pwd.getpwnam(user).pw_gid)
+            groups.update(tree.accounts.name_of(ACL_GROUP, each) for each in numbers)
+    paths = {path for each in steps for path in (each.path, main_file_of(each.path))}
+    application = Application(users=users, groups=groups, open_files=find_open(tree, paths))
+    return find_harm(steps, listing, application, find_configuration(tree, usage))
+
+
+def find_changed(tree: Tree, files: Iterable[tuple[bytes, Entry | None]]) -> Iterator[bytes]:
+    """Yield the files that have been written or deleted since they had these entries."""
+    for path, entry in files:
+        if entry and entry.kind is Kind.FILE:
+            status = tree.find_status(path)
+            if not status or (status.st_size, status.st_mtime_ns) != (entry.size, entry.mtime_ns):
+                yield path
+
+
+def find_open(tree: Tree, paths: Iterable[bytes]) -> set[bytes]:
+    """Return the files that a process has open for writing, also one in a container."""
+    by_name: dict[bytes, list[bytes]] = {}
+    for path in paths:
+        by_name.setdefault(name_of(path), []).append(path)
+    found = set[bytes]()
+    for link in _descriptors() if by_name else ():
+        with suppress(OSError):
+            # The name comes first: asking about another file could hang on a dead NFS server.
+            named = by_name.get(name_of(os.readlink(link)))
+            if named and os.lstat(link).st_mode & stat.S_IWUSR:
+                status = Path(os.fsdecode(link)).stat()
+                statuses = ((path, tree.find_status(path)) for path in named)
+                found.update(path for path, x in statuses if x and os.path.samestat(x, status))
+    return found
+
+
+def _descriptors() -> Iterator[bytes]:
+    for process in filter(bytes.isdigit, os.listdir(b"/proc")):
+        with suppress(OSError):
+            folder = b"/proc/%b/fd/" % process
+            yield from (folder + each for each in os.listdir(folder))
+
+
+def _service_users(tree: Tree) -> set[str]:
+    """Return who runs systemd's services, such as the pools of PHP-FPM. Logins do not count."""
+    numbers = set[int]()
+    for process in tree.root.glob("proc/[0-9]*"):
+        with suppress(OSError):
+            number = process.stat().st_uid
+            if number and b"/system.slice/" in (process / "cgroup").read_bytes():
+                numbers.add(number)
+    return {tree.accounts.name_of(ACL_USER, each) for each in numbers}

@@ -1,0 +1,68 @@
+"""Judge steps on this node: just before they are made, and for the overview's advice."""
+
+from collections.abc import Collection, Sequence
+
+from paceline.adapters.service_files.application import assess
+from paceline.adapters.service_files.packages import find_versions
+from paceline.adapters.service_files.planning import describe_steps
+from paceline.adapters.service_files.scanner import Scanned
+from paceline.adapters.service_files.sharing import find_shared
+from paceline.adapters.service_files.store import Store
+from paceline.adapters.service_files.tree import Tree
+from paceline.model.errors import refusal
+from paceline.model.service.file_tree import Harm, Kind, Listing, Step, path_text
+from paceline.ports.file_calls import PROTECTED, Apply, Assess, FilesHandled, Restore, Shelf, Usage
+from paceline.ports.host_calls import HostSystem
+from paceline.services.files.merge import Verdict, decide
+
+
+def check_unshared(tree: Tree, store: Store, steps: Sequence[Step]) -> None:
+    """Raise InvalidRequestError if a step would write to a shared folder."""
+    shared = find_shared(tree, store)
+    for path in (each.path for each in steps if each.path in shared):
+        raise refusal(
+            "files-shared",
+            f"{path_text(path)} is in {path_text(shared.top_of(path))}, which the nodes share, and "
+            "Paceline changes no file there; name only other paths",
+        )
+
+
+def find_harm_now(
+    tree: Tree, store: Store, usage: Usage, steps: Sequence[Step], request: Apply | Restore
+) -> dict[bytes, Harm]:
+    """Return the steps of a request that need the user's consent."""
+    # The command of 0.5.0 does not say which node is active, but gives excuses only to standbys.
+    is_active = not request.activation.excuses if request.is_active is None else request.is_active
+    return assess(tree, usage, steps, _listing(store)) if steps and is_active else {}
+
+
+def refuse_harm(paths: Collection[bytes], request: Apply | Restore) -> None:
+    """Raise InvalidRequestError if there are such paths."""
+    if paths:
+        more = f" and {len(paths) - 1:,} more" * (len(paths) > 1)
+        where = " on this node, which has a newer release" * (request.is_active is None)
+        raise refusal(
+            PROTECTED,
+            f"changing {path_text(min(paths))}{more} could harm the running service, and you have "
+            f"not confirmed that; repeat the command{where}",
+        )
+
+
+def assess_difference(
+    tree: Tree, store: Store, system: HostSystem, request: Assess
+) -> FilesHandled:
+    """Judge the steps to another node's files. A sync would leave this node's own changes."""
+    base, writers = store.base(store.state()).entries, request.usage.writers
+    steps = [x for x in request.steps if decide(base.get(x.path), x.new, x.old) is not Verdict.KEEP]
+    harm = assess(tree, request.usage, steps, _listing(store)) if steps else {}
+    files = (
+        x.path
+        for x in request.steps
+        if x.old and x.old.kind is Kind.FILE and x.old.owner not in writers
+    )
+    packages = find_versions(tree, system, files, request.packages)
+    return FilesHandled(planned=describe_steps(steps, harm), packages=packages)
+
+
+def _listing(store: Store) -> Listing:
+    return (store.load(Shelf.LISTING, Scanned) or Scanned()).listing

@@ -1,0 +1,109 @@
+"""Decide which steps of a sync could harm the site that serves, and so need the user's consent."""
+
+import hashlib
+import re
+import stat
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import islice
+
+from paceline.model.service.file_tree import (
+    ACL_GROUP,
+    ACL_USER,
+    Entry,
+    Harm,
+    Kind,
+    Listing,
+    Step,
+    is_within,
+    pack,
+)
+from paceline.services.files.scope import Regions
+
+DELETED_MANY = 100
+"""So many deleted files are a large part of any tree."""
+LOST_FEW, SHARE_DIVISOR = 10, 3
+"""So is a third of its files, from this number on. Renewing a certificate changes fewer."""
+_CODE_LENGTH = 8
+_JOURNAL = re.compile(rb"(?<=[^/])-(wal|shm|journal)\Z")
+"""SQLite's. Source: sqlite.org/howtocorrupt.html, "Mispairing database files and hot journals"."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Application:
+    """What a node has observed of the programs that use its files."""
+
+    users: Collection[str]
+    groups: Collection[str]
+    open_files: Collection[bytes]
+    """Those that are open for writing."""
+
+    def may_write(self, entry: Entry | None) -> bool:
+        """Say whether this is a file that one of its users owns, or is allowed to write."""
+        if entry is None or entry.kind is not Kind.FILE:
+            return False
+        if entry.owner in self.users or entry.mode & stat.S_IWOTH:
+            return True
+        named = {ACL_USER: self.users, ACL_GROUP: self.groups}
+        return bool(entry.mode & stat.S_IWGRP) and (
+            entry.group in self.groups
+            or any(x in named.get(tag, ()) and may & stat.S_IWOTH for tag, x, may in entry.acl)
+        )
+
+
+def main_file_of(path: bytes) -> bytes:
+    """Return the database of which a path is a journal, or else the path itself."""
+    return _JOURNAL.sub(b"", path)
+
+
+def with_journals(paths: Iterable[bytes], among: Iterable[bytes]) -> set[bytes]:
+    """Return the paths, and those that belong to the same databases. They change only together."""
+    main = set(map(main_file_of, paths))
+    return {each for each in among if main_file_of(each) in main} if main else set()
+
+
+def find_harm(
+    steps: Sequence[Step], listing: Listing, application: Application, configuration: Regions
+) -> dict[bytes, Harm]:
+    """Return the paths of the steps that the active node makes only with the user's consent."""
+    harm = dict.fromkeys(_large_parts(steps, listing), Harm.MANY)
+    for step in steps:
+        main = main_file_of(step.path)
+        if step.path in application.open_files or main in application.open_files:
+            harm[step.path] = Harm.OPEN
+        # A key often belongs to the server's user, and its renewal must arrive unattended.
+        elif step.path not in configuration and (
+            application.may_write(step.old) or application.may_write(listing.entries.get(main))
+        ):
+            harm[step.path] = Harm.WRITTEN
+    return harm
+
+
+def _large_parts(steps: Sequence[Step], listing: Listing) -> Iterator[bytes]:
+    losing = [
+        x
+        for x in steps
+        if x.old and x.old.kind is Kind.FILE and (x.new is None or x.new.content != x.old.content)
+    ]
+    for root in listing.scope.roots:
+        if not (lost := [each for each in losing if each.path.startswith(root + b"/")]):
+            continue
+        deleted, limit = sum(each.new is None for each in lost), len(lost) * SHARE_DIVISOR
+        files = (1 for _, each in listing.entries.below(root) if each.kind is Kind.FILE)
+        count = sum(islice(files, limit + 1))
+        if deleted >= min(DELETED_MANY, count) or (len(lost) >= LOST_FEW and count <= limit):
+            yield from (each.path for each in lost)
+
+
+def find_withheld(
+    harm: Mapping[bytes, Harm], steps: Sequence[Step], listing: Listing, configuration: Regions
+) -> set[bytes]:
+    """Return what must wait with harmful steps: half a release or configuration would not work."""
+    whole = [path for path, why in harm.items() if why is Harm.MANY or path in configuration]
+    roots = [x for x in listing.scope.roots if any(is_within(path, x) for path in whole)]
+    return {x.path for x in steps if x.path in harm or any(is_within(x.path, y) for y in roots)}
+
+
+def consent_code(subject: object) -> str:
+    """Return the short code with which a user agrees to exactly this."""
+    return hashlib.sha256(pack(subject)).hexdigest()[:_CODE_LENGTH]
