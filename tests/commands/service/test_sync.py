@@ -15,6 +15,7 @@ from paceline.adapters.service_files import attributes
 from paceline.adapters.service_files.store import Store
 from paceline.commands.service.sync.syncing import carry_out
 from paceline.model.errors import InvalidRequestError
+from paceline.model.service.file_paths import why_forbidden
 from paceline.ports.file_calls import (
     BATCH_BYTES_MAX,
     Apply,
@@ -25,7 +26,6 @@ from paceline.ports.file_calls import (
     Write,
 )
 from paceline.ports.host_calls import HostInspected, InspectHost
-from paceline.services.files.scope import why_forbidden
 
 MAIN, PAGE = "etc/site/main", "srv/www/index"
 as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a file away")

@@ -18,6 +18,7 @@ from paceline.adapters.service_files.tree import (
     opened,
 )
 from paceline.model.errors import refusal
+from paceline.model.service.file_paths import LEVELS_MAX, why_forbidden
 from paceline.model.service.file_tree import (
     FILES_MAX,
     Entries,
@@ -31,10 +32,8 @@ from paceline.model.service.file_tree import (
     parents_of,
     path_text,
 )
-from paceline.services.files.scope import Coverage, excluder, why_forbidden
+from paceline.services.files.scope import Coverage, excluder
 
-DEPTH_MAX = 100
-"""Each level of folders takes a descriptor."""
 RECENT_NS = 2_000_000_000
 """A file that was changed this recently can change again without getting another ctime."""
 
@@ -161,7 +160,7 @@ class _Walk:
                 continue
             with _reading(inner, skipped):
                 status = os.lstat(name, dir_fd=folder)
-                is_beyond = status.st_dev != device or inner.count(b"/") > DEPTH_MAX
+                is_beyond = status.st_dev != device or inner.count(b"/") > LEVELS_MAX
                 if is_beyond and stat.S_ISDIR(status.st_mode):
                     raise UnsupportedFileError()
                 if entry := self._entry(folder, inner, status, known.get(name)):

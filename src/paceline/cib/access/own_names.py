@@ -5,7 +5,6 @@ anything to another release, so it needs the right to everything. `effects` enfo
 `own_values` the parsers and limits.
 """
 
-import shlex
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import Enum
@@ -119,8 +118,8 @@ FEATURES = (
         effect="decides which files root copies between the nodes",
         need=Need.EVERYTHING,
         names=(
-            OwnName(Place.META, service_meta.FILES, LINE, shlex.split),
-            OwnName(Place.META, service_meta.EXCLUDED_FILES, LINE, shlex.split),
+            OwnName(Place.META, service_meta.FILES, LINE, synced_files.parse_paths),
+            OwnName(Place.META, service_meta.EXCLUDED_FILES, LINE, synced_files.parse_excludes),
             OwnName(Place.PROPERTY, SYNCED, RECORD, synced_files.parse_generations),
         ),
     ),

@@ -5,7 +5,7 @@ property, a JSON object by service. It is a live record, so no restore or undo c
 """
 
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
@@ -19,6 +19,7 @@ from paceline.cib.parse.options import own_value
 from paceline.cib.tree import Element
 from paceline.model.configuration import AttributeSet, Configuration
 from paceline.model.resource_tree import own_meta, with_inner
+from paceline.model.service.file_paths import parse_added, parse_pattern
 from paceline.model.service.file_state import Generation
 from paceline.model.values.stored_json import parse_stored
 
@@ -48,11 +49,24 @@ def write_generations(root: Element, generations: Mapping[str, Generation]) -> N
     set_own_properties(root, {SYNCED: msgspec.json.encode(ordered).decode() if ordered else ""})
 
 
+def parse_paths(text: str) -> tuple[str, ...]:
+    """Return the added paths of a meta attribute. Raises ValueError."""
+    return tuple(map(parse_added, shlex.split(text)))
+
+
+def parse_excludes(text: str) -> tuple[str, ...]:
+    """Return the patterns of a meta attribute. Raises ValueError."""
+    return tuple(map(parse_pattern, shlex.split(text)))
+
+
 def read_additions(configuration: Configuration, resource: str) -> Additions:
     """Return those of the service with this main resource."""
     found = (own_meta(each) for each in with_inner(configuration.resources) if each.id == resource)
     meta = next(found, dict[str, str]())
-    return Additions(_words(meta.get(FILES, "")), _words(meta.get(EXCLUDED_FILES, "")))
+    return Additions(
+        tuple(_read_stored(meta.get(FILES, ""), parse_added)),
+        tuple(_read_stored(meta.get(EXCLUDED_FILES, ""), parse_pattern)),
+    )
 
 
 def write_additions(root: Element, resource: str, additions: Additions) -> None:
@@ -65,7 +79,11 @@ def write_additions(root: Element, resource: str, additions: Additions) -> None:
             )
 
 
-def _words(text: str) -> tuple[str, ...]:
+def _read_stored(text: str, parse: Callable[[str], str]) -> Iterator[str]:
+    """Release 0.5.0 has stored invalid words too. They stay visible, and can be removed."""
     with suppress(ValueError):
-        return tuple(shlex.split(text))
-    return ()
+        for word in shlex.split(text):
+            try:
+                yield parse(word)
+            except ValueError:
+                yield word

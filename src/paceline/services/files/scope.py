@@ -1,41 +1,13 @@
-"""Decide which paths belong to a service, and which never may."""
+"""Decide which paths belong to a service."""
 
 import fnmatch
 import re
 from collections.abc import Callable, Iterable
 
-from paceline.model.service.file_tree import Scope, is_within, parent_of, path_text
+from paceline.model.service.file_tree import Scope, parent_of
 
 TEMPORARY_PREFIX = ".paceline-sync-"
 """Of a new file that has not got its name yet."""
-_OF_THE_NODE = b"""
-    /boot /dev /proc /run /sys /var/run /var/log /etc/corosync /etc/paceline /etc/pacemaker
-    /etc/booth /etc/default/sbd /etc/sysconfig/sbd /var/lib/paceline /var/lib/corosync
-    /var/lib/pacemaker /var/lib/pcsd /var/lib/dpkg /var/lib/rpm /opt/paceline /etc/hostname
-    /etc/machine-id /etc/fstab /etc/passwd /etc/shadow /etc/group /etc/gshadow /etc/ssh
-    /etc/network /etc/netplan /etc/NetworkManager /etc/systemd/network /etc/iscsi
-""".split()
-"""Neither these, nor what is in them, nor a folder that contains them."""
-_TOO_WIDE = b"""
-    /bin /sbin /lib /lib64 /usr /usr/bin /usr/sbin /usr/lib /usr/lib64 /usr/share /tmp /var/tmp
-    /etc/systemd/system
-""".split()
-"""What is in them may be synced. The last has the drop-ins with which the cluster runs units."""
-
-
-def why_forbidden(path: bytes) -> str:
-    """Return why a path cannot be synced, or ""."""
-    name, parts = path_text(path), path.split(b"/")
-    if path == b"/" or path in _TOO_WIDE:
-        return f"{name} belongs to the operating system; name the service's own paths in it"
-    if parts[0] or not path or b"\0" in path or {b"", b".", b".."} & {*parts[1:]}:
-        return f"'{name}' is not an absolute path without '.' and '..'"
-    for own in _OF_THE_NODE:
-        if is_within(path, own):
-            return f"{path_text(own)} belongs to each node itself"
-        if is_within(own, path):
-            return f"{name} contains {path_text(own)}, which belongs to each node itself"
-    return ""
 
 
 def excluder(patterns: Iterable[str]) -> Callable[[bytes], bool]:

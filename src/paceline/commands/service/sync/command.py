@@ -19,6 +19,7 @@ from paceline.commands.service.sync.syncing import Prepared, carry_out, catch_up
 from paceline.display.services import is_worked_on
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
+from paceline.model.service.file_paths import parse_path
 from paceline.ports.file_calls import BROKEN_BEFORE
 from paceline.services.files.merge import Choice
 from paceline.services.maintenance import is_in_maintenance
@@ -28,9 +29,12 @@ _NOT_FOR_CATCHING_UP = ("from", "overwrite", "force", "yes", "dry-run")
 
 
 def absolute_paths(request: Request, paths: Sequence[str]) -> tuple[bytes, ...]:
-    """Return paths that the user has typed as absolute ones."""
+    """Return paths that the user has typed as absolute ones. Raises InvalidRequestError."""
     whole = (posixpath.normpath(posixpath.join(request.cwd, each)) for each in paths)
-    return tuple(b"/" + each.lstrip("/").encode() for each in whole)
+    try:
+        return tuple(parse_path(each).encode() for each in whole)
+    except ValueError as error:
+        raise refusal("invalid-path", str(error)) from error
 
 
 def local_node(ports: Ports) -> str:

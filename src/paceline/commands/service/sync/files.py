@@ -1,7 +1,6 @@
 """`service files`: which files a service has, the user's additions, and the backups."""
 
-import posixpath
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 import msgspec
 
@@ -27,8 +26,8 @@ from paceline.display.dates import date_text
 from paceline.display.service_files import file_lines, files_record
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
+from paceline.model.service.file_paths import parse_added, parse_pattern
 from paceline.ports.file_calls import ListBackups, Restore
-from paceline.services.files.scope import why_forbidden
 
 
 def show(request: Request, ports: Ports) -> Outcome:
@@ -62,34 +61,40 @@ def show(request: Request, ports: Ports) -> Outcome:
 def add(request: Request, ports: Ports) -> Outcome:
     """Add paths to a service's files."""
     paths = absolute_paths(request, request.arguments[1:])
-    for why in filter(None, map(why_forbidden, paths)):
-        request.findings.error("path-forbidden", f"cannot be synced: {why}")
-    new = [each.decode() for each in paths]
+    new = [*_parse_each(request, map(bytes.decode, paths), parse_added, "path-forbidden")]
     return _edit(request, ports, lambda old: Additions((*old.paths, *new), old.excludes))
 
 
 def exclude(request: Request, ports: Ports) -> Outcome:
     """Let files differ between the nodes."""
-    new = [each.rstrip("/") for each in request.arguments[1:]]
-    for each in new:
-        if not each or ("/" in each and (each[0] != "/" or each != posixpath.normpath(each))):
-            message = f"'{each}' is neither an absolute path nor a file name such as '*.log'"
-            request.findings.error("invalid-pattern", message)
+    new = [*_parse_each(request, request.arguments[1:], parse_pattern, "invalid-pattern")]
     return _edit(request, ports, lambda old: Additions(old.paths, (*old.excludes, *new)))
 
 
 def remove(request: Request, ports: Ports) -> Outcome:
     """Take back `add` or `exclude`."""
-    gone = {each.rstrip("/") for each in request.arguments[1:]}
 
     def change(old: Additions) -> Additions:
-        for each in sorted(gone - {*old.paths, *old.excludes}):
+        given, stored = {*request.arguments[1:]}, {*old.paths, *old.excludes}
+        others = _parse_each(request, sorted(given - stored), parse_pattern, "invalid-pattern")
+        gone = {*(given & stored), *others}
+        for each in sorted(gone - stored):
             advice = f"  To leave it out: {request.program} service files exclude NAME PATH"
             message = f"'{each}' was neither added nor excluded"
             request.findings.error("path-unknown", message, advice=advice)
         return Additions(*(tuple(x for x in each if x not in gone) for each in old))
 
     return _edit(request, ports, change)
+
+
+def _parse_each(
+    request: Request, words: Iterable[str], parse: Callable[[str], str], code: str
+) -> Iterator[str]:
+    for word in words:
+        try:
+            yield parse(word)
+        except ValueError as error:
+            request.findings.error(code, str(error))
 
 
 def _edit(request: Request, ports: Ports, change: Callable[[Additions], Additions]) -> Outcome:
