@@ -160,7 +160,7 @@ class Steps:
             result = StepResult(status=0 if played.is_ok else 1, err=played.err)
             if not result.is_ok:
                 raise step_failure(words, result)
-            if warns:
+            if warns and not (self.is_dry_run and _creates_own_unit(words)):
                 self._warn(result)
             document = played.document
         return document
@@ -182,6 +182,12 @@ def step_failure(words: Sequence[str], result: StepResult, advice: str = "") -> 
     lines = [line for line in result.err.splitlines() if not line.startswith(_CLOSING_LINE)]
     said = _indented("\n".join(lines).strip() or f"exit status {result.status}")
     return refusal("step-failed", f"'{masked_command(words)}' failed:\n{said}", advice=advice)
+
+
+def _creates_own_unit(words: Sequence[str]) -> bool:
+    """Such a step is forced, and warns in a dry run only because the unit was not written."""
+    is_creation = tuple(words[:2]) == ("resource", "create")
+    return is_creation and words[3].startswith("systemd:") and "--force" in words
 
 
 def _indented(text: str) -> str:
