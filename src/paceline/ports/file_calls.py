@@ -29,6 +29,16 @@ class Declared(Struct, frozen=True, kw_only=True):
     excludes: tuple[str, ...] = ()
 
 
+class Examination(Struct, frozen=True, kw_only=True):
+    """How a node finds its web server's configuration, for `services.server_faults`."""
+
+    list_files: RunProgram
+    files: tuple[str, ...]
+    """Patterns for them, if that program names none."""
+    virtual_ips: tuple[str, ...] = ()
+    node: str = ""
+
+
 class Activation(Struct, frozen=True, kw_only=True):
     """How a node tries new files: it runs `test` and `reload`, and asks the `sites`.
 
@@ -46,6 +56,8 @@ class Activation(Struct, frozen=True, kw_only=True):
     """If this fails, there is nothing to reload."""
     workers: RunProgram | None = None
     """Prints process ids. A reload that adds none to them has failed."""
+    examination: Examination | None = None
+    """It counts as a part of the test. Release 0.5.0 ignores it."""
 
 
 class Shelf(StrEnum):

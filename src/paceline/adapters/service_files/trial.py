@@ -3,12 +3,15 @@
 import shlex
 import time
 from collections.abc import Sequence
+from glob import escape
 
 from paceline.model.secrecy.masking import masked_output
 from paceline.model.service.check_settings import PAGE_MISSING
 from paceline.ports.file_calls import Activation
-from paceline.ports.host_calls import HostSystem, InspectHost, RunProgram
+from paceline.ports.host_calls import ITEMS_MAX, HostSystem, InspectHost, RunProgram
 from paceline.services.files.excuses import is_excused
+from paceline.services.server_faults import find_server_faults
+from paceline.services.server_text import read_included, without_comments
 
 SETTLE_S = 0.5
 """A reload returns before the old workers have stopped answering."""
@@ -36,7 +39,24 @@ class Trial:
 
     def test(self) -> str:
         """Test the configuration."""
-        return self._run(self._activation.test, self._activation.excuses)
+        return self._run(self._activation.test, self._activation.excuses) or self._examine()
+
+    def _examine(self) -> str:
+        """Read this node's own configuration: excluded files make it differ from the source's."""
+        if (wanted := self._activation.examination) is None or self._is_content:
+            return ""
+        named = read_included(self._system.change(wanted.list_files).out)
+        patterns, texts = tuple(map(escape, named)) or wanted.files, list[str]()
+        for start in range(0, len(patterns), ITEMS_MAX):
+            found = self._system.inspect(InspectHost(files=patterns[start : start + ITEMS_MAX]))
+            texts += (each.text for each in found.paths.values())
+        faults = find_server_faults(
+            without_comments("\n".join(texts)),
+            wanted.node,
+            lambda argv: self._system.change(RunProgram(argv=argv)).out,
+            virtual_ips=wanted.virtual_ips,
+        )
+        return next((f"{each.text}\n  {each.advice}." for each in faults), "")
 
     def reload(self) -> str:
         """Have a running server read its configuration."""

@@ -21,6 +21,7 @@ from paceline.model.service.check_settings import PAGE_MISSING
 from paceline.model.service.readiness import Setup
 from paceline.model.service.services import Service
 from paceline.model.values.json import Json
+from paceline.ports.file_calls import Examination
 from paceline.ports.host_calls import (
     HostChange,
     HostChanged,
@@ -189,6 +190,7 @@ class SyncedFiles:
     workers: RunProgram | None = None
     writers: tuple[str, ...] = ()
     """The users that the application runs as. Their new files on one node only are reported."""
+    examination: Examination | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -12,19 +12,12 @@ from paceline.commands.service.unit_settings import OWN_FOLDERS, UnitSettings, r
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.readiness import Setup
 from paceline.ports.host_calls import InspectHost, PathKind, RunProgram
+from paceline.services.server_text import without_comments
 
 PATHS_MAX = 200
 """Of each kind. A result must stay one small message."""
-KEYS_MAX = 10
-"""Each costs two programs at every examination."""
 DIGEST_LENGTH = 8
 _INDEX_PAGES = ("index.html", "index.htm", "index.php")
-_COMMENT = re.compile(r"(^|\s)#.*", re.MULTILINE)
-
-
-def without_comments(text: str) -> str:
-    """Return a configuration without its comments."""
-    return _COMMENT.sub("", text)
 
 
 def mount_points(job: Job) -> list[str]:
@@ -136,24 +129,3 @@ def find_missing(job: Job, node: str, paths: Iterable[str]) -> list[str]:
     own = _on_own_disk(job, paths)
     found = job.hosts.inspect((node,), InspectHost(paths=tuple(map(escape, own))))[node].paths
     return [each for each in own if each not in found]
-
-
-def check_keys(job: Job, node: str, pairs: Iterable[tuple[str, str]]) -> None:
-    """Report a certificate that does not belong to its key, where `openssl` can read both."""
-    usable = [pair for pair in pairs if len(_on_own_disk(job, pair)) == 2][:KEYS_MAX]
-    if (
-        not usable
-        or not job.hosts.inspect((node,), InspectHost(programs=("openssl",)))[node].programs
-    ):
-        return
-    for certificate, key in usable:
-        first, second = (
-            job.hosts.query(node, RunProgram(argv=("openssl", *words))).out
-            for words in (
-                ("x509", "-noout", "-pubkey", "-in", certificate),
-                ("pkey", "-pubout", "-passin", "pass:", "-in", key),
-            )
-        )
-        if first and second and first != second:
-            message = f"the certificate {certificate} on {node} does not match the key {key}"
-            job.error("key-mismatch", message, "Copy both from the node that serves the clients.")

@@ -4,6 +4,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from urllib.parse import urlsplit
 
+from msgspec import structs
+
 from paceline.cib.features.synced_files import read_generations, write_generations
 from paceline.cib.parse.options import option_sets_of
 from paceline.cib.tree import Element
@@ -12,7 +14,7 @@ from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.service.answers import plan_recorded
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.kinds import find_recipe, why_unavailable
-from paceline.commands.service.recipe import Job, address_of
+from paceline.commands.service.recipe import Job, SyncedFiles, address_of
 from paceline.commands.service.sync.declared import declare
 from paceline.commands.service.sync.site import FileNodes, Site
 from paceline.display.services import serving_nodes
@@ -21,7 +23,7 @@ from paceline.model.errors import refusal
 from paceline.model.service.file_state import Generation
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
-from paceline.ports.file_calls import Activation
+from paceline.ports.file_calls import Activation, Examination
 from paceline.services.checks.configured import read_all_checks
 from paceline.services.maintenance import is_in_maintenance
 from paceline.services.readiness import find_result
@@ -50,6 +52,7 @@ def open_site(job: Job, service: Service, node: str) -> Site:
     activations = {
         each: Activation(
             test=files.test,
+            examination=_examination(files, each, is_running=each in running),
             excuses=files.excuses if each not in active else (),
             reload=files.reload if each in running or files.is_running else None,
             is_running=files.is_running,
@@ -68,6 +71,15 @@ def open_site(job: Job, service: Service, node: str) -> Site:
         record=lambda new: _record(job, current, new),
         progress=job.request.progress,
         monotonic_ms=job.ports.monotonic_ms,
+    )
+
+
+def _examination(files: SyncedFiles, node: str, *, is_running: bool) -> Examination | None:
+    """A server that is reloaded needs its addresses now, also the virtual ones."""
+    if (planned := files.examination) is None:
+        return None
+    return structs.replace(
+        planned, node=node, virtual_ips=() if is_running else planned.virtual_ips
     )
 
 

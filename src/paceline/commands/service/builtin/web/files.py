@@ -1,8 +1,10 @@
 """Have a web server test its configuration, with the arguments of its unit, and read the files."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from glob import escape
+from ipaddress import ip_interface
 from posixpath import dirname
 
 from msgspec.structs import replace
@@ -10,19 +12,23 @@ from msgspec.structs import replace
 from paceline.commands.service.builtin.web import servers
 from paceline.commands.service.builtin.web.servers import Layout
 from paceline.commands.service.builtin.web.status_page import STATUS_FILE
+from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job
 from paceline.commands.service.setups import (
     PATHS_MAX,
     find_missing,
     mount_points,
-    without_comments,
 )
 from paceline.commands.service.unit_settings import UnitSettings, read_pulled_in, read_variables
 from paceline.model.secrecy.masking import masked_output
 from paceline.ports.host_calls import HostChanged, InspectHost, PathKind, RunProgram
+from paceline.services.server_faults import find_server_faults
+from paceline.services.server_text import read_included, read_key_pairs, without_comments
 
 INVALID = "invalid-server-config"
 INCLUDE_DEPTH_MAX = 10
+KEYS_MAX = 10
+"""Each costs two programs at every examination."""
 _GENERATED = ("/etc/pki/tls/certs/localhost.crt", "/etc/pki/tls/private/localhost.key")
 """RHEL's httpd-init.service makes these before the first start, if both are missing."""
 
@@ -59,7 +65,7 @@ def read_files(
     command = RunProgram(argv=(program, *words), variables=tuple(variables.items()))
     done = _run(job, node, command, *layout.test)
     mains = [value for name, value in options if name[1] == layout.options[0]]
-    if included := servers.read_included(done.out):
+    if included := read_included(done.out):
         texts = _read(job, node, map(escape, included))
     elif layout.server == "nginx":
         texts = _follow_includes(job, node, mains[-1])
@@ -88,12 +94,31 @@ def check_apache_files(job: Job, node: str, files: ServerFiles) -> None:
     )
     if is_before_first_start:
         # The test has ended there, and a cold standby may stay in this state for years.
-        named = (path for pair in servers.read_key_pairs(files.text) for path in pair)
+        named = (path for pair in read_key_pairs(files.text) for path in pair)
         for path in find_missing(job, node, (each for each in named if each not in _GENERATED)):
             message = f"{path}, which apache needs, is missing on {node}"
             job.error("path-missing", message, "Copy it from the node that serves the clients.")
     elif not _is_excused(job, done):
         _report(job, "apache", node, done, files)
+
+
+def check_keys_and_addresses(job: Job, node: str, files: ServerFiles) -> None:
+    """Record what the server's own test does not notice."""
+    for fault in find_server_faults(
+        files.text,
+        node,
+        lambda argv: job.query(node, *argv).out,
+        virtual_ips=[*virtual_ips(job)],
+        keys_max=KEYS_MAX,
+    ):
+        job.error(fault.code, fault.text, f"{fault.advice}.")
+
+
+def virtual_ips(job: Job) -> Iterator[str]:
+    """Yield the addresses that the cluster moves."""
+    for each in configured_primitives(job):
+        with suppress(ValueError):
+            yield str(ip_interface(parameter_of(each, "ip") or parameter_of(each, "ipv6addr")).ip)
 
 
 def _run(job: Job, node: str, command: RunProgram, *first: str) -> HostChanged:

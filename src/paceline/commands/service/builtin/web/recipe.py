@@ -21,6 +21,7 @@ from paceline.commands.service.builtin.web.files import (
     INVALID,
     ServerFiles,
     check_apache_files,
+    check_keys_and_addresses,
     read_files,
 )
 from paceline.commands.service.builtin.web.running import find_listening, read_served_certificates
@@ -52,7 +53,6 @@ from paceline.commands.service.recipe import (
     report_missing,
 )
 from paceline.commands.service.setups import (
-    check_keys,
     read_pages,
     read_setup,
     read_unit,
@@ -310,7 +310,7 @@ def _examine(
     text = files.text
     if layout.server == "apache":
         check_apache_files(job, node, files)
-    check_keys(job, node, servers.read_key_pairs(text))
+    check_keys_and_addresses(job, node, files)
     unit = read_unit(job, node, layout.unit) if job.answers["run-as"] == "unit" else {}
     if unit.get(_DROP_IN.format(layout.unit)) == _QUICK_STOP:  # Compare it as 0.4.0 names it.
         quick_stop, old = unit.pop(_DROP_IN.format(layout.unit)), _OLD_DROP_IN.format(layout.unit)

@@ -11,12 +11,11 @@ from posixpath import join
 from typing import NamedTuple
 
 from paceline.ports.host_calls import Listener
+from paceline.services.server_text import is_plain_path, read_listen_lines, read_values
 
 HTTP_PORT, HTTPS_PORT = 80, 443
-_LISTEN = re.compile(r"(?:^|[{;])[ \t]*(?:listen|bind)[ \t]+([^;\n]+)", re.I | re.M)
 _PLACE = re.compile(r"(?:(?:ipv|tcp)([46]?)@)?(?:(.*):)?(\d{1,5})(?:-(\d{1,5}))?")
 _BARE_ADDRESS = re.compile(r"[\d.]{7,}|\[[\da-f:]+\]|\*", re.I)
-_INCLUDED = re.compile(r"^(?:# configuration file (/.+):|\s+\((?:\*|\d+)\) (/.+))$", re.M)
 _PASSES = (
     r"(?:proxy|fastcgi|uwsgi|scgi|grpc)_pass|server(?![ \t]*\{|[^;\n]* (?:down|disabled|backup)\b)"
     "|ProxyPass|ProxyPassMatch|BalancerMember|SetHandler|RewriteRule"
@@ -100,12 +99,12 @@ class Listen(NamedTuple):
 
 def read_listens(server: str, text: str) -> list[Listen]:
     """Return the TCP sockets of a configuration that has no comments."""
-    return [each for words in _LISTEN.findall(text) for each in _listens(server, *words.split())]
+    return [each for words in read_listen_lines(text) for each in _listens(server, *words.split())]
 
 
 def has_unclear_listen(text: str) -> bool:
     """Say whether a variable, a host name or a range hides where the server listens."""
-    return any(re.search(r"\$|^[a-z][\w.-]*:\d|:\d+-\d|^fd@", x) for x in _LISTEN.findall(text))
+    return any(re.search(r"\$|^[a-z][\w.-]*:\d|:\d+-\d|^fd@", x) for x in read_listen_lines(text))
 
 
 def _listens(server: str, places: str = "", *options: str) -> Iterator[Listen]:
@@ -130,19 +129,9 @@ def _version(server: str, host: str, prefix: str | None, options: tuple[str, ...
     return 0 if server == "apache" and host != "0.0.0.0" else 4
 
 
-def _values(directives: str, text: str) -> list[str]:
-    pattern = rf"(?:^|[{{;])[ \t]*(?:{directives})[ \t]+([^;\n]+)"
-    lines = re.findall(pattern, text, re.I | re.M)
-    return [word.strip("\"'") for line in lines for word in re.findall(r'"[^"]*"|\S+', line)]
-
-
-def _is_plain_path(word: str) -> bool:
-    return word.startswith("/") and not re.search(r"[$%]", word)
-
-
 def read_site_names(text: str) -> list[str]:
     """Return the names of the sites, without patterns."""
-    names = (re.sub(r":\d+$", "", each) for each in _values("server_name|ServerName", text))
+    names = (re.sub(r":\d+$", "", each) for each in read_values("server_name|ServerName", text))
     is_name = re.compile(r"[a-z\d][a-z\d-]{0,62}(\.[a-z\d-]{1,63}){0,9}", re.I).fullmatch
     return list(dict.fromkeys(filter(is_name, names)))
 
@@ -151,8 +140,8 @@ def read_folders(text: str) -> list[str]:
     """Return the folders from which content is served."""
     return [
         each.rstrip("/") or "/"
-        for each in _values("root|DocumentRoot", text)
-        if _is_plain_path(each)
+        for each in read_values("root|DocumentRoot", text)
+        if is_plain_path(each)
     ]
 
 
@@ -160,49 +149,39 @@ def read_aliases(text: str) -> list[str]:
     """Return what is served from outside the document roots, except the system's own icons."""
     pattern = r"""(?:^|[{;])[ \t]*alias[ \t]+(?:\S+[ \t]+)??("[^"\n]*"|[^\s;]+)[ \t]*(?:;|$)"""
     paths = (each.strip("\"'").rstrip("/") for each in re.findall(pattern, text, re.I | re.M))
-    return [each for each in paths if _is_plain_path(each) and not each.startswith("/usr/")]
+    return [each for each in paths if is_plain_path(each) and not each.startswith("/usr/")]
 
 
 def read_backends(server: str, text: str) -> list[str]:
     """Return the ports and socket files of other local programs that requests are passed to."""
     own = {str(each.socket.port) for each in read_listens(server, text)}
-    own |= {re.sub("^unix[:@]", "", each) for each in _values("listen|bind", text)}
-    found = (x[1] or x[2] for x in map(_LOCAL_BACKEND.search, _values(_PASSES, text)) if x)
+    own |= {re.sub("^unix[:@]", "", each) for each in read_values("listen|bind", text)}
+    found = (x[1] or x[2] for x in map(_LOCAL_BACKEND.search, read_values(_PASSES, text)) if x)
     return [each for each in dict.fromkeys(found) if each not in own]
 
 
 def read_user(text: str) -> str:
     """Return the user that reads the content, or "". Debian's Apache names it in a variable."""
-    return next(iter(_values("user", text)), "").replace("${APACHE_RUN_USER}", "www-data")
+    return next(iter(read_values("user", text)), "").replace("${APACHE_RUN_USER}", "www-data")
 
 
 def read_certificates(text: str) -> list[str]:
     """Return the files of the sites' certificates."""
-    named = _values("ssl_certificate|SSLCertificateFile", text) + re.findall(r"\scrt +(\S+)", text)
-    return list(filter(_is_plain_path, named))
+    named = read_values("ssl_certificate|SSLCertificateFile", text) + re.findall(
+        r"\scrt +(\S+)", text
+    )
+    return list(filter(is_plain_path, named))
 
 
 def read_tls_files(text: str) -> list[str]:
     """Return the files of the sites' certificates, with their keys and chains."""
     more = "ssl_certificate_key|ssl_dhparam|SSLCertificateKeyFile|SSLCertificateChainFile"
-    return [*read_certificates(text), *filter(_is_plain_path, _values(more, text))]
-
-
-def read_key_pairs(text: str) -> list[tuple[str, str]]:
-    """Return Apache's certificates, each with its key. Its own test does not compare them."""
-    certificates, keys = _values("SSLCertificateFile", text), _values("SSLCertificateKeyFile", text)
-    pairs = zip(certificates, keys, strict=True) if len(certificates) == len(keys) else ()
-    return [pair for pair in dict.fromkeys(pairs) if all(map(_is_plain_path, pair))]
-
-
-def read_included(output: str) -> list[str]:
-    """Return the files that a server has named while it tested its configuration."""
-    return [nginx or apache for nginx, apache in _INCLUDED.findall(output)]
+    return [*read_certificates(text), *filter(is_plain_path, read_values(more, text))]
 
 
 def read_include_patterns(text: str, folder: str) -> list[str]:
     """Return what a file of nginx includes. `folder` is that of the main file."""
-    return [join(folder, each) for each in _values("include", text)]
+    return [join(folder, each) for each in read_values("include", text)]
 
 
 def read_version(server: str, output: str) -> str:

@@ -1,20 +1,20 @@
 """Which files of a web server are the same on all nodes, and how it is tested and reloaded."""
 
 from collections.abc import Iterator
-from contextlib import suppress
-from ipaddress import ip_interface
+from glob import escape
 from posixpath import basename, dirname
 
 from msgspec.structs import replace
 
 from paceline.commands.service.builtin.web import servers
-from paceline.commands.service.builtin.web.files import ServerFiles
+from paceline.commands.service.builtin.web.files import ServerFiles, virtual_ips
 from paceline.commands.service.builtin.web.servers import Layout
 from paceline.commands.service.builtin.web.status_page import STATUS_FILE
-from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job, SyncedFiles
-from paceline.commands.service.setups import PATHS_MAX, mount_points, without_comments
+from paceline.commands.service.setups import PATHS_MAX, mount_points
+from paceline.ports.file_calls import Examination
 from paceline.ports.host_calls import RunProgram
+from paceline.services.server_text import without_comments
 
 _CERTBOT = "/etc/letsencrypt"
 """Taken whole: `live` has only links, and any node should be able to renew."""
@@ -50,6 +50,11 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
         excludes=(STATUS_FILE, *_CERTBOT_SCRATCH, *_EDITORS),
         test=replace(files.command, argv=(program, test, *options)),
         excuses=(*mount_points(job), *_binding_errors(job)),
+        examination=Examination(
+            list_files=replace(files.command, argv=(program, *layout.test, *options)),
+            files=tuple(map(escape, files.texts)),
+            virtual_ips=tuple(virtual_ips(job)),
+        ),
         reload=_reload(job, layout, files.command, is_unit=is_unit),
         server=f"{job.name}-server",
         is_running=RunProgram(argv=("systemctl", "is-active", layout.unit)) if is_unit else None,
@@ -60,10 +65,7 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
 
 def _binding_errors(job: Job) -> Iterator[str]:
     """A standby lacks the virtual IPs. Any other address would keep nginx from starting there."""
-    for each in configured_primitives(job):
-        with suppress(ValueError):
-            address = ip_interface(parameter_of(each, "ip") or parameter_of(each, "ipv6addr")).ip
-            yield f"bind() to [{address}]" if ":" in str(address) else f"bind() to {address}"
+    return (f"bind() to [{x}]" if ":" in x else f"bind() to {x}" for x in virtual_ips(job))
 
 
 def _content(text: str) -> list[str]:
