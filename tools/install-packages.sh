@@ -55,6 +55,10 @@ missing_remoted() {
         say pacemaker-remote - "Pacemaker's service for remote nodes, unpacked in $unpacked"
 }
 
+missing_wordpress() {
+    [ -d $wordpress ] || say wordpress - "the guide's site, with Apache, PHP, certbot and a test CA, unpacked in $wordpress"
+}
+
 # What `./dev test` looks at the page with (`--browser`). Ubuntu has it as a snap only, which tests cannot steer.
 missing_browser() {
     have certutil || say libnss3-tools nss-tools "it makes the browser trust a test's CA"
@@ -167,13 +171,14 @@ missing_more_machines() {
     have bc || say bc - "MariaDB's agent compares positions with it"
     have rsync || say rsync - "Galera copies its state by it"
     have busybox || say busybox-static - "the web server in their image"
-    [ -d $wordpress ] || say wordpress - "the guide's site, with Apache, PHP and certbot, unpacked in $wordpress"
+    missing_wordpress
     have sfdisk || say fdisk - "the partitions of its two DRBD disks"
     missing_remoted
 }
 
 # What only `./dev test --everything` needs. None of these has a service.
 missing_extra() {
+    missing_wordpress
     have mmdebstrap || say mmdebstrap - "the root file systems of Debian 13"
     have gpg || say gnupg - "it signs the package repository"
     have apt-ftparchive || say apt-utils - "the repository's index for apt"

@@ -1,11 +1,14 @@
 """The state of a service's files, as lines and as JSON."""
 
-from collections.abc import Iterator, Sequence
+import shlex
+from collections.abc import Iterable, Iterator, Sequence
+from glob import escape
 
 import msgspec
 
 from paceline.display.dates import date_text
-from paceline.model.service.file_state import FileState, Generation
+from paceline.model.health.problem import Remedy
+from paceline.model.service.file_state import FileState, Generation, LeftOut
 from paceline.model.service.readiness import Readiness
 from paceline.model.values.json import Json
 
@@ -40,3 +43,36 @@ def difference_lines(files: FileState | None) -> Iterator[str]:
         yield from (f"{name} is not as on {each.node}" for name in each.names)
         if each.count > len(each.names):
             yield f"... and {each.count - len(each.names):,} more"
+
+
+def left_out_of(states: Iterable[FileState]) -> list[LeftOut]:
+    """Return what any of the nodes leaves out, each path once."""
+    found = {each.path: each for state in states for each in state.left_out}
+    return [found[path] for path in sorted(found)]
+
+
+def left_out_remedies(service: str, left_out: Sequence[LeftOut]) -> Iterator[Remedy]:
+    """Yield the two commands that settle it."""
+    for verb, text, paths in (
+        ("add", "To sync it too", [each.addition for each in left_out if each.addition]),
+        ("exclude", "If it gets to the nodes in another way", [escape(x.path) for x in left_out]),
+    ):
+        # A name with a backslash is not the file's own.
+        if words := dict.fromkeys("PATH" if "\\" in each else each for each in paths):
+            command = shlex.join(("paceline", "service", "files", verb, service, *words))
+            yield Remedy(text=text, command=command)
+
+
+def left_out_text(service: str, left_out: Sequence[LeftOut]) -> str:
+    """Return one warning about all that the nodes leave out, or ""."""
+    lines = (
+        f"a part of '{service}' is neither compared nor synced:",
+        *(f"  {each.path}: {each.why}" for each in left_out),
+        *(f"  {each.text}: {each.command}" for each in left_out_remedies(service, left_out)),
+    )
+    return "\n".join(lines) if left_out else ""
+
+
+def other_notes(notes: Iterable[str], left_out: Sequence[LeftOut]) -> list[str]:
+    """Return the notes that the warning does not repeat."""
+    return [x for x in notes if not x.startswith(tuple(f"{each.path} is " for each in left_out))]

@@ -27,6 +27,10 @@ class Declared(Struct, frozen=True, kw_only=True):
 
     paths: tuple[str, ...] = ()
     excludes: tuple[str, ...] = ()
+    guessed: tuple[str, ...] = ()
+    """Those of `paths` that are left to the user if they seem to be part of something larger."""
+    used: tuple[str, ...] = ()
+    """Further paths, which are always left to the user."""
 
 
 class Examination(Struct, frozen=True, kw_only=True):
@@ -84,6 +88,18 @@ class Examine(Struct, frozen=True, kw_only=True, tag="examine"):
 
     declared: Declared
     is_periodic: bool = False
+
+
+class Preview(Struct, frozen=True, kw_only=True, tag="preview"):
+    """Name the paths that a new service would sync and leave out. Nothing is stored."""
+
+    declared: Declared
+
+
+class Reload(Struct, frozen=True, kw_only=True, tag="reload"):
+    """Test the files as they are, and reload the server."""
+
+    activation: Activation
 
 
 class Scan(Struct, frozen=True, kw_only=True, tag="scan"):
@@ -180,7 +196,7 @@ class Restore(Struct, frozen=True, kw_only=True, tag="restore"):
 
 FileRequest = (
     Examine | Scan | Recover | Propose | Prepare | FindNeeded | Read | Write | Apply | Undo | Adopt
-    | ListBackups | Restore
+    | ListBackups | Restore | Preview | Reload
 )  # fmt: skip
 
 

@@ -21,6 +21,7 @@ from paceline.model.service.services import Service
 from paceline.model.status import NodeKind, NodeStatus
 from paceline.problems.known import Known
 from paceline.problems.service_files import file_problems
+from paceline.problems.unsynced_files import unsynced_problems
 from paceline.services.probe_obstacles import find_probe_obstacles
 from paceline.services.readiness import (
     find_differences,
@@ -63,6 +64,7 @@ def readiness_problems(known: Known) -> Iterator[Problem]:
             if each.failed and each.node not in holders:
                 yield _failed_earlier(service, each)
         yield from _differences(service, results, holders)
+        yield from unsynced_problems(service, results)
         yield from file_problems(known, service, results, holders)
         yield from _certificates(service, results, holders, known.now_ms)
 

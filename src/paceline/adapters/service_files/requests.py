@@ -11,6 +11,7 @@ from urllib.parse import unquote
 from msgspec.structs import replace
 
 from paceline.adapters.service_files import planning
+from paceline.adapters.service_files.left_out import choose_roots, find_left_out
 from paceline.adapters.service_files.replacement import JOURNAL, Replacement
 from paceline.adapters.service_files.scanner import resolve_roots
 from paceline.adapters.service_files.store import (
@@ -59,7 +60,7 @@ class LocalServiceFiles:
         service = _Service(Tree(self._root), store, self._system)
         is_periodic = isinstance(request, calls.Examine) and request.is_periodic
         try:
-            if isinstance(request, calls.Read):
+            if isinstance(request, calls.Read | calls.Preview):
                 return service.handle(request)
             with store.locked(0 if is_periodic else LOCK_S_MAX):
                 return service.handle(request)
@@ -102,6 +103,10 @@ class _Service:
                 return replace(self._standing(), state=summary.state)
             case calls.Scan():
                 return self._scan(request.declared)
+            case calls.Preview():
+                roots, _, left_out = choose_roots(self._tree, request.declared)
+                state = FileState(roots=tuple(map(path_text, roots)), left_out=tuple(left_out))
+                return FilesHandled(state=state)
             case calls.Recover():
                 self._roll_back(Trial(self._system, request.activation, is_content=False))
                 return self._standing()
@@ -133,6 +138,7 @@ class _Service:
         | calls.Apply
         | calls.Undo
         | calls.Adopt
+        | calls.Reload
         | calls.Restore,
     ) -> FilesHandled:
         match request:
@@ -148,6 +154,9 @@ class _Service:
                 return self._undo(request)
             case calls.Adopt():
                 return self._adopt(request)
+            case calls.Reload():
+                trial = Trial(self._system, request.activation, is_content=False)
+                return FilesHandled(failure=trial.run(), is_reloaded=trial.is_reloaded)
             case calls.Restore():
                 return self._restore(request)
             case _:
@@ -162,13 +171,15 @@ class _Service:
     def _scan(self, declared: calls.Declared) -> FilesHandled:
         if (standing := self._standing()).is_interrupted:  # Recovery must not need a free disk.
             return replace(standing, is_complete=True)
-        roots, notes = resolve_roots(self._tree, declared.paths)
+        roots, notes, _ = chosen = choose_roots(self._tree, declared)
         scope = Scope(roots=roots, excludes=declared.excludes)
         found, _ = update_listing(self._tree, self._store, scope)
         return replace(
             standing,
             state=FileState(
-                count=found.listing.entries.count, notes=(*notes, *describe_skipped(found.listing))
+                count=found.listing.entries.count,
+                notes=(*notes, *describe_skipped(found.listing)),
+                left_out=find_left_out(self._tree, chosen, found.listing),
             ),
             is_complete=found.is_complete,
         )

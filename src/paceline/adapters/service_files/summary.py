@@ -8,13 +8,15 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from paceline.adapters.service_files.scanner import Scanned, resolve_roots, scan
+from paceline.adapters.service_files.left_out import choose_roots, find_left_out
+from paceline.adapters.service_files.scanner import Scanned, scan
 from paceline.adapters.service_files.store import State, Store
 from paceline.adapters.service_files.tree import Tree
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.file_state import FileState
 from paceline.model.service.file_tree import Listing, Scope, is_within, path_text
 from paceline.ports.file_calls import Declared, Examine, Shelf
+from paceline.services.files.certbot import is_renewal_file
 from paceline.services.files.merge import Verdict, find_own_changes
 
 SUMMARY = "summary"
@@ -71,7 +73,7 @@ def summarize(tree: Tree, store: Store, state: State, request: Examine) -> Summa
         last = None
     if last and request.is_periodic and 0 <= time.monotonic() - last.made_s < last.rest_s:
         return last
-    roots, notes = resolve_roots(tree, request.declared.paths)
+    roots, notes, _ = chosen = choose_roots(tree, request.declared)
     shared = (x for x in tree.shared_mounts() if any(is_within(root, x) for root in roots))
     files = FileState(
         roots=tuple(map(path_text, roots)),
@@ -86,6 +88,7 @@ def summarize(tree: Tree, store: Store, state: State, request: Examine) -> Summa
             files = last.state
         elif found.is_complete:
             files = _with_listing(files, found.listing, store, state)
+        files = replace(files, left_out=find_left_out(tree, chosen, found.listing))
     except InvalidRequestError as error:
         files = replace(files, error=error.reports[0].message[: 2 * NAME_LENGTH_MAX])
     except OSError as error:
@@ -111,6 +114,7 @@ def _short(path: bytes) -> str:
 def _with_listing(files: FileState, listing: Listing, store: Store, state: State) -> FileState:
     identities = sorted((path, each.digest) for path, each in listing.entries.folders.items())
     changes = find_own_changes(store.base(state), listing) if state.generation else {}
+    changes = {path: verdict for path, verdict in changes.items() if not is_renewal_file(path)}
     conflicts = [path for path, verdict in changes.items() if verdict is Verdict.CONFLICT]
     return replace(
         files,

@@ -111,11 +111,11 @@ class Tree:
                     digest.update(chunk)
                 return describe(file, status, Kind.FILE, digest.digest(), self.accounts)
 
-    def resolve(self, path: bytes) -> tuple[list[bytes], bytes]:
+    def resolve(self, path: bytes, *, follows_all: bool = False) -> tuple[list[bytes], bytes]:
         """Return the links that a declared path leads through, followed by its real path.
 
         Only links that nobody but root can have made are followed. The second result is the first
-        other link, or empty; with one, the list is empty.
+        other link, or empty; with one, the list is empty. `follows_all` is only for naming a path.
         """
         links, real, rest = list[bytes](), b"", path.split(b"/")
         while rest:
@@ -130,7 +130,7 @@ class Tree:
                 if error.errno not in (*GONE, errno.EINVAL):
                     raise
                 continue
-            if len(links) == LINKS_MAX or not self._is_only_roots(real):
+            if len(links) == LINKS_MAX or not (follows_all or self._is_only_roots(real)):
                 return [], real
             links.append(real)
             real, rest = b"" if target[:1] == b"/" else parent_of(real), target.split(b"/") + rest

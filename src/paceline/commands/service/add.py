@@ -46,6 +46,7 @@ from paceline.commands.service.state import (
     wait_for_check,
     wait_until_running,
 )
+from paceline.commands.service.sync.choosing import advise_on_files, agree_on_files
 from paceline.commands.service.take_over import (
     Found,
     agree_on_units,
@@ -58,6 +59,8 @@ from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
 from paceline.model.service.services import Service
 from paceline.services.records import check_unambiguous, present_answers, read_services
+
+_AS_SAVED = {"": "yes", "no": "", NONE: ""}
 
 
 def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
@@ -79,6 +82,9 @@ def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
         disable_units(job, plan)
         retry_failed_starts(job.steps, job.ports, plan.resources)
     else:
+        check_nodes(job, plan)
+        request.findings.stop_if_errors()
+        plan = agree_on_files(recipe, job, plan)
         found = _set_up(recipe, job, plan)
     if job.steps.is_dry_run:
         return Outcome(text=DRY_RUN_NOTICE)
@@ -94,6 +100,7 @@ def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
     if not job.is_configured:
         correct_check(job, plan)
     lines += [wait_for_check(job, plan.resources[0]), examine_standbys(job)]
+    lines += advise_on_files(recipe, job, plan)
     return Outcome(text="\n".join(filter(None, (*lines, *plan.notes))))
 
 
@@ -134,7 +141,7 @@ def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
         if (
             option.is_saved
             and given is not None
-            and {"": "yes", "no": "", NONE: ""}.get(given, given) != saved
+            and (given if given in option.choices else _AS_SAVED.get(given, given)) != saved
         ):
             differences.append(f"--{option.name} {saved}" if saved else f"no --{option.name}")
     if differences:
@@ -147,8 +154,6 @@ def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
 
 
 def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
-    check_nodes(job, plan)
-    job.request.findings.stop_if_errors()
     commands = (
         *render(*plan.parts),
         *order_changes(job, plan),

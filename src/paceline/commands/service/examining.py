@@ -111,6 +111,8 @@ def without_moves(
 
 def _with_facts(result: Readiness, job: Job, plan: Plan, host: HostInspected) -> Readiness:
     setup = plan.examine(result.node) if plan.examine else None
+    if setup and plan.synced.is_off:
+        setup = structs.replace(setup, files=())
     address, certificates = find_own_address(job, host), setup.certificates if setup else ()
     listening = {each.port for each in host.listeners if is_reached_at(each, address)}
     return structs.replace(

@@ -191,6 +191,13 @@ class SyncedFiles:
     writers: tuple[str, ...] = ()
     """The users that the application runs as. Their new files on one node only are reported."""
     examination: Examination | None = None
+    guessed: tuple[str, ...] = ()
+    used: tuple[str, ...] = ()
+    """Both as in `ports.file_calls.Declared`."""
+    certificates: tuple[str, ...] = ()
+    """A sync of only these paths is a renewal, which its source uses whatever the others do."""
+    is_off: bool = False
+    """Another tool deploys the files, so they are neither compared nor synced."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

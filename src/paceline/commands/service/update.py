@@ -68,6 +68,7 @@ from paceline.commands.service.recipe import (
 )
 from paceline.commands.service.settings import bans, correct_check, failover, planned_check, record
 from paceline.commands.service.state import wait_for_check, wait_until_running, wait_until_settled
+from paceline.commands.service.sync.configured import forget_generation
 from paceline.commands.service.take_over import Found, agree_on_units, taking_over
 from paceline.commands.service.verify import examine_standbys
 from paceline.display.services import is_disabled, serving_nodes
@@ -127,6 +128,8 @@ def update(request: Request, ports: Ports) -> Outcome:
     if job.steps.is_dry_run:
         lines = (*describe_result(job, result), *job.steps.forecast(), DRY_RUN_NOTICE)
         return Outcome(text="\n".join(lines))
+    if plan.synced.is_off and not old.synced.is_off:
+        forget_generation(job)
     if is_paused:
         return Outcome(text=f"Service '{job.name}' was updated. It stays in maintenance.")
     return Outcome(text="\n".join(filter(None, _finish(job, plan, is_port_new=is_port_new))))

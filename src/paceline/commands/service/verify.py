@@ -26,7 +26,7 @@ from paceline.commands.service.recipe import Job
 from paceline.commands.service.settings import add_missing_failover
 from paceline.display.checks import caveat_lines
 from paceline.display.dates import date_text
-from paceline.display.service_files import difference_lines
+from paceline.display.service_files import difference_lines, left_out_of, left_out_text
 from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
 from paceline.model.service.readiness import READINESS_PREFIX, Firewall, Obstacle, Readiness
@@ -163,6 +163,8 @@ def _lines(
         if each.files and each.files.is_behind:
             yield "    does not have the last synced files"
         yield from (f"    {line}" for line in difference_lines(each.files))
+    left_out = left_out_text(service.name, left_out_of(x.files for x in results if x.files))
+    yield from (f"  {line}" for line in left_out.splitlines())
 
 
 def _obstacle_lines(obstacle: Obstacle, label: str = "") -> Iterator[str]:

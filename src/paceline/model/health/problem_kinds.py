@@ -78,6 +78,8 @@ PROBLEM_KINDS = {
     "files-written": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "files-behind": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "files-unknown": ProblemKind(Alert.NEVER, InStatus.HINTED),
+    "files-left-out": ProblemKind(Alert.NEVER, InStatus.HINTED),
+    "certificate-not-delivered": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "site-certificate-expiring": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "commits-wait": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "standby-not-streaming": ProblemKind(Alert.NEVER, InStatus.HINTED),

@@ -40,6 +40,15 @@ class Difference(Struct, frozen=True, kw_only=True):
     """Nothing else differs."""
 
 
+class LeftOut(Struct, frozen=True, kw_only=True):
+    """A path that the service uses, and that is neither synced nor excluded."""
+
+    path: str
+    why: str
+    addition: str = ""
+    """What to add so that it is synced; empty if nothing would help."""
+
+
 class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """A node's files for one service, as it has examined them."""
 
@@ -51,6 +60,10 @@ class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """Why they cannot be read."""
     notes: tuple[str, ...] = ()
     """What is left out, and why."""
+    left_out: tuple[LeftOut, ...] = ()
+    """The first of the paths that the user has yet to add or exclude."""
+    certificates: tuple[str, ...] = ()
+    """The synced paths that a renewal changes."""
     generation: int = 0
     """The last that the node has applied."""
     current: int = 0

@@ -97,6 +97,16 @@ class Entries(Struct, frozen=True, dict=True):
         for folder in (each for each in self.folders if is_within(each, top)):
             yield from ((folder + b"/" + name, x) for name, x in self.names_in(folder).items())
 
+    def links(self) -> Iterator[tuple[bytes, bytes]]:
+        """Yield each link with its target. Few folders have one, and only those are unpacked."""
+        start = msgspec.msgpack.encode((Kind.LINK, 0o777))[
+            1:
+        ]  # On Linux, no link has another mode.
+        for folder in sorted(path for path, each in self.folders.items() if start in each.packed):
+            for name, entry in self.names_in(folder).items():
+                if entry.kind is Kind.LINK:
+                    yield folder + b"/" + name, entry.content
+
     def changed(self, changes: Mapping[bytes, Entry | None]) -> "Entries":
         """Return a copy with these entries. None removes one."""
         by_folder: dict[bytes, dict[bytes, Entry | None]] = {}

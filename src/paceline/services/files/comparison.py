@@ -19,6 +19,7 @@ from paceline.model.service.file_tree import (
     parent_of,
     path_text,
 )
+from paceline.services.files.certbot import is_renewal_file
 
 NAMES_MAX, NAME_LENGTH_MAX = 10, 300
 """A result must stay one small message."""
@@ -37,6 +38,7 @@ def compare(ours: Side, theirs: Side) -> Difference:
     shared = [each.encode() for each in ours.state.shared if each in theirs.state.shared]
     paths = differing(ours.listing.entries, theirs.listing.entries)
     paths = {path for path in paths if not any(is_within(path, each) for each in shared)}
+    paths -= _find_expected(paths, ours, theirs)
     others, written = set(paths), []
     for side, other in ((ours, theirs), (theirs, ours)):
         entries, there = side.listing.entries, other.listing.entries
@@ -52,6 +54,17 @@ def compare(ours: Side, theirs: Side) -> Difference:
         written=tuple(written),
         is_all_written=bool(written) and not others,
     )
+
+
+def _find_expected(paths: Collection[bytes], *sides: Side) -> set[bytes]:
+    """What one node leaves out has its own warning, and no sync would copy it."""
+    left_out = tuple(f"{each.path}/".encode() for side in sides for each in side.state.left_out)
+    return {
+        path
+        for path in paths
+        if (path + b"/").startswith(left_out)
+        or (is_renewal_file(path) and all(path in each.listing.entries for each in sides))
+    }
 
 
 def _is_written(entry: Entry | None, other: Entry | None, state: FileState) -> bool:

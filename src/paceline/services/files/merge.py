@@ -25,6 +25,7 @@ from paceline.model.service.file_tree import (
     parent_of,
     parents_of,
 )
+from paceline.services.files.certbot import is_renewal_file
 from paceline.services.files.scope import Coverage
 
 ANCESTORS_MAX = 1000
@@ -116,7 +117,7 @@ def propose(base: Base, listing: Listing, choice: Choice) -> Manifest:
         path: listing.entries.get(path)
         for path, verdict in find_own_changes(base, listing).items()
         if choice.selects(path) and path in covered
-        if verdict is Verdict.KEEP or choice.overwrites
+        if verdict is Verdict.KEEP or choice.overwrites or is_renewal_file(path)
     }
     dropped = differing(old.entries, listing.entries) if scope != old.scope else ()
     entries = old.entries.changed({x: None for x in dropped if x not in covered})
@@ -184,7 +185,7 @@ def merge(base: Base, digest: str, wanted: Manifest, listing: Listing, choice: C
                 result.held[path] = old.get(path)
                 result.kept += () if seen.is_excluded(path) or is_folder(step.new) else (path,)
             continue
-        verdict = decide(old.get(path), step.new, step.old)
+        verdict = _decide_step(old.get(path), step, choice)
         if verdict in (Verdict.KEEP, Verdict.CONFLICT) and choice.selects(path):
             if choice.overwrites:
                 verdict = Verdict.TAKE
@@ -207,6 +208,14 @@ def merge(base: Base, digest: str, wanted: Manifest, listing: Listing, choice: C
     ]
     result.emptied = _find_emptied(wanted, (*result.steps, *result.changed))
     return result
+
+
+def _decide_step(base: Entry | None, step: Step, choice: Choice) -> Verdict:
+    verdict = decide(base, step.new, step.old)
+    if is_renewal_file(step.path) and verdict is Verdict.CONFLICT:
+        return Verdict.TAKE
+    is_rewritten = is_renewal_file(step.path) and verdict is Verdict.KEEP and step.old and step.new
+    return Verdict.SAME if is_rewritten and not choice.overwrites else verdict
 
 
 def _is_older(step: Step) -> bool:

@@ -3,8 +3,9 @@
 import fnmatch
 import re
 from collections.abc import Callable, Iterable
+from itertools import takewhile
 
-from paceline.model.service.file_tree import Scope, parent_of
+from paceline.model.service.file_tree import Scope, parent_of, parents_of
 
 TEMPORARY_PREFIX = ".paceline-sync-"
 """Of a new file that has not got its name yet."""
@@ -48,7 +49,10 @@ class Coverage:
 
     def _judge(self, path: bytes) -> tuple[bool, bool]:
         if (folder := parent_of(path)) not in self._folders:
-            self._folders[folder] = self._judge(folder)
+            # From the top down: the target of a link can have more levels than the stack.
+            unknown = takewhile(lambda each: each not in self._folders, parents_of(path))
+            for each in reversed([*unknown]):
+                self._folders[each] = self._judge(each)
         is_covered, is_excluded = self._folders[folder]
         if is_excluded or self._is_excluded(path):
             return False, True

@@ -13,9 +13,12 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.lookup import find_job
+from paceline.commands.service.sync.choosing import check_turned_on
 from paceline.commands.service.sync.configured import open_site
 from paceline.commands.service.sync.lines import name_lines, plan_lines
+from paceline.commands.service.sync.renewal import is_renewal, reload_source
 from paceline.commands.service.sync.syncing import Prepared, carry_out, catch_up, prepare
+from paceline.display.service_files import left_out_text, other_notes
 from paceline.display.services import is_worked_on
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
@@ -50,13 +53,19 @@ def sync(request: Request, ports: Ports) -> Outcome:
         raise UsageError()
     name, *paths = request.arguments
     source, is_dry_run = request.value("from") or local_node(ports), request.has("dry-run")
-    site = open_site(*find_job(request, ports, name), source)
+    choice = Choice(only=absolute_paths(request, paths), overwrites=request.has("overwrite"))
+    job, service = find_job(request, ports, name)
+    site = open_site(job, service, source)
+    if is_renewal(site, choice.only) and not is_dry_run:
+        reload_source(site, source, request.findings)
+    check_turned_on(job)
     if not site.declared.paths:
         advice = f"  To add some: {request.program} service files add {name} PATH"
         raise refusal("no-files", f"service '{name}' has no files to sync", advice=advice)
-    choice = Choice(only=absolute_paths(request, paths), overwrites=request.has("overwrite"))
     prepared = prepare(site, source, choice, is_dry_run=is_dry_run, is_forced=request.is_forced)
-    for note in prepared.notes:
+    if not paths and (left_out := left_out_text(name, prepared.left_out)):
+        request.findings.warn("files-left-out", left_out)
+    for note in other_notes(prepared.notes, prepared.left_out):
         request.findings.inform("file-left-out", note)
     for node, plan in prepared.plans.items():
         for line in plan_lines(node, plan.planned, is_whole=is_dry_run):
@@ -141,7 +150,9 @@ def _catch_up(request: Request, ports: Ports) -> Outcome:
     node, lines = local_node(ports), []
     for name in request.arguments or _waiting_services(ports, node):
         try:
-            planned = catch_up(open_site(*find_job(request, ports, name), node), node)
+            job, service = find_job(request, ports, name)
+            check_turned_on(job)
+            planned = catch_up(open_site(job, service, node), node)
         except InvalidRequestError as error:
             for report in error.reports:
                 request.findings.keep(report)
@@ -180,6 +191,7 @@ COMMANDS = (
         details="It copies what has changed on this node, or on the node of --from, since the last "
         "sync; with paths, only those. Each node tests the configuration, reloads its server and "
         "runs the service's check, standbys first. If that fails, all go back to their old files. "
+        "If the paths have only certificates, their source reloads first, whatever follows. "
         "A file that was also changed on another node is a conflict, and nothing is copied. "
         "--overwrite discards the other nodes' changes; see 'service files restore'. "
         "--yes agrees to replace older files that were never synced. --force accepts a source that "

@@ -57,14 +57,16 @@ def open_site(job: Job, service: Service, node: str) -> Site:
             reload=files.reload if each in running or files.is_running else None,
             is_running=files.is_running,
             workers=files.workers,
-            content=files.content,
+            content=tuple(x for x in files.content if x not in files.paths),
             sites=tuple(_sites(job, now, service, each, each in active)) if each in running else (),
         )
         for each in sorted(online, key=lambda each: (each in active, each == node))
     }
     return Site(
         nodes=FileNodes(job.ports.open_peers(), job.name),
-        declared=declare(job, service, files),
+        declared=declare(job, service.resources[0], files),
+        certificates=files.certificates,
+        other_paths=tuple(x for x in (*files.paths, *files.content) if x not in files.certificates),
         online=activations,
         away=tuple(each for each in job.nodes if each not in online),
         current=current,

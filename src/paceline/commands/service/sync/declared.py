@@ -6,13 +6,24 @@ from paceline.cib.features.synced_files import read_additions
 from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.recipe import Job, SyncedFiles
 from paceline.commands.service.setups import mount_points
-from paceline.model.service.services import Service
 from paceline.ports.file_calls import Declared
 
+_GIT = ".git"
+"""Even `git status` writes there, so a checkout would be a conflict at each sync."""
 
-def declare(job: Job, service: Service, files: SyncedFiles) -> Declared:
+
+def declare(job: Job, main: str, files: SyncedFiles) -> Declared:
     """Return the service's paths. What is on a disk that the cluster mounts is left out."""
-    added = read_additions(read_configured(job), service.resources[0])
-    paths = (*files.paths, *files.content, *added.paths)
-    excludes = (*files.excludes, *added.excludes, *map(escape, mount_points(job)))
-    return Declared(paths=tuple(sorted({*paths})), excludes=tuple(sorted({*excludes})))
+    if files.is_off:
+        return Declared()
+    added = read_additions(read_configured(job), main)
+    paths = {*files.paths, *files.content, *added.paths}
+    excludes = {*files.excludes, *added.excludes, *map(escape, mount_points(job))}
+    if not any(_GIT in each.split("/") for each in paths):
+        excludes.add(_GIT)
+    return Declared(
+        paths=tuple(sorted(paths)),
+        excludes=tuple(sorted(excludes)),
+        guessed=tuple(x for x in files.guessed if x in paths and x not in added.paths),
+        used=files.used,
+    )

@@ -18,12 +18,19 @@ from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.examination_round import examine_services
 from paceline.commands.service.lookup import find_job, read_configured
+from paceline.commands.service.sync.choosing import check_turned_on, is_turned_off
 from paceline.commands.service.sync.command import absolute_paths, local_node
 from paceline.commands.service.sync.configured import open_site
 from paceline.commands.service.sync.lines import name_lines, plan_lines
 from paceline.commands.service.sync.site import FileNodes
 from paceline.display.dates import date_text
-from paceline.display.service_files import file_lines, files_record
+from paceline.display.service_files import (
+    file_lines,
+    files_record,
+    left_out_of,
+    left_out_text,
+    other_notes,
+)
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.model.service.file_paths import parse_added, parse_pattern
@@ -45,6 +52,10 @@ def show(request: Request, ports: Ports) -> Outcome:
         return as_json(
             {"paths": [*roots], "added": [*added.paths], "excluded": [*added.excludes], **record}
         )
+    if is_turned_off(job):
+        return Outcome(text=f"The files of '{job.name}' are neither compared nor synced.")
+    if left_out := left_out_of(states.values()):
+        request.findings.warn("files-left-out", left_out_text(job.name, left_out))
     notes = sorted({note for each in states.values() for note in each.notes})
     lines = [
         *(
@@ -52,7 +63,7 @@ def show(request: Request, ports: Ports) -> Outcome:
             *(f"  {each}{' (added)' * (each in added.paths)}" for each in roots or ["none"]),
         ),
         *(("Excluded:", *(f"  {each}" for each in added.excludes)) if added.excludes else ()),
-        *notes,
+        *other_notes(notes, left_out),
         *file_lines(current, results),
     ]
     return Outcome(text="\n".join(lines))
@@ -100,7 +111,9 @@ def _parse_each(
 def _edit(request: Request, ports: Ports, change: Callable[[Additions], Additions]) -> Outcome:
     if len(request.arguments) < 2:
         raise UsageError()
-    main = find_job(request, ports, request.arguments[0])[1].resources[0]
+    job, service = find_job(request, ports, request.arguments[0])
+    check_turned_on(job)
+    main = service.resources[0]
 
     def edit(root: Element) -> str:
         write_additions(

@@ -50,6 +50,9 @@ class Site:
 
     nodes: FileNodes
     declared: Declared
+    certificates: tuple[str, ...] = ()
+    other_paths: tuple[str, ...] = ()
+    """The recipe's paths beside the certificates."""
     online: Mapping[str, Activation]
     """How each node that is online tries new files; standbys first."""
     away: tuple[str, ...]

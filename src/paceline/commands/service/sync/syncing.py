@@ -17,7 +17,7 @@ from paceline.commands.service.sync.site import Site
 from paceline.commands.service.sync.transfer import send_contents, send_manifest
 from paceline.model.errors import InvalidRequestError, InvariantError, refusal
 from paceline.model.reports import Report
-from paceline.model.service.file_state import Generation
+from paceline.model.service.file_state import Generation, LeftOut
 from paceline.ports.file_calls import (
     OVERTAKEN,
     Adopt,
@@ -46,6 +46,7 @@ class Prepared:
     generation: Generation
     plans: Mapping[str, FilesHandled]
     notes: Sequence[str]
+    left_out: Sequence[LeftOut]
     failures: dict[str, Report] = field(default_factory=dict)
     """The nodes that are online and cannot take part."""
 
@@ -102,6 +103,7 @@ def prepare(
         generation=replace(own.generation, source=source),
         plans={node: plans[node] for node in site.online if node in plans},
         notes=state.notes if state else (),
+        left_out=state.left_out if state else (),
         failures=failures | more,
     )
 

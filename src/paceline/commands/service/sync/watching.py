@@ -10,17 +10,19 @@ from paceline.cib.features.synced_files import read_generations
 from paceline.commands.request.contract import Ports
 from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.recipe import Job, SyncedFiles
+from paceline.commands.service.setups import PATHS_MAX
 from paceline.commands.service.sync.declared import declare
 from paceline.commands.service.sync.site import FileNodes
 from paceline.commands.service.sync.syncing import is_behind
 from paceline.commands.service.sync.transfer import read_listing
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.file_state import SYNC_INTERRUPTED, Difference, FileState
-from paceline.model.service.file_tree import Listing, unpack
+from paceline.model.service.file_tree import Listing, Scope, unpack
 from paceline.model.service.readiness import Obstacle, Readiness
 from paceline.model.service.services import Service
 from paceline.ports.file_calls import Examine
 from paceline.services.files.comparison import Side, compare
+from paceline.services.files.scope import Coverage
 from paceline.services.readiness import find_result
 
 SCAN_MS_MAX = 30_000
@@ -35,7 +37,7 @@ def examine_files(
     job: Job, service: Service, files: SyncedFiles, node: str
 ) -> tuple[FileState | None, list[Obstacle]]:
     """Return the state of a node's files; None if there are none, or a sync is changing them."""
-    declared = declare(job, service, files)
+    declared = declare(job, service.resources[0], files)
     if not declared.paths:
         return None, []
     request = Examine(declared=declared, is_periodic=job.request.has("local"))
@@ -63,11 +65,15 @@ def examine_files(
     if (found := answers[node]).state is None:
         return None, []
     current = read_generations(read_configured(job).options).get(job.name)
+    is_excluded = Coverage(Scope(excludes=declared.excludes)).is_excluded
     state = replace(
         found.state,
         generation=found.generation.number if found.generation else 0,
         current=current.number if current else 0,
         writers=files.writers,
+        certificates=tuple(
+            x for x in files.certificates[:PATHS_MAX] if not is_excluded(x.encode())
+        ),
         is_behind=is_behind(found.generation, current),
         is_rejected=current is not None and found.rejected == current.digest,
     )

@@ -57,6 +57,7 @@ from paceline.commands.service.setups import (
     read_setup,
     read_unit,
 )
+from paceline.commands.service.sync.choosing import SYNC_FILES
 from paceline.commands.service.unit_settings import UnitSettings, read_settings
 from paceline.model.service.readiness import Setup
 from paceline.model.service.services import Service
@@ -154,10 +155,6 @@ def plan(job: Job) -> Plan:
         files=tuple(files),
         examine=examine,
         synced=synced_files(job, layout, configs[job.nodes[0]], is_unit=is_unit),
-        notes=(
-            "To copy this node's configuration, certificates and content to the others, now and "
-            f"after each change: {job.request.program} service sync {job.name}",
-        ),
     )
     return timers.with_timers(job, planned)
 
@@ -395,6 +392,7 @@ RECIPE = Recipe(
         *disks.OPTIONS,
         replace(disks.DIRECTORY, help="Mount point of the disk, such as the folder for uploads"),
         timers.OPTION,
+        SYNC_FILES,
         Option(
             name="run-as",
             label="Run as",
@@ -405,7 +403,16 @@ RECIPE = Recipe(
         ),
     ),
     plan=plan,
-    changeable=("address", "more-addresses", "port", "nodes", "warm", "stateless", "timer"),
+    changeable=(
+        "address",
+        "more-addresses",
+        "port",
+        "nodes",
+        "warm",
+        "stateless",
+        "timer",
+        "sync-files",
+    ),
     fixed_options=disks.fixed_options,
     refusals_elsewhere={stateless.OPTION: stateless.refusal_for_kind},
     # The first two rest only on the text of a configuration.

@@ -24,6 +24,11 @@ _LOCAL_BACKEND = re.compile(
     r"(?:^|[/:])(?:unix[:@]/*(/[^\s:|$%]+)(?:[:|]|$)"
     r"|(?:localhost|0\.0\.0\.0|127\.[\d.]+|\[::1\]):(\d{1,5})\b)"
 )
+_VARIABLE = re.compile(r"""\b(?:set[ \t]+\$|Define[ \t]+)(\w+)[ \t]+["']?(/[^\s;"'$]+)["']?[;\s]""")
+_OTHER_PATHS = (
+    "root|DocumentRoot|VirtualDocumentRoot|auth_basic_user_file|AuthUserFile|AuthGroupFile"
+    "|ssl_client_certificate"
+)
 _VERSION = re.compile(r"\d+(\.\d+)+")
 
 
@@ -150,6 +155,17 @@ def read_aliases(text: str) -> list[str]:
     pattern = r"""(?:^|[{;])[ \t]*alias[ \t]+(?:\S+[ \t]+)??("[^"\n]*"|[^\s;]+)[ \t]*(?:;|$)"""
     paths = (each.strip("\"'").rstrip("/") for each in re.findall(pattern, text, re.I | re.M))
     return [each for each in paths if is_plain_path(each) and not each.startswith("/usr/")]
+
+
+def read_other_paths(text: str) -> list[str]:
+    """Return password files, scripts, and the fixed beginnings of roots that have a variable."""
+    for name, value in dict(_VARIABLE.findall(text)).items():
+        text = value.join(re.split(rf"\$\{{{name}\}}|\${name}\b", text))
+    scripts = re.findall(
+        r'^[ \t]*(?:WSGI)?ScriptAlias[ \t]+\S+[ \t]+"?([^\s"]+)', text, re.I | re.M
+    )
+    paths = (re.sub(r"/[^/]*[$%].*", "", x) for x in (*read_values(_OTHER_PATHS, text), *scripts))
+    return [each.rstrip("/") for each in dict.fromkeys(paths) if is_plain_path(each.rstrip("/"))]
 
 
 def read_backends(server: str, text: str) -> list[str]:

@@ -12,13 +12,12 @@ from paceline.commands.service.builtin.web.servers import Layout
 from paceline.commands.service.builtin.web.status_page import STATUS_FILE
 from paceline.commands.service.recipe import Job, SyncedFiles
 from paceline.commands.service.setups import PATHS_MAX, mount_points
+from paceline.commands.service.sync.choosing import is_turned_off
 from paceline.ports.file_calls import Examination
 from paceline.ports.host_calls import RunProgram
+from paceline.services.files.certbot import CERTBOT, CERTBOT_SCRATCH
 from paceline.services.server_text import without_comments
 
-_CERTBOT = "/etc/letsencrypt"
-"""Taken whole: `live` has only links, and any node should be able to renew."""
-_CERTBOT_SCRATCH = (".certbot.lock", f"{_CERTBOT}/csr", f"{_CERTBOT}/keys")
 _USUAL_USERS = ("www-data", "apache", "wwwrun")
 """PHP-FPM runs as one of these, whichever user the server has."""
 _EDITORS = (".*.sw[nop]",)
@@ -35,7 +34,7 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
     text = without_comments("\n".join(trusted.values()))
     included = trusted if len(trusted) == len(files.texts) else ()
     named = (*(x for x in included if not x.startswith("/usr/")), *servers.read_tls_files(text))
-    paths = (_CERTBOT if x.startswith(f"{_CERTBOT}/") else x for x in named)
+    paths = map(_with_certbot, named)
     outside = (
         x for x in dict.fromkeys(paths) if x not in files.texts or not x.startswith(folder + "/")
     )
@@ -46,8 +45,12 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
     mixed = [x for x in content if any(y.startswith(f"{x}/") for y in (*files.texts, *named))]
     return SyncedFiles(
         paths=(folder, *mixed, *outside)[:PATHS_MAX],
-        content=tuple(each for each in content if each not in mixed)[:PATHS_MAX],
-        excludes=(STATUS_FILE, *_CERTBOT_SCRATCH, *_EDITORS),
+        content=tuple(content)[:PATHS_MAX],
+        guessed=(*content, *(x for x in included if not x.startswith("/etc/"))),
+        used=tuple(x for x in servers.read_other_paths(text) if x not in content)[:PATHS_MAX],
+        certificates=tuple(dict.fromkeys(map(_with_certbot, servers.read_tls_files(text)))),
+        is_off=is_turned_off(job),
+        excludes=(STATUS_FILE, *CERTBOT_SCRATCH, *_EDITORS),
         test=replace(files.command, argv=(program, test, *options)),
         excuses=(*mount_points(job), *_binding_errors(job)),
         examination=Examination(
@@ -61,6 +64,10 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
         workers=_NGINX_WORKERS if layout.server == "nginx" else None,
         writers=tuple(sorted({servers.read_user(text), *_USUAL_USERS} - {"", "root"})),
     )
+
+
+def _with_certbot(path: str) -> str:
+    return CERTBOT if path.startswith(f"{CERTBOT}/") else path
 
 
 def _binding_errors(job: Job) -> Iterator[str]:

@@ -1,0 +1,156 @@
+"""Which files of usual layouts a web service syncs, and how the user settles the rest."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+from tests.commands.examples.example_cluster import Terminal
+from tests.commands.service.test_add import NODES, WEB, Cluster
+from tests.commands.service.test_verify import SITE, titles
+
+from paceline.adapters.service_files.left_out import choose_roots, find_left_out
+from paceline.adapters.service_files.scanner import Scanned, scan
+from paceline.adapters.service_files.tree import Tree
+from paceline.commands.service.builtin.web.servers import read_other_paths
+from paceline.model.service.file_paths import parse_pattern
+from paceline.model.service.file_tree import Scope, path_text
+from paceline.ports.file_calls import Declared
+
+SYNC, VERIFY = "paceline service sync web", "paceline service verify web"
+ROOT = "/srv/app/current/public"
+RELEASE = "srv/app/releases/{0}/public/index srv/app/releases/{0}/code srv/app/current>releases/{0}"
+
+
+def lay_out(root: Path, layout: str) -> None:
+    """Make files, links (`PATH>TARGET`), and folders that a group may write to (`PATH/`)."""
+    for word in layout.split():
+        name, _, target = word.partition(">")
+        for folder in reversed(Path(name).parents):
+            (root / folder).mkdir(0o755, parents=True, exist_ok=True)
+        if target:
+            (root / name).unlink(missing_ok=True)
+            (root / name).symlink_to(target)
+        elif name.endswith("/"):
+            (root / name).chmod(0o775)
+        else:
+            (root / name).write_text(name)
+
+
+def cluster_with(folder: Path, site: str, layout: str) -> Cluster:
+    cluster = Cluster(folder)
+    for name in NODES:
+        cluster.system(name).folder = folder / name
+        cluster.system(name).write(SITE, site)
+        lay_out(folder / name / "root", layout)
+    return cluster
+
+
+@pytest.mark.parametrize(
+    ("root", "layout", "addition"),
+    [
+        (ROOT, RELEASE.format(1), "/srv/app"),
+        (ROOT, f"{RELEASE.format(1)} srv/app/", "/srv/app"),
+        ("/srv/app/current", RELEASE.format(1), "/srv/app"),
+        ("/var/www/html", f"{RELEASE.format(1)} var/www/html>{ROOT}", "/srv/app"),
+        ("/var/www/html", "data/www/html/index var/www>/data/www", "/data/www"),
+        ("/srv/app/public", "srv/app/public/index srv/app/composer.json", "/srv/app"),
+        ("/srv/app/dist/web", "srv/app/dist/web/index srv/app/package.json", "/srv/app"),
+        ("/srv/www", "srv/uploads/a srv/www/storage>../uploads", "/srv/uploads"),
+        ("/srv/www", "srv/www/composer.json srv/other/.env", ""),
+        ("/srv/www", "srv/www/a srv/www/b>a srv/www/c>/gone srv/www/d>/loop loop>loop", ""),
+        ("/srv/www", "usr/share/js/a srv/www/js>/usr/share/js", ""),
+        pytest.param("/srv/www", f"srv/www/deep>{'a/' * 1500}", "", id="deep"),
+    ],
+)
+def test_part_of_a_site_is_named_until_it_is_added_or_excluded(tmp_path, root, layout, addition):
+    lay_out(tmp_path, layout)
+
+    def left_out(added=(), excludes=()):
+        tree = Tree(tmp_path)
+        declared = Declared(paths=(root, *added), guessed=(root,), excludes=excludes)
+        chosen = choose_roots(tree, declared)
+        scope = Scope(roots=chosen.roots, excludes=excludes)
+        assert added or chosen.roots == ((b"/srv/www",) if root == "/srv/www" else ())
+        return find_left_out(tree, chosen, scan(tree, scope, Scanned(), reading_s_max=None).listing)
+
+    assert [each.addition for each in left_out()] == addition.split()
+    for each in left_out():
+        assert not left_out(added=(each.addition,))
+        assert not left_out(excludes=(each.path,))
+
+
+def test_release_is_synced_whole_or_not_at_all(tmp_path):
+    site = f"DocumentRoot {ROOT}\nSSLCertificateChainFile /srv/app/current/chain\n"
+    cluster, standby = cluster_with(tmp_path, site, RELEASE.format(1)), tmp_path / "node2/root"
+    said = cluster.run(WEB)
+    assert f"but not {ROOT}" in said
+    assert "Warning: a part of 'web'" in said
+    lay_out(tmp_path / "node1/root", RELEASE.format(2))
+    said = cluster.run(SYNC)
+    assert (standby / "srv/app/current/code").read_text() == "srv/app/releases/1/code"
+    assert ROOT in cluster.run(VERIFY)
+    assert [*titles(cluster)] == ["files-left-out"]
+    cluster.run(re.findall("To sync it too: (.*)", said)[0])
+    assert "Warning" not in cluster.run(SYNC)
+    assert (standby / "srv/app/current/code").read_text() == "srv/app/releases/2/code"
+    cluster.run(VERIFY)
+    assert titles(cluster) == {}
+
+
+def test_root_that_was_synced_and_is_now_left_out_loses_no_file(tmp_path):
+    cluster = cluster_with(tmp_path, f"DocumentRoot {ROOT}\n", RELEASE.format(1))
+    for line in (WEB, f"paceline service files add web {ROOT}", SYNC):
+        cluster.run(line)
+    cluster.run(f"paceline service files remove web {ROOT}/")
+    lay_out(tmp_path / "node1/root", f"{RELEASE.format(2)} etc/apache2/new")
+    assert "Generation 2" in cluster.run(SYNC)
+    assert "releases/1" in (tmp_path / f"node2/root{ROOT}/index").read_text()
+
+
+def test_variables_and_password_files_are_found():
+    text = """set $base /srv/shop; root $base/public; root /srv/sites/$host/www; root /$x;
+        auth_basic_user_file /etc/users;
+        ScriptAlias /cgi-bin/ /srv/cgi/"""
+    assert read_other_paths(text) == ["/srv/shop/public", "/srv/sites", "/etc/users", "/srv/cgi"]
+
+
+def test_answer_no_turns_comparison_and_sync_off(tmp_path, monkeypatch):
+    cluster = cluster_with(tmp_path, "DocumentRoot /srv/www\n", "srv/www/index")
+    monkeypatch.setattr(Terminal, "ask", lambda *_, **__: "n")
+    said = cluster.run(f"{WEB} --take-over")
+    assert "\n  /srv/www\n" in said
+    assert SYNC not in said
+    assert "already configured" in cluster.run(f"{WEB} --sync-files=no")
+    lay_out(tmp_path / "node1/root", "srv/www/new")
+    cluster.system("node1").write(SITE, "DocumentRoot /srv/www\nKeepAlive Off\n")
+    assert "is not as on" not in cluster.run(VERIFY)
+    assert titles(cluster) == {}
+    cluster.run(re.findall("To turn that on: (.*)", cluster.run(SYNC, 1))[0])
+    assert [*titles(cluster)] == ["files-differ"]
+    cluster.run(SYNC)
+    cluster.run("paceline service update web --sync-files=no")
+    assert json.loads(cluster.run("paceline service files show web --json"))["generation"] is None
+
+
+def test_exclusions_mean_the_same_in_a_meta_attribute_and_git_is_one(tmp_path):
+    cluster = cluster_with(tmp_path, "DocumentRoot /srv/www\n", "srv/www/index")
+    cluster.run(WEB, is_terminal=False)
+    meta = "paceline resource meta web paceline-service"
+    cluster.run(f"{meta}-excluded='/srv//www/own/ cache/'")
+    lay_out(tmp_path / "node1/root/srv/www", "own/a cache/a .git/index new")
+    cluster.run(SYNC)
+    assert {x.name for x in (tmp_path / "node2/root/srv/www").iterdir()} == {"index", "new"}
+    assert "neither an absolute path" in cluster.run(f"{meta}-excluded=www/own", 1)
+    assert "belongs to each node" in cluster.run(f"{meta}-files=/etc/ssh/", 1)
+    assert "100 levels" in cluster.run(f"{SYNC} /srv/www{'/a' * 1500}", 1)
+
+
+@pytest.mark.parametrize("text", ["", "/", "..", "./a", "~/a", "/a/../b", "/a,", "/a,/b", "a;*.b"])
+def test_pattern_that_would_match_nothing_is_refused(text):
+    with pytest.raises(ValueError, match=re.escape(f"'{text}'")):
+        parse_pattern(text)
+
+
+def test_file_name_cannot_reverse_a_line():
+    assert path_text("a\u202eb".encode()) == r"a\u202eb"
