@@ -30,6 +30,20 @@ class Declared(Struct, frozen=True, kw_only=True):
 
     paths: tuple[str, ...] = ()
     excludes: tuple[str, ...] = ()
+    guessed: tuple[str, ...] = ()
+    """Those of `paths` that are left to the user if they seem to be part of something larger."""
+    used: tuple[str, ...] = ()
+    """Further paths, which are always left to the user."""
+
+
+class Examination(Struct, frozen=True, kw_only=True):
+    """How a node finds its web server's configuration, for `services.server_faults`."""
+
+    list_files: RunProgram
+    files: tuple[str, ...]
+    """Patterns for them, if that program names none."""
+    virtual_ips: tuple[str, ...] = ()
+    node: str = ""
 
 
 class Activation(Struct, frozen=True, kw_only=True):
@@ -49,6 +63,8 @@ class Activation(Struct, frozen=True, kw_only=True):
     """If this fails, there is nothing to reload."""
     workers: RunProgram | None = None
     """Prints process ids. A reload that adds none to them has failed."""
+    examination: Examination | None = None
+    """It counts as a part of the test. Release 0.5.0 ignores it."""
 
 
 class Usage(Struct, frozen=True, kw_only=True):
@@ -84,6 +100,18 @@ class Examine(Struct, frozen=True, kw_only=True, tag="examine"):
 
     declared: Declared
     is_periodic: bool = False
+
+
+class Preview(Struct, frozen=True, kw_only=True, tag="preview"):
+    """Name the paths that a new service would sync and leave out. Nothing is stored."""
+
+    declared: Declared
+
+
+class Reload(Struct, frozen=True, kw_only=True, tag="reload"):
+    """Test the files as they are, and reload the server."""
+
+    activation: Activation
 
 
 class Scan(Struct, frozen=True, kw_only=True, tag="scan"):
@@ -229,7 +257,7 @@ class Restore(Struct, frozen=True, kw_only=True, tag="restore"):
 
 FileRequest = (
     Examine | Scan | Recover | Propose | Prepare | FindNeeded | Read | Write | Apply | Undo | Adopt
-    | ListBackups | Restore | ListMounts | PlaceMarkers | RemoveMarkers | Assess
+    | ListBackups | Restore | Preview | Reload | ListMounts | PlaceMarkers | RemoveMarkers | Assess
 )  # fmt: skip
 
 

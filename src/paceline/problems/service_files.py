@@ -57,7 +57,9 @@ def _copying(
     """Propose a sync from a node only if it is known to do no harm."""
     for node, files in pair.items():
         if files.unmounted:
-            text = f"On {node}, mount what was mounted at the last sync"
+            text = (
+                f"A mount of the last sync is missing on {node}. Unless that is intended, run there"
+            )
             return Remedy(text=text, command=shlex.join(("mount", files.unmounted[0])))
     if difference.packages:
         names = names_text([name for name, _, _ in difference.packages])

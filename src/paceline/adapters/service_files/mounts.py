@@ -10,8 +10,8 @@ from contextlib import suppress
 from pathlib import Path
 
 from paceline.adapters.service_files.tree import Tree, name_of, opened
+from paceline.model.service.file_paths import holds_own_files
 from paceline.model.service.file_tree import Step, is_within, parent_of, parents_of
-from paceline.services.files.scope import holds_own_files
 
 _ESCAPE = re.compile(rb"\\([0-7]{3})")
 

@@ -17,6 +17,7 @@ from paceline.adapters.service_files.assessment import (
     find_harm_now,
     refuse_harm,
 )
+from paceline.adapters.service_files.left_out import choose_roots, find_left_out
 from paceline.adapters.service_files.mounts import read_mount_table
 from paceline.adapters.service_files.replacement import CHANGED_MEANWHILE, JOURNAL, Replacement
 from paceline.adapters.service_files.scanner import resolve_roots
@@ -38,13 +39,14 @@ from paceline.adapters.service_files.tree import Tree, opened
 from paceline.adapters.service_files.trial import Trial
 from paceline.adapters.storage.durable_files import sync_folder
 from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.service.file_paths import holds_own_files
 from paceline.model.service.file_state import FileState
 from paceline.model.service.file_tree import Scope, Step, is_same, is_within, parents_of, path_text
 from paceline.ports import file_calls as calls
 from paceline.ports.file_calls import Activation, FilesHandled, Piece, Shelf
 from paceline.ports.host_calls import HostSystem
 from paceline.services.files.merge import Choice
-from paceline.services.files.scope import Regions, holds_own_files
+from paceline.services.files.scope import Regions
 
 LOCK_S_MAX = 30.0
 """Longer than an examination holds the lock."""
@@ -69,7 +71,7 @@ class LocalServiceFiles:
         service = _Service(Tree(self._root), store, self._system)
         is_periodic = isinstance(request, calls.Examine) and request.is_periodic
         try:
-            if isinstance(request, calls.Read | calls.ListMounts | calls.Assess):
+            if isinstance(request, calls.Read | calls.Preview | calls.ListMounts | calls.Assess):
                 return service.handle(request)
             if isinstance(request, calls.Examine) and store.is_recovering():
                 return FilesHandled(state=FileState(), is_interrupted=True)
@@ -99,6 +101,10 @@ class _Service:
                 return replace(self._standing(), state=summary.state)
             case calls.Scan():
                 return self._scan(request.declared)
+            case calls.Preview():
+                roots, _, left_out = choose_roots(self._tree, request.declared)
+                state = FileState(roots=tuple(map(path_text, roots)), left_out=tuple(left_out))
+                return FilesHandled(state=state)
             case calls.Recover():
                 self._roll_back(Trial(self._system, request.activation, is_content=False))
                 return self._standing()
@@ -150,6 +156,7 @@ class _Service:
         | calls.Apply
         | calls.Undo
         | calls.Adopt
+        | calls.Reload
         | calls.Restore,
     ) -> FilesHandled:
         match request:
@@ -165,6 +172,9 @@ class _Service:
                 return self._undo(request)
             case calls.Adopt():
                 return self._adopt(request)
+            case calls.Reload():
+                trial = Trial(self._system, request.activation, is_content=False)
+                return FilesHandled(failure=trial.run(), is_reloaded=trial.is_reloaded)
             case calls.Restore():
                 return self._restore(request)
             case _:
@@ -182,7 +192,7 @@ class _Service:
     def _scan(self, declared: calls.Declared) -> FilesHandled:
         if (standing := self._standing()).is_interrupted:  # Recovery must not need a free disk.
             return replace(standing, is_complete=True)
-        roots, notes = resolve_roots(self._tree, declared.paths)
+        roots, notes, _ = chosen = choose_roots(self._tree, declared)
         scope = Scope(roots=roots, excludes=declared.excludes)
         found, _ = update_listing(self._tree, self._store, scope)
         if found.is_complete and (rewritten := self._store.load(REWRITTEN, list[bytes])):
@@ -194,7 +204,9 @@ class _Service:
             mounts=(*(x for x in mounts if not holds_own_files(x)), *shared.meeting(scope)),
             missing_mounts=tuple(x for x in self._state().mounts if x not in mounts),
             state=FileState(
-                count=found.listing.entries.count, notes=(*notes, *describe_skipped(found.listing))
+                count=found.listing.entries.count,
+                notes=(*notes, *describe_skipped(found.listing)),
+                left_out=find_left_out(self._tree, chosen, found.listing),
             ),
             is_complete=found.is_complete,
         )

@@ -8,7 +8,8 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from paceline.adapters.service_files.scanner import Scanned, resolve_roots, scan
+from paceline.adapters.service_files.left_out import choose_roots, find_left_out
+from paceline.adapters.service_files.scanner import Scanned, scan
 from paceline.adapters.service_files.sharing import find_shared
 from paceline.adapters.service_files.store import FSYNCS_MAX, State, Store
 from paceline.adapters.service_files.tree import Tree
@@ -16,6 +17,7 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.service.file_state import FileState
 from paceline.model.service.file_tree import Listing, Scope, path_text
 from paceline.ports.file_calls import Declared, Examine, Shelf
+from paceline.services.files.certbot import is_renewal_file
 from paceline.services.files.merge import Verdict, find_deviations
 from paceline.services.files.scope import Regions
 
@@ -78,7 +80,7 @@ def summarize(tree: Tree, store: Store, state: State, request: Examine) -> Summa
         last = None
     if last and request.is_periodic and 0 <= time.monotonic() - last.made_s < last.rest_s:
         return last
-    roots, notes = resolve_roots(tree, request.declared.paths)
+    roots, notes, _ = chosen = choose_roots(tree, request.declared)
     shared = find_shared(tree, store)
     files = FileState(
         roots=tuple(map(path_text, roots)),
@@ -93,6 +95,7 @@ def summarize(tree: Tree, store: Store, state: State, request: Examine) -> Summa
             files = last.state
         elif found.is_complete:
             files = _with_listing(files, found.listing, store, state, shared)
+        files = replace(files, left_out=find_left_out(tree, chosen, found.listing))
     except InvalidRequestError as error:
         files = replace(files, error=error.reports[0].message[: 2 * NAME_LENGTH_MAX])
     except OSError as error:
@@ -120,7 +123,7 @@ def _with_listing(
 ) -> FileState:
     identities = sorted((path, each.digest) for path, each in listing.entries.folders.items())
     found = find_deviations(store.base(state), listing) if state.generation else {}
-    found = {path: verdict for path, verdict in found.items() if path not in shared}
+    found = {x: found[x] for x in found if x not in shared and not is_renewal_file(x)}
     changes = [path for path, verdict in found.items() if verdict is not Verdict.TAKE]
     conflicts = [path for path in changes if found[path] is Verdict.CONFLICT]
     return replace(

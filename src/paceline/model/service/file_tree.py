@@ -17,6 +17,8 @@ from paceline.model.text.plain_text import one_line
 
 FILES_MAX = 500_000
 """Of one service. Comparing two nodes takes about 1 KiB of memory for each."""
+_BIDI_ESCAPES = {x: f"\\u{x:04x}" for x in (*range(0x202A, 0x202F), *range(0x2066, 0x206A))}
+"""These characters make a terminal show the rest of a line in another order."""
 _Stored = TypeVar("_Stored")
 
 Acl = tuple[tuple[int, str, int], ...]
@@ -106,6 +108,16 @@ class Entries(Struct, frozen=True, dict=True):
         """Yield all that is in a folder, at any depth. An empty path stands for `/`."""
         for folder in (each for each in self.folders if is_within(each, top)):
             yield from ((folder + b"/" + name, x) for name, x in self.names_in(folder).items())
+
+    def links(self) -> Iterator[tuple[bytes, bytes]]:
+        """Yield each link with its target. Few folders have one, and only those are unpacked."""
+        start = msgspec.msgpack.encode((Kind.LINK, 0o777))[
+            1:
+        ]  # On Linux, no link has another mode.
+        for folder in sorted(path for path, each in self.folders.items() if start in each.packed):
+            for name, entry in self.names_in(folder).items():
+                if entry.kind is Kind.LINK:
+                    yield folder + b"/" + name, entry.content
 
     def changed(self, changes: Mapping[bytes, Entry | None]) -> "Entries":
         """Return a copy with these entries. None removes one."""
@@ -213,7 +225,7 @@ def is_within(path: bytes, folder: bytes) -> bool:
 
 def path_text(path: bytes) -> str:
     """Return a path as one line that is safe to show."""
-    return one_line(path.decode(errors="backslashreplace"))
+    return one_line(path.decode(errors="backslashreplace")).translate(_BIDI_ESCAPES)
 
 
 def pack(value: object) -> bytes:

@@ -19,6 +19,7 @@ from paceline.model.service.file_tree import (
     parent_of,
     path_text,
 )
+from paceline.services.files.certbot import is_renewal_file
 from paceline.services.files.scope import Regions
 
 NAMES_MAX, NAME_LENGTH_MAX = 10, 300
@@ -36,9 +37,10 @@ class Side(NamedTuple):
 def find_steps(ours: Side, theirs: Side) -> list[Step]:
     """Return the way from our files to theirs. A shared folder only seems to differ."""
     here, there = (Regions({x.encode(): True for x in y.state.shared}) for y in (ours, theirs))
+    paths = differing(ours.listing.entries, theirs.listing.entries)
     return [
         Step(path, ours.listing.entries.get(path), theirs.listing.entries.get(path))
-        for path in sorted(differing(ours.listing.entries, theirs.listing.entries))
+        for path in sorted(paths - _find_expected(paths, ours, theirs))
         if not (path in here and path in there)
     ]
 
@@ -61,6 +63,17 @@ def compare(ours: Side, theirs: Side, steps: Sequence[Step]) -> Difference:
         written=tuple(written),
         is_all_written=bool(written) and not others,
     )
+
+
+def _find_expected(paths: Collection[bytes], *sides: Side) -> set[bytes]:
+    """What one node leaves out has its own warning, and no sync would copy it."""
+    left_out = tuple(f"{each.path}/".encode() for side in sides for each in side.state.left_out)
+    return {
+        path
+        for path in paths
+        if (path + b"/").startswith(left_out)
+        or (is_renewal_file(path) and all(path in each.listing.entries for each in sides))
+    }
 
 
 def _is_written(entry: Entry | None, other: Entry | None, state: FileState) -> bool:

@@ -26,6 +26,7 @@ from paceline.model.service.file_tree import (
     parent_of,
     parents_of,
 )
+from paceline.services.files.certbot import is_renewal_file
 from paceline.services.files.protection import with_journals
 from paceline.services.files.scope import Coverage
 
@@ -125,7 +126,7 @@ def propose(base: Base, listing: Listing, choice: Choice, shared: Container[byte
         if choice.selects(path) and path in covered
         if verdict is Verdict.KEEP
         or choice.overwrites
-        or (verdict is Verdict.CONFLICT and path in shared)
+        or (verdict is Verdict.CONFLICT and (path in shared or is_renewal_file(path)))
     }
     dropped = differing(old.entries, listing.entries) if scope != old.scope else ()
     entries = old.entries.changed({x: None for x in dropped if x not in covered})
@@ -200,7 +201,7 @@ def merge(
                 result.held[path] = old.get(path)
                 result.kept += () if seen.is_excluded(path) or is_folder(step.new) else (path,)
             continue
-        verdict = decide(old.get(path), step.new, step.old)
+        verdict = _decide_step(old.get(path), step, choice)
         if verdict is not Verdict.SAME and path in shared:
             if path in changed:
                 result.held[path] = old.get(path)
@@ -251,6 +252,14 @@ def postpone(merged: Merge, paths: Collection[bytes]) -> Merge:
         emptied=[x for x in merged.emptied if not any(is_within(path, x) for path in held)],
         held=merged.held | held,
     )
+
+
+def _decide_step(base: Entry | None, step: Step, choice: Choice) -> Verdict:
+    verdict = decide(base, step.new, step.old)
+    if is_renewal_file(step.path) and verdict is Verdict.CONFLICT:
+        return Verdict.TAKE
+    is_rewritten = is_renewal_file(step.path) and verdict is Verdict.KEEP and step.old and step.new
+    return Verdict.SAME if is_rewritten and not choice.overwrites else verdict
 
 
 def _is_older(step: Step) -> bool:

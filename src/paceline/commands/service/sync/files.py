@@ -1,7 +1,6 @@
 """`service files`: which files a service has, the user's additions, and the backups."""
 
-import posixpath
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 import msgspec
 
@@ -19,6 +18,7 @@ from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.examination_round import examine_services
 from paceline.commands.service.lookup import find_job, read_configured
+from paceline.commands.service.sync.choosing import check_turned_on, is_turned_off
 from paceline.commands.service.sync.command import absolute_paths, local_node
 from paceline.commands.service.sync.configured import open_site
 from paceline.commands.service.sync.consent import get_consent
@@ -27,11 +27,17 @@ from paceline.commands.service.sync.older_nodes import judge_plan
 from paceline.commands.service.sync.shared import observe_one
 from paceline.commands.service.sync.site import FileNodes
 from paceline.display.dates import date_text
-from paceline.display.service_files import file_lines, files_record
+from paceline.display.service_files import (
+    file_lines,
+    files_record,
+    left_out_of,
+    left_out_text,
+    other_notes,
+)
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
+from paceline.model.service.file_paths import parse_added, parse_pattern
 from paceline.ports.file_calls import ListBackups, Restore
-from paceline.services.files.scope import why_forbidden
 
 
 def show(request: Request, ports: Ports) -> Outcome:
@@ -49,6 +55,10 @@ def show(request: Request, ports: Ports) -> Outcome:
         return as_json(
             {"paths": [*roots], "added": [*added.paths], "excluded": [*added.excludes], **record}
         )
+    if is_turned_off(job):
+        return Outcome(text=f"The files of '{job.name}' are neither compared nor synced.")
+    if left_out := left_out_of(states.values()):
+        request.findings.warn("files-left-out", left_out_text(job.name, left_out))
     notes = sorted({note for each in states.values() for note in each.notes})
     lines = [
         *(
@@ -56,7 +66,7 @@ def show(request: Request, ports: Ports) -> Outcome:
             *(f"  {each}{' (added)' * (each in added.paths)}" for each in roots or ["none"]),
         ),
         *(("Excluded:", *(f"  {each}" for each in added.excludes)) if added.excludes else ()),
-        *notes,
+        *other_notes(notes, left_out),
         *file_lines(current, results),
     ]
     return Outcome(text="\n".join(lines))
@@ -65,28 +75,24 @@ def show(request: Request, ports: Ports) -> Outcome:
 def add(request: Request, ports: Ports) -> Outcome:
     """Add paths to a service's files."""
     paths = absolute_paths(request, request.arguments[1:])
-    for why in filter(None, map(why_forbidden, paths)):
-        request.findings.error("path-forbidden", f"cannot be synced: {why}")
-    new = [each.decode() for each in paths]
+    new = [*_parse_each(request, map(bytes.decode, paths), parse_added, "path-forbidden")]
     return _edit(request, ports, lambda old: Additions((*old.paths, *new), old.excludes))
 
 
 def exclude(request: Request, ports: Ports) -> Outcome:
     """Let files differ between the nodes."""
-    new = [each.rstrip("/") for each in request.arguments[1:]]
-    for each in new:
-        if not each or ("/" in each and (each[0] != "/" or each != posixpath.normpath(each))):
-            message = f"'{each}' is neither an absolute path nor a file name such as '*.log'"
-            request.findings.error("invalid-pattern", message)
+    new = [*_parse_each(request, request.arguments[1:], parse_pattern, "invalid-pattern")]
     return _edit(request, ports, lambda old: Additions(old.paths, (*old.excludes, *new)))
 
 
 def remove(request: Request, ports: Ports) -> Outcome:
     """Take back `add` or `exclude`."""
-    gone = {each.rstrip("/") for each in request.arguments[1:]}
 
     def change(old: Additions) -> Additions:
-        for each in sorted(gone - {*old.paths, *old.excludes}):
+        given, stored = {*request.arguments[1:]}, {*old.paths, *old.excludes}
+        others = _parse_each(request, sorted(given - stored), parse_pattern, "invalid-pattern")
+        gone = {*(given & stored), *others}
+        for each in sorted(gone - stored):
             advice = f"  To leave it out: {request.program} service files exclude NAME PATH"
             message = f"'{each}' was neither added nor excluded"
             request.findings.error("path-unknown", message, advice=advice)
@@ -95,10 +101,22 @@ def remove(request: Request, ports: Ports) -> Outcome:
     return _edit(request, ports, change)
 
 
+def _parse_each(
+    request: Request, words: Iterable[str], parse: Callable[[str], str], code: str
+) -> Iterator[str]:
+    for word in words:
+        try:
+            yield parse(word)
+        except ValueError as error:
+            request.findings.error(code, str(error))
+
+
 def _edit(request: Request, ports: Ports, change: Callable[[Additions], Additions]) -> Outcome:
     if len(request.arguments) < 2:
         raise UsageError()
-    main = find_job(request, ports, request.arguments[0])[1].resources[0]
+    job, service = find_job(request, ports, request.arguments[0])
+    check_turned_on(job)
+    main = service.resources[0]
 
     def edit(root: Element) -> str:
         write_additions(

@@ -21,7 +21,7 @@ from paceline.commands.service.sync.site import Site
 from paceline.commands.service.sync.transfer import CONTENT_MISSING, send_contents, send_manifest
 from paceline.model.errors import InvalidRequestError, InvariantError, refusal
 from paceline.model.reports import Report
-from paceline.model.service.file_state import Generation
+from paceline.model.service.file_state import Generation, LeftOut
 from paceline.ports.file_calls import (
     OVERTAKEN,
     Adopt,
@@ -50,6 +50,7 @@ class Prepared:
     generation: Generation
     plans: Mapping[str, FilesHandled]
     notes: Sequence[str]
+    left_out: Sequence[LeftOut]
     failures: dict[str, Report] = field(default_factory=dict)
     """The nodes that are online and cannot take part."""
     behind: Collection[str] = ()
@@ -140,6 +141,7 @@ def _plan(
         generation=replace(own.generation, source=source),
         plans={node: plans[node] for node in site.online if node in plans},
         notes=state.notes if state else (),
+        left_out=state.left_out if state else (),
         failures=failures | more,
         behind=[each for each in targets if is_behind(scans[each].generation, site.current)],
     )
