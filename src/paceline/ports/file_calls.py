@@ -159,10 +159,9 @@ class ListMounts(Struct, frozen=True, kw_only=True, tag="list-mounts"):
 
 
 class PlaceMarkers(Struct, frozen=True, kw_only=True, tag="place-markers"):
-    """Put a marker into the folders of the last scan and of a manifest that are in `mounts`."""
+    """Put a marker into the folders of the last scan that are in `mounts`."""
 
     mounts: tuple[bytes, ...]
-    manifest: str = ""
 
 
 class RemoveMarkers(Struct, frozen=True, kw_only=True, tag="remove-markers"):
@@ -339,6 +338,8 @@ class FilesHandled(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The mount points that may be shared, and the folders that are known to be."""
     missing_mounts: tuple[bytes, ...] = ()
     markers: tuple[Piece, ...] = ()
+    has_learned: bool = False
+    """The markers have shown something new."""
     without: tuple[bytes, ...] = ()
     """For `Propose`, the paths of `planned.changing`."""
     packages: dict[str, str] = {}

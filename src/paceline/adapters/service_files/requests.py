@@ -141,9 +141,9 @@ class _Service:
             case calls.PlaceMarkers():
                 return FilesHandled(markers=tuple(sharing.place_markers(tree, store, request)))
             case calls.RemoveMarkers():
-                if sharing.remove_markers(tree, store, request):
+                if is_new := sharing.remove_markers(tree, store, request):
                     forget_summary(store)
-                return FilesHandled()
+                return FilesHandled(has_learned=is_new)
             case calls.Assess():
                 return assess_difference(tree, store, self._system, request)
             case _:

@@ -84,10 +84,8 @@ def _load(store: Store) -> Sharing:
 
 def _folders_to_mark(tree: Tree, store: Store, request: PlaceMarkers) -> Iterator[bytes]:
     scope = (store.load(Shelf.LISTING, Scanned) or Scanned()).listing.scope
-    manifest = store.find_manifest(request.manifest) if request.manifest else None
-    roots = {*scope.roots, *(manifest.scope.roots if manifest else ())}
-    covered = Coverage(replace(scope, roots=tuple(roots)))
-    for path in (each for each in {*roots, *request.mounts} if each in covered):
+    covered = Coverage(scope)
+    for path in (each for each in {*scope.roots, *request.mounts} if each in covered):
         for folder in (path, *parents_of(path)):
             if not any(is_within(folder, each) for each in request.mounts):
                 break

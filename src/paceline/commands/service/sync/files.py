@@ -168,7 +168,7 @@ def restore(request: Request, ports: Ports) -> Outcome:
     consent = planned.harm_code if get_consent(request, {node: planned}) else ""
     if not is_dry_run:
         if done.has_protection:
-            observe_one(site, node)
+            observe_one(site, node, planned)
         wanted = msgspec.structs.replace(wanted, is_dry_run=False, consent=consent)
         done = site.nodes.ask(node, wanted)
     if done.failure:

@@ -1,60 +1,72 @@
-"""Have nodes observe which folders they share: one places a marker, and the others look for it."""
+"""Have nodes observe which folders they share: one places a marker, and the others look for it.
+
+Only mounts in which files change are probed. So a frozen disk holds up no sync of other files.
+"""
 
 from collections.abc import Collection, Iterable, Mapping
+from typing import NamedTuple
 
 from paceline.commands.service.sync.site import Site
 from paceline.model.errors import InvalidRequestError
 from paceline.model.reports import Report
-from paceline.model.service.file_tree import is_within, parent_of
+from paceline.model.service.file_tree import is_within, parent_of, path_text
 from paceline.ports.file_calls import (
     FilesHandled,
     ListMounts,
     PlaceMarkers,
+    Planned,
     Read,
     RemoveMarkers,
     Shelf,
 )
 
-Seen = dict[str, set[bytes]]
-"""For each node, the folders in which it has seen another's marker, or another has seen its own."""
+
+class Observed(NamedTuple):
+    """For each node, the folders in which it has seen another's marker, or another its own."""
+
+    shared: dict[str, set[bytes]]
+    failures: dict[str, Report]
+    is_new: bool = False
+    """A node has learned something, so the plans must be made again."""
 
 
 def observe_all(
-    site: Site, scans: Mapping[str, FilesHandled], manifest: str, only: Collection[bytes]
-) -> tuple[Seen, dict[str, Report]]:
-    """Observe for a sync of all files, or `only` of some. Also return which nodes have failed."""
-    mounts = {
-        mount
-        for each in scans.values()
-        for mount in each.mounts
-        if not only or any(is_within(x, mount) or is_within(mount, x) for x in only)
-    }
-    nodes = [node for node, each in scans.items() if each.has_protection]
+    site: Site, scans: Mapping[str, FilesHandled], plans: Mapping[str, FilesHandled]
+) -> Observed:
+    """Observe for the plans of a sync."""
+    mounts = _touched(scans.values(), [each.planned for each in plans.values()])
+    nodes = [node for node in plans if scans[node].has_protection]
     missing = {mount for each in scans.values() for mount in each.missing_mounts}
-    is_known = len(nodes) == len(site.online)
-    return _observe(site, nodes, mounts, manifest, missing if is_known else None)
+    return _observe(site, nodes, mounts, missing if len(nodes) == len(site.online) else None)
 
 
-def observe_one(site: Site, node: str, manifest: str = "") -> None:
-    """Observe for one node that is about to write. Raises InvalidRequestError."""
+def observe_one(site: Site, node: str, planned: Planned) -> bool:
+    """Observe for one node's plan, and say whether it is outdated. Raises InvalidRequestError."""
     answers, _ = site.nodes.ask_each(dict.fromkeys(site.online, ListMounts()))
-    mounts = {mount for each in answers.values() for mount in each.mounts}
-    if failures := _observe(site, (node,), mounts, manifest, None)[1]:
-        raise InvalidRequestError(*failures.values())
+    observed = _observe(site, (node,), _touched(answers.values(), (planned,)), None)
+    if observed.failures:
+        raise InvalidRequestError(*observed.failures.values())
+    return observed.is_new
+
+
+def _touched(answers: Iterable[FilesHandled], plans: Iterable[Planned]) -> set[bytes]:
+    mounts = {mount for each in answers for mount in each.mounts}
+    lists = [y for x in plans for y in (x.changed, x.added, x.replaced, x.deleted, x.conflicts)]
+    if any(each.count > len(each.first) for each in lists):
+        return mounts
+    paths = {path.encode() for each in lists for path in each.first}
+    named = ((mount, path_text(mount).encode()) for mount in mounts)
+    return {mount for mount, name in named if any(is_within(path, name) for path in paths)}
 
 
 def _observe(
-    site: Site,
-    nodes: Iterable[str],
-    mounts: Collection[bytes],
-    manifest: str,
-    missing: Collection[bytes] | None,
-) -> tuple[Seen, dict[str, Report]]:
+    site: Site, nodes: Iterable[str], mounts: Collection[bytes], missing: Collection[bytes] | None
+) -> Observed:
     """A folder stays shared while a node may only be `missing` its mount. None is unknown."""
-    seen: Seen = {node: set() for node in site.online}
+    seen = {node: set[bytes]() for node in site.online}
     if not mounts:
-        return seen, {}
-    request = PlaceMarkers(mounts=tuple(sorted(mounts)), manifest=manifest)
+        return Observed(seen, {})
+    request = PlaceMarkers(mounts=tuple(sorted(mounts)))
     placed, failures = site.nodes.ask_each(dict.fromkeys(nodes, request))
     owners = {marker: node for node, each in placed.items() for marker in each.markers}
     wanted = {node: tuple(x for x in owners if owners[x] != node) for node in site.online}
@@ -76,4 +88,5 @@ def _observe(
             may_forget=missing is not None,
         )
 
-    return seen, failures | site.nodes.ask_each({node: conclude(node) for node in placed})[1]
+    answers, more = site.nodes.ask_each({node: conclude(node) for node in placed})
+    return Observed(seen, failures | more, any(each.has_learned for each in answers.values()))

@@ -1,7 +1,7 @@
 """The order of a sync, and of a node's catching up.
 
-    all nodes scan -> the source proposes a generation -> the nodes find their shared folders
-    -> each node plans its way -> (the user sees that, and agrees to any harm)
+    all nodes scan -> the source proposes a generation -> each node plans its way there
+    -> the nodes find their shared folders -> (the user sees the plans, and agrees to any harm)
     -> contents travel -> each node applies and tries it, standbys first
     -> the cluster records the generation -> the nodes adopt it
 
@@ -48,7 +48,7 @@ class Prepared:
 
     source: str
     generation: Generation
-    plans: Mapping[str, FilesHandled]
+    plans: dict[str, FilesHandled]
     notes: Sequence[str]
     left_out: Sequence[LeftOut]
     failures: dict[str, Report] = field(default_factory=dict)
@@ -77,12 +77,19 @@ def prepare(
     _check_taking_part(failures, source)
     if is_behind(scans[source].generation, site.current):
         _catch_up_source(site, source, is_dry_run=is_dry_run, is_forced=is_forced)
-    prepared = _plan(site, source, choice, scans, dict(failures), watches=False)
-    if any(each.planned.conflicts.count for each in prepared.plans.values()):
-        # A log that grows on two nodes is a conflict, and must not stop the other files.
-        prepared = _plan(site, source, choice, scans, failures, watches=True)
+    prepared = _plan(site, source, choice, scans, failures, watches=False)
+    observed = observe_all(site, scans, prepared.plans)
+    _check_taking_part(observed.failures, source)
+    # A log that grows on two nodes is a conflict, and must not stop the other files.
+    watches = any(each.planned.conflicts.count for each in prepared.plans.values())
+    if watches or observed.is_new or observed.failures:
+        failures = prepared.failures | observed.failures
+        prepared = _plan(site, source, choice, scans, failures, watches=watches)
     for node, plan in prepared.plans.items():
         _show_omitted(site, node, plan.planned)
+        if not scans[node].has_protection:
+            judged = judge_plan(site, node, plan.planned, observed.shared[node])
+            prepared.plans[node] = replace(plan, planned=judged)
     return prepared
 
 
@@ -119,22 +126,17 @@ def _plan(
         without=own.without,
         usage=site.usage,
     )
-    targets = [each for each in scans if each != source]
+    targets = [each for each in scans if each != source and each not in failures]
     for node in targets:
         try:
             send_manifest(site, own.generation, (source,), node)
         except InvalidRequestError as error:
             failures[node] = error.reports[0]
-    shared, unobserved = observe_all(site, scans, own.generation.digest, choice.only)
-    failures |= unobserved
     plans, more = site.nodes.ask_each(
         {x: replace(request, is_active=x in site.active) for x in targets if x not in failures}
     )
-    _check_taking_part(unobserved | more, source)
+    _check_taking_part(more, source)
     plans[source] = own
-    for node in [each for each in plans if not scans[each].has_protection]:
-        judged = judge_plan(site, node, plans[node].planned, shared[node])
-        plans[node] = replace(plans[node], planned=judged)
     state = scans[source].state
     return Prepared(
         source=source,
@@ -211,7 +213,6 @@ def catch_up(site: Site, node: str) -> Planned | None:
     if not scan.has_protection:
         message = f"{node} runs an older release of Paceline; wait until it has caught up by itself"
         raise refusal("old-release", message)
-    observe_one(site, node, current.digest)
     request = Prepare(
         generation=current,
         excludes=site.declared.excludes,
@@ -219,6 +220,8 @@ def catch_up(site: Site, node: str) -> Planned | None:
         is_active=node in site.active,
     )
     plan = site.nodes.ask(node, request)
+    if observe_one(site, node, plan.planned):
+        plan = site.nodes.ask(node, request)
     for folder in plan.planned.unmounted.first:
         raise refusal("not-mounted", f"{node}: {folder} is no longer mounted; mount it")
     plan_id = send_contents(site, plan, others, node)
