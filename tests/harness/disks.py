@@ -19,6 +19,17 @@ def power_cycle(disk: disk_image.DiskImage) -> None:
     disk.restore_power()
 
 
+def bind(source: Path, target: Path) -> None:
+    """Make a bind mount. Call this only within `private_disks`."""
+    for each in (each for each in (source, target) if not each.exists()):
+        each.mkdir(parents=True)
+    subprocess.run(["mount", "--bind", source, target], check=True)
+
+
+def unmount(target: Path) -> None:
+    subprocess.run(["umount", target], check=True)
+
+
 def count_loop_devices(folder: Path) -> int:
     """Return how many loop devices have their image in a folder."""
     return subprocess.check_output(["losetup", "--list", "--raw"], text=True).count(f"{folder}/")

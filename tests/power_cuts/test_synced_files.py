@@ -44,3 +44,16 @@ def test_file_that_the_receiver_already_had_survives(cluster, disks):
     assert not cluster.sync("a").failures
     power_cycle(disks[1])
     assert cluster.nodes["b"].tree()["srv/www/copied"] == "by hand"
+
+
+@pytest.mark.parametrize("count", [1, FSYNCS_MAX + 5])
+def test_files_that_a_deploy_has_written_again_unchanged_survive(cluster, disks, count):
+    source = cluster.nodes["a"]
+    for _ in range(2):
+        for number in range(count):
+            (source.root / f"srv/www/{number}").unlink(missing_ok=True)
+            source.write(f"srv/www/{number}", "same")
+        source.write("srv/www/edited", str(cluster.current.number))
+        cluster.sync("a")
+    power_cycle(disks[0])
+    assert source.tree() == cluster.nodes["b"].tree()

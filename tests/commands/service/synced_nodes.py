@@ -7,17 +7,19 @@ stays; `tests/power_cuts` puts the nodes on disks that lose it.
 import errno
 import os
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import msgspec
 import pytest
 
-from paceline.adapters.service_files.requests import LocalServiceFiles, roll_back_interrupted
+from paceline.adapters.service_files.recovery import roll_back
+from paceline.adapters.service_files.requests import LocalServiceFiles
 from paceline.commands.service.sync.site import FileNodes, Site
 from paceline.commands.service.sync.syncing import Prepared, carry_out, catch_up, prepare
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.file_state import Generation
-from paceline.ports.file_calls import Activation, Declared, FilesHandled, HandleFiles
+from paceline.ports.file_calls import Activation, Declared, FilesHandled, HandleFiles, Usage
 from paceline.ports.host_calls import HostChanged, HostInspected, RunProgram
 from paceline.ports.peers import PeerProblem, Trouble
 from paceline.services.files.merge import Choice
@@ -29,10 +31,19 @@ ACTIVATION = Activation(
     content=("/srv/www",),
     sites=(("http://site/", "", True),),
 )
+WRITER = "nobody"
+"""The user of the application."""
 
 
 class PowerCut(BaseException):
     pass
+
+
+def is_refused(prepared: Prepared, is_forced: bool = False, has_consent: bool = False) -> bool:
+    return any(
+        x.conflicts.count or (x.unmounted.count and not is_forced) or (x.harm and not has_consent)
+        for x in (each.planned for each in prepared.plans.values())
+    )
 
 
 class FolderNode:
@@ -84,7 +95,7 @@ class FolderNode:
 
     def boot(self) -> None:
         self.is_up = True
-        roll_back_interrupted(self.state, self.root)
+        roll_back(self.state, self.root, "web")
 
 
 class FolderCluster:
@@ -93,6 +104,7 @@ class FolderCluster:
     def __init__(self, folder: Path, patch: pytest.MonkeyPatch, names: str = "abc") -> None:
         self.log: list[str] = []
         self.nodes = {name: FolderNode(folder / name, self.log) for name in names}
+        self.active, self.warnings = names[-1], list[str]()
         self.current: Generation | None = None
         self.declared = Declared(paths=("/etc/site", "/srv/www"))
         self.writes_left, self.fault = -1, "power"
@@ -103,6 +115,7 @@ class FolderCluster:
         for name in WRITING:
             patch.setattr(os, name, self._with_faults(name, getattr(os, name)))
         patch.setattr("paceline.adapters.service_files.trial.SETTLE_S", 0)
+        patch.setattr("paceline.adapters.service_files.planning.WATCH_S", 0)
 
     def _with_faults(self, name: str, real: Callable[..., object]) -> Callable[..., object]:
         def call(*arguments: object, **options: object) -> object:
@@ -156,6 +169,10 @@ class FolderCluster:
             declared=self.declared,
             online={name: ACTIVATION for name, each in self.nodes.items() if each.is_up},
             away=tuple(name for name, each in self.nodes.items() if not each.is_up),
+            usage=Usage(writers=(WRITER,)),
+            active=(self.active,),
+            find_active=lambda: (self.active,),
+            warn=lambda _code, message: self.warnings.append(message),
             current=expected,
             record=record,
             progress=lambda _line: None,
@@ -169,15 +186,18 @@ class FolderCluster:
         return prepare(self.site(), source, choice, is_dry_run=False, is_forced=is_forced)
 
     def sync(
-        self, source: str, *only: str, overwrites: bool = False, is_forced: bool = False
+        self,
+        source: str,
+        *only: str,
+        overwrites: bool = False,
+        is_forced: bool = False,
+        has_consent: bool = False,
     ) -> Prepared:
-        """Sync unless there is a conflict, as the command does with --yes."""
+        """Sync unless the command would refuse with --yes."""
         site = self.site()
         prepared = self.prepare(source, *only, overwrites=overwrites, is_forced=is_forced)
-        if prepared.has_work and not any(
-            x.planned.conflicts.count for x in prepared.plans.values()
-        ):
-            prepared.failures.update(carry_out(site, prepared))
+        if prepared.has_work and not is_refused(prepared, is_forced, has_consent):
+            prepared.failures.update(carry_out(site, replace(prepared, has_consent=has_consent)))
         return prepared
 
     def catch_up(self, node: str) -> None:

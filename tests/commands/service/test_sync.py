@@ -337,7 +337,7 @@ def test_many_copies_are_kept_only_for_a_node_that_is_away(
         len(os.listdir(source.state / "files/web/content"))
     )
     cluster.sync("a")
-    assert max(counts) == kept
+    assert max(counts) == kept + 1  # The configuration is always kept.
 
 
 def test_backups_are_bounded(cluster: FolderCluster, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -346,7 +346,7 @@ def test_backups_are_bounded(cluster: FolderCluster, monkeypatch: pytest.MonkeyP
         cluster.nodes["a"].write(PAGE, text)
         cluster.sync("a")
     kept = cluster.nodes["b"].state.glob("files/web/content/*")
-    assert sorted(each.read_text() for each in kept) == ["3", "4"]
+    assert sorted(each.read_text() for each in kept) == ["1", "3", "4"]  # "1" is the configuration.
 
 
 def test_contents_are_in_no_repr(cluster: FolderCluster) -> None:

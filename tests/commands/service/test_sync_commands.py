@@ -197,3 +197,57 @@ def test_only_an_error_about_the_disk_itself_is_excused():
     warning = "AH00112: Warning: DocumentRoot [/data/www] does not exist\nAH00526: Syntax error"
     for output in (warning, "cannot open /var/data/key", "cannot open /database/key"):
         assert not is_excused(output, ["/data"])
+
+
+def advice(cluster: Cluster) -> str:
+    cluster.run(VERIFY)
+    (concern,) = (each for each in overview(cluster)["concerns"] if each["code"] == "files-differ")
+    assert not concern["offer"]
+    return str(concern)
+
+
+def test_only_the_code_of_exactly_these_files_confirms_harm(cluster):
+    page(cluster, "node1", "other").write_text("first")
+    cluster.run(SYNC)
+    page(cluster, "node2").write_text("second")
+    line = f"{SYNC} --from node2"
+    with page(cluster, "node1").open("r+"), page(cluster, "node1", "other").open("r+"):
+        assert f"{line} --dry-run" in advice(cluster)
+        assert "at risk  /srv/www/index.html" in cluster.run(f"{line} --dry-run")
+        cluster.run(f"{line} --yes --force --overwrite", 1)
+        cluster.run(line, 1)  # The user answers "y".
+        again = (
+            cluster.run(line, 1, is_terminal=False).partition("exactly this: ")[2].splitlines()[0]
+        )
+        page(cluster, "node2", "other").write_text("second")
+        assert "not the one for these changes" in cluster.run(again, 1)
+        assert page(cluster, "node1").read_text() == "first"
+        page(cluster, "node2", "other").write_text("first")
+        cluster.run(again)
+    assert page(cluster, "node1").read_text() == "second"
+    with page(cluster, "node1").open("r+"):
+        restore = "paceline service files restore web 1"
+        cluster.files.write("answer", cluster.run(restore, 1).partition("--confirm=")[2])
+        cluster.run(f"{restore} < answer")
+    assert page(cluster, "node1").read_text() == "first"
+
+
+@pytest.mark.parametrize("version", ["6.1", "6.2"])
+def test_files_of_an_upgraded_package_are_not_to_be_synced(cluster, version):
+    cluster.run(SYNC)
+    for name, installed in (("node1", "6.1"), ("node2", version)):
+        system = cluster.system(name)
+        (system.folder / "root/var/lib/dpkg/status").mkdir(parents=True)
+        said = {"--search": "blog: /srv/www/new.php\n", "--show": f"blog\t{installed}\n"}
+        system.run = lambda x, said=said, usual=system.run: (
+            HostChanged(out=said[x.argv[1]]) if x.argv[0] == "dpkg-query" else usual(x)
+        )
+    page(cluster, "node2", "new.php").write_text("new")
+    if version == "6.1":
+        cluster.run(VERIFY)
+        assert f"{SYNC} --from node2 --yes" in str(overview(cluster))
+    else:
+        said = advice(cluster)
+        assert "blog is 6.1 on node1, and 6.2 on node2" in said
+        assert "upgrade blog" in said
+        assert SYNC not in said

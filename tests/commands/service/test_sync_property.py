@@ -1,6 +1,7 @@
 """Seeded histories of edits, syncs, faults and returning nodes lose no version of a file.
 
 Every edit writes a new number, so a text names one version, and a higher one is a later edit.
+`tests/power_cuts/test_sync_histories.py` adds an application, mounts and real power cuts.
 """
 
 import os
@@ -27,7 +28,8 @@ PATHS = (
 
 
 def files_of(node: FolderNode) -> dict[str, str]:
-    return {path: x for path, x in node.tree().items() if x != "/" and ".paceline" not in path}
+    found = ((path, x) for path, x in node.tree().items() if path.startswith(PATHS))
+    return {path: x for path, x in found if x != "/" and ".paceline" not in path}
 
 
 def backed_up(node: FolderNode) -> set[str]:
@@ -106,7 +108,7 @@ class History:
         has_bases = all(
             Store(x.state, "web").state().generation for x in self.cluster.nodes.values()
         )
-        work = partial(self.cluster.sync, node.name, *only, overwrites=overwrites)
+        work = partial(self.run_sync, node, only, overwrites)
         self.judge(work, may_discard=overwrites or not has_bases)
         if (new := self.cluster.current) != current:
             self.seen["sync"] += 1
@@ -114,6 +116,9 @@ class History:
                 is_selected = f"/{path}/".startswith(tuple(f"{x}/" for x in only) or "/")
                 if is_selected and self.unsynced.pop((node.name, path), None):
                     self.synced_in[text] = new.number
+
+    def run_sync(self, node: FolderNode, only: tuple[str, ...], overwrites: bool) -> None:
+        self.cluster.sync(node.name, *only, overwrites=overwrites, has_consent=True)
 
     def catch_up(self, node: FolderNode) -> None:
         before = files_of(node)
@@ -158,7 +163,7 @@ class History:
             node.boot()
             for path in (path for path, text in files_of(node).items() if "BAD" in text):
                 (node.root / path).unlink()
-        prepared = self.cluster.sync("a", overwrites=True, is_forced=True)
+        prepared = self.cluster.sync("a", overwrites=True, is_forced=True, has_consent=True)
         trees = [each.tree() for each in self.cluster.nodes.values()]
         assert not prepared.failures
         assert trees == trees[:1] * len(trees)
@@ -202,6 +207,7 @@ def fail_during_sync(folder: Path, patch: pytest.MonkeyPatch, fault: str, writes
     """Say whether the fault came before the end."""
     cluster = FolderCluster(folder, patch, "ab")
     source, target = cluster.nodes.values()
+    cluster.active = source.name
     for path in ("etc/site/main", "srv/www/gone/a", "srv/www/to-file/a", "srv/www/to-folder"):
         source.write(path, f"old {path}")
     cluster.sync("a")

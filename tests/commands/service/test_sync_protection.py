@@ -1,0 +1,239 @@
+"""A sync does not harm the active node unasked, and one changing file does not stop the others."""
+
+import os
+import shutil
+from dataclasses import replace
+
+import pytest
+from tests.commands.service.synced_nodes import ACTIVATION, WRITER, FolderCluster
+from tests.commands.service.test_sync import MAIN, PAGE, as_root, texts
+
+from paceline.adapters.service_files.store import Store
+from paceline.commands.service.sync.syncing import carry_out
+from paceline.model.errors import InvalidRequestError
+from paceline.model.service.file_tree import ACL_USER, Entry, Harm, Kind
+from paceline.ports.file_calls import Apply, Examine, Read, Restore, Shelf
+from paceline.services.files.protection import Application
+
+DATA, LOG = "srv/www/site.sqlite", "srv/www/debug.log"
+
+
+@pytest.fixture
+def cluster(tmp_path, monkeypatch):
+    """Node b is active."""
+    made = FolderCluster(tmp_path, monkeypatch, "ab")
+    for path in (MAIN, PAGE, DATA, LOG):
+        made.nodes["a"].write(path, f"old {path}")
+    made.sync("a")
+    return made
+
+
+def harm(cluster):
+    return {why: x.count for why, x in cluster.prepare("a").plans["b"].planned.harm.items()}
+
+
+def keep_writing(cluster, names, path):
+    def append(*_):
+        for name in names:
+            with (cluster.nodes[name].root / path).open("a") as file:
+                file.write(name)
+
+    cluster.before_call = append
+
+
+@pytest.mark.parametrize("path", [DATA, f"{DATA}-wal"])
+@pytest.mark.parametrize(("mode", "found"), [("r+", {Harm.OPEN: 1}), ("r", {})])
+def test_file_that_is_open_for_writing_is_protected_with_its_journal(cluster, path, mode, found):
+    cluster.nodes["a"].write(path, "new")
+    with (cluster.nodes["b"].root / DATA).open(mode):
+        assert harm(cluster) == found
+
+
+@pytest.mark.parametrize(
+    ("owner", "group", "mode", "acl", "may"),
+    [
+        ("www", "root", 0o644, (), True),
+        ("root", "www", 0o664, (), True),
+        ("root", "www", 0o644, (), False),
+        ("root", "root", 0o666, (), True),
+        ("root", "root", 0o664, ((ACL_USER, "www", 6),), True),
+        ("root", "root", 0o664, ((ACL_USER, "www", 4),), False),
+    ],
+)
+def test_application_writes_what_its_rights_allow(owner, group, mode, acl, may):
+    application = Application(users=("www",), groups=("www",), open_files=())
+    assert application.may_write(Entry(Kind.FILE, mode, owner, group, acl=acl)) == may
+
+
+@as_root
+@pytest.mark.parametrize(("cgroup", "count"), [("system.slice/app.service", 1), ("user.slice", 0)])
+def test_user_of_a_running_service_is_a_writer_but_not_of_configuration(cluster, cgroup, count):
+    a, b = cluster.nodes.values()
+    for path in (DATA, MAIN):
+        shutil.chown(a.root / path, "daemon")
+    cluster.sync("a")
+    shutil.chown(b.write("proc/7/cgroup", f"0::/{cgroup}\n").parent, "daemon")
+    for path in (DATA, MAIN):
+        a.write(path, "new")
+    assert harm(cluster).get(Harm.WRITTEN, 0) == count
+
+
+@pytest.mark.parametrize(
+    ("files", "lost", "is_deleted", "is_large"),
+    [(27, 10, False, True), (28, 10, True, False), (9, 9, True, False), (40, 12, True, True)],
+)
+def test_large_part_of_a_tree_is_protected(cluster, monkeypatch, files, lost, is_deleted, is_large):
+    monkeypatch.setattr("paceline.services.files.protection.DELETED_MANY", 12)
+    made = [cluster.nodes["a"].write(f"srv/www/{number}", "1") for number in range(files)]
+    cluster.sync("a")
+    for each in made[:lost]:
+        each.unlink() if is_deleted else each.write_text("2")
+    assert harm(cluster) == ({Harm.MANY: lost} if is_large else {})
+
+
+@pytest.mark.parametrize("has_consent", [False, True])
+def test_node_that_has_become_active_since_the_plan_refuses(cluster, has_consent):
+    cluster.active = "a"
+    cluster.nodes["a"].write(DATA, "new")
+    site, prepared = cluster.site(), replace(cluster.prepare("a"), has_consent=has_consent)
+    cluster.active = "b"
+    with (cluster.nodes["b"].root / DATA).open("r+"):
+        assert carry_out(site, prepared)["b"].code == "files-protected"
+    assert texts(cluster, DATA) == ["new", f"old {DATA}"]
+
+
+@as_root
+@pytest.mark.parametrize("winner", "ab")
+def test_active_node_catches_up_except_for_protected_files(cluster, winner):
+    a, b = cluster.nodes.values()
+    upload = "srv/www/uploads/one"
+    shutil.chown(a.write(upload, "upload"), WRITER)
+    cluster.sync("a")
+    b.is_up = False
+    shutil.rmtree(a.root / "srv/www/uploads")
+    a.write(PAGE, "new")
+    cluster.sync("a")
+    b.boot()
+    cluster.catch_up("b")
+    assert (b.tree()[upload], b.tree()[PAGE]) == ("upload", "new")
+    assert upload in cluster.warnings[-1]
+    assert cluster.site().nodes.ask("b", Examine(declared=cluster.declared)).state.pending == 2
+
+    a.write(MAIN, "renewed")
+    assert not cluster.sync("a", "/etc/site").failures
+    assert (b.tree()[upload], b.tree()[MAIN]) == ("upload", "renewed")
+    cluster.sync(winner, overwrites=winner == "b", has_consent=winner == "a")
+    assert a.tree() == b.tree()
+    assert (upload in a.tree()) == (winner == "b")
+
+
+def test_active_node_does_not_catch_up_to_half_of_a_release(cluster):
+    a, b = cluster.nodes.values()
+    b.is_up, before = False, b.tree()
+    shutil.rmtree(a.root / "srv/www")
+    for path in ("srv/www/other", MAIN):
+        a.write(path, "new")
+    cluster.sync("a")
+    b.boot()
+    cluster.catch_up("b")
+    assert b.tree() == before | {MAIN: "new"}
+
+
+def test_restore_needs_the_same_consent(cluster):
+    cluster.nodes["a"].write(DATA, "new")
+    cluster.sync("a")
+    request = Restore(number=1, activation=ACTIVATION, is_active=True)
+    with (
+        (cluster.nodes["b"].root / DATA).open("r+"),
+        pytest.raises(InvalidRequestError, match="could harm the running service"),
+    ):
+        cluster.site().nodes.ask("b", request)
+
+
+@pytest.mark.parametrize("writing", ["a", "ab"])
+def test_growing_log_is_skipped_and_named_and_arrives_later(cluster, writing):
+    cluster.nodes["a"].write(PAGE, "new")
+    keep_writing(cluster, writing, LOG)
+    assert not cluster.sync("a").failures
+    assert texts(cluster, PAGE) == ["new", "new"]
+    assert f"skip     /{LOG}" in cluster.warnings[0]
+    keep_writing(cluster, "", LOG)
+    cluster.sync("a", overwrites="b" in writing)
+    assert len({*texts(cluster, LOG)}) == 1
+
+
+def test_file_that_changes_on_the_receiver_meanwhile_is_skipped(cluster):
+    a, b = cluster.nodes.values()
+    for path in (PAGE, LOG):
+        a.write(path, "new")
+    cluster.before_call = lambda _, x: isinstance(x, Apply) and b.write(LOG, "own")
+    assert not cluster.sync("a").failures
+    assert (b.tree()[PAGE], b.tree()[LOG]) == ("new", "own")
+
+
+def test_open_database_of_the_source_is_not_copied_in_part(cluster):
+    a, b = cluster.nodes.values()
+    b.write(DATA, "own")
+    before = b.tree()
+    for path in (PAGE, DATA, f"{DATA}-journal"):
+        a.write(path, "new")
+    with (a.root / DATA).open("r+"):
+        cluster.sync("a", overwrites=True)
+    assert b.tree() == before | {PAGE: "new"}
+
+
+def test_changing_configuration_stops_everything(cluster):
+    cluster.nodes["a"].write(PAGE, "new")
+    before = cluster.nodes["b"].tree()
+    keep_writing(cluster, "a", MAIN)
+    with pytest.raises(InvalidRequestError, match=f"{MAIN} has changed again"):
+        cluster.sync("a")
+    assert cluster.nodes["b"].tree() == before
+
+
+def reinstall(node):
+    shutil.rmtree(node.state)
+    for path in (MAIN, PAGE, DATA, LOG):
+        (node.root / path).unlink()
+
+
+def test_new_node_gets_all_configuration_and_the_unchanged_content(cluster):
+    a, b = cluster.nodes.values()
+    synced = a.tree()
+    reinstall(a)
+    for path in (MAIN, LOG):
+        b.write(path, "later")
+    cluster.catch_up("a")
+    assert a.tree() == {path: text for path, text in synced.items() if path != LOG}
+    assert not cluster.sync("b", "/etc/site").failures
+    cluster.sync("a")
+    assert texts(cluster, LOG) == [None, "later"]
+    cluster.sync("b")
+    assert a.tree() == b.tree()
+
+
+def test_nothing_is_skipped_because_its_source_is_lost(cluster):
+    a, b = cluster.nodes.values()
+    a.is_up = False
+    b.write(PAGE, "new")
+    cluster.sync("b")
+    a.boot()
+
+    def lose(_node, request):
+        b.is_up = not (isinstance(request, Read) and request.shelf is Shelf.CONTENT)
+
+    cluster.before_call = lose
+    with pytest.raises(InvalidRequestError, match="no node that answers has the synced"):
+        cluster.catch_up("a")
+
+
+def test_large_backup_outlasts_later_syncs_and_displaces_no_other(cluster, monkeypatch):
+    monkeypatch.setattr("paceline.adapters.service_files.store.BACKUP_BYTES_MAX", 100)
+    for text in ("x" * 500, "2", "y" * 400, "4"):
+        cluster.nodes["a"].write(PAGE, text)
+        cluster.sync("a")
+    store = Store(cluster.nodes["b"].state, "web")
+    assert store.backup_numbers() == [4, 3, 2, 1]
+    os.unlink(cluster.nodes["a"].root / PAGE)
+    cluster.sync("a")
+    assert store.backup_numbers() == [5, 4, 3, 1]

@@ -1,0 +1,188 @@
+"""`service sync` with real bind mounts, shared folders, and full or frozen file systems."""
+
+import os
+import subprocess
+import warnings
+
+import pytest
+from tests.commands.service.synced_nodes import ACTIVATION, FolderCluster, PowerCut
+from tests.commands.service.test_sync import MAIN, PAGE
+from tests.harness.disks import bind, unmount
+from tests.harness.waiting import wait_until
+
+from paceline.adapters.service_files import recovery
+from paceline.adapters.service_files.store import Store
+from paceline.commands.service.sync.shared import observe_one
+from paceline.commands.service.sync.syncing import carry_out
+from paceline.model.errors import InvalidRequestError
+from paceline.ports.file_calls import Examine, RemoveMarkers, Restore
+
+
+@pytest.fixture
+def cluster(disks, tmp_path, monkeypatch):
+    made = FolderCluster(tmp_path, monkeypatch, names="ab")
+    made.nodes["a"].write(MAIN, "1")
+    return made
+
+
+def examine(cluster, node):
+    return cluster.site().nodes.ask(node, Examine(declared=cluster.declared))
+
+
+def test_missing_bind_mount_deletes_nothing(cluster):
+    a, b = cluster.nodes.values()
+    for node in (a, b):
+        bind(node.write("var/data/one", "1").parent, node.root / "srv/www/my media")
+        bind(node.write("var/own", node.name), node.write("srv/www/own", ""))
+    assert "/srv/www/my media is left out" in "".join(cluster.sync("a").notes)
+    unmount(a.root / "srv/www/my media")
+    assert examine(cluster, "a").state.unmounted == ("/srv/www/my media",)
+    assert not cluster.sync("a", overwrites=True, is_forced=True, has_consent=True).failures
+    assert (b.tree()["var/data/one"], b.tree()["var/own"]) == ("1", "b")
+
+
+def test_own_mounts_are_synced_also_where_they_hide_another(cluster):
+    a, b = cluster.nodes.values()
+    for node in (a, b):
+        bind(node.root / "var/hidden", node.root / "srv/www/inner")
+        bind(node.root / "var/data", node.root / "srv/www")
+    a.write("srv/www/inner/page", "1")
+    cluster.sync("a")
+    assert b.tree()["var/data/inner/page"] == "1"
+    os.utime(b.root / "srv/www", (0, 0))
+    a.write(MAIN, "2")
+    cluster.sync("a")
+    assert not (b.root / "srv/www").stat().st_mtime, "a marker would hang on a frozen disk"
+
+
+def test_mount_that_appears_after_the_plan_is_not_written(cluster):
+    a, b = cluster.nodes.values()
+    a.write(PAGE, "1")
+    site, prepared = cluster.site(), cluster.prepare("a")
+    bind(b.root / "var/data", b.root / "srv/www")
+    assert "/srv/www was mounted after" in carry_out(site, prepared)["b"].message
+    assert not os.listdir(b.root / "var/data")
+
+
+@pytest.mark.parametrize("owner", "ab")
+@pytest.mark.parametrize("is_remembered", [True, False])
+def test_returning_node_does_not_rewrite_a_shared_folder(cluster, owner, is_remembered):
+    """Only one node mounts it, as from an NFS server on the other."""
+    a, b = cluster.nodes.values()
+    bind(*(x.root / "srv/www" for x in ((a, b) if owner == "a" else (b, a))))
+    a.write(PAGE, "usual")
+    cluster.sync("a")
+    if not is_remembered:
+        (b.state / "files/web/sharing").unlink()
+    b.is_up = False
+    a.write(PAGE, "maintenance")
+    a.write(MAIN, "2")
+    cluster.sync("a")
+    a.write(PAGE, "usual")
+    b.boot()
+    cluster.catch_up("b")
+    assert (b.tree()[PAGE], b.tree()[MAIN]) == ("usual", "2")
+    assert os.listdir(a.root / "srv/www") == ["index"]
+    assert examine(cluster, "b").state.shared == ("/srv/www",)
+
+
+def test_folder_stays_shared_while_the_other_node_lacks_its_mount(cluster):
+    a, b = cluster.nodes.values()
+    bind(b.write(PAGE, "live").parent, a.root / "srv/www")
+    cluster.sync("a")
+    unmount(a.root / "srv/www")
+    cluster.sync("a", is_forced=True, has_consent=True)
+    assert b.tree()[PAGE] == "live"
+    a.write("srv/www/later", "no longer shared")
+    cluster.sync("a")
+    assert "srv/www/later" in b.tree()
+
+
+def test_shared_configuration_is_reloaded_everywhere_and_not_restored(cluster):
+    a, b = cluster.nodes.values()
+    for text in "12":
+        a.write(MAIN, text)
+        cluster.sync("a")
+    bind(a.root / "etc/site", b.root / "etc/site")
+    dry_run = Restore(number=1, activation=ACTIVATION, is_dry_run=True)
+    observe_one(cluster.site(), "b", cluster.site().nodes.ask("b", dry_run).planned)
+    with pytest.raises(InvalidRequestError, match="which the nodes share"):
+        cluster.site().nodes.ask("b", Restore(number=1, activation=ACTIVATION))
+    a.write(MAIN, "3")
+    cluster.log.clear()
+    cluster.sync("a")
+    assert {"a reload", "b reload"} <= {*cluster.log}
+
+
+def test_markers_of_a_killed_command_are_removed_by_the_next(cluster):
+    def kill(_node, request):
+        if isinstance(request, RemoveMarkers):
+            cluster.before_call = lambda *_: None
+            raise PowerCut()
+
+    folders = [each.root / "srv/www" for each in cluster.nodes.values()]
+    bind(*folders)
+    cluster.before_call = kill
+    with pytest.raises(PowerCut):
+        cluster.sync("a")
+    assert os.listdir(folders[0])
+    cluster.sync("a")
+    assert not os.listdir(folders[0])
+
+
+@pytest.mark.parametrize("is_full_before", [True, False])
+def test_files_that_do_not_fit_leave_no_partial_copy(cluster, is_full_before):
+    a, b = cluster.nodes.values()
+    for name in "xyz":
+        a.write(f"srv/www/{name}", name * 500_000)
+    site, prepared = cluster.site(), cluster.prepare("a")
+    with (b.state / "ballast").open("w") as file:
+        os.posix_fallocate(file.fileno(), 0, Store(b.state, "web").free_bytes() - 1_200_000)
+    failures = cluster.prepare("a").failures if is_full_before else carry_out(site, prepared)
+    assert ("need 1.5 MB" if is_full_before else "No space left") in failures["b"].message
+    assert not os.listdir(b.state / "files/web/content")
+
+
+@pytest.fixture
+def interrupted(disks, tmp_path, monkeypatch):
+    """Node b has lost its power with a new page in place. Its site is on the first disk."""
+    cluster = FolderCluster(disks[1].root, monkeypatch, names="ab")
+    a, b = cluster.nodes.values()
+    bind(disks[0].root, b.root / "srv/www")
+    a.write(PAGE, "old")
+    cluster.sync("a")
+    for path in (PAGE, MAIN):
+        a.write(path, "new")
+
+    def cut(_program):
+        b.is_up = False
+        raise PowerCut()
+
+    b.change = cut
+    cluster.sync("a")
+    b.is_up = True
+    return cluster
+
+
+def test_interrupted_sync_waits_for_its_mount(interrupted, disks):
+    b = interrupted.nodes["b"]
+    unmount(b.root / "srv/www")
+    assert "/srv/www was unmounted after" in recovery.roll_back(b.state, b.root, "web")
+    bind(disks[0].root, b.root / "srv/www")
+    assert "its files was rolled back" in recovery.roll_back_interrupted(b.state, b.root)[0]
+    assert b.tree()[PAGE] == "old"
+
+
+def test_frozen_document_root_does_not_hold_up_the_start(interrupted, disks, monkeypatch):
+    b = interrupted.nodes["b"]
+    monkeypatch.setattr(recovery, "WAIT_S_MAX", 0)
+    subprocess.run(["fsfreeze", "--freeze", disks[0].root], check=True)
+    try:
+        with warnings.catch_warnings(action="ignore", category=ResourceWarning):
+            assert "still being rolled back" in recovery.roll_back_interrupted(b.state, b.root)[0]
+        wait_until(Store(b.state, "web").is_recovering, "the rollback")
+        assert examine(interrupted, "b").is_interrupted
+    finally:
+        subprocess.run(["fsfreeze", "--unfreeze", disks[0].root], check=True)
+    wait_until(lambda: not examine(interrupted, "b").is_interrupted, "its end")
+    assert b.tree()[PAGE] == "old"
