@@ -172,3 +172,8 @@ def test_release_is_left_out_until_the_advice_is_followed(nodes: Nodes) -> None:
     wait_for(two, "curl -s localhost", "release 2")
     run(one, "touch /var/www/app/new; paceline service update web --sync-files=no")
     assert "is not as on" not in run(one, "paceline service verify web")
+
+
+def test_dry_run_of_a_new_timer_warns_only_of_the_timer_itself(nodes: Nodes) -> None:
+    said = run(nodes[0], "paceline service update web --timer certbot --take-over --dry-run")
+    assert re.findall(r"Warning: (\S+ \S+ \w+)", said) == ["certbot.timer has Persistent"]

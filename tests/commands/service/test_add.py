@@ -26,7 +26,7 @@ NODES = ("node1", "node2")
 WEB = "paceline service add web --address 192.168.222.30/24"
 NFS = f"paceline service add nfs --address 192.168.222.50/24 --device {DISK}"
 STATUS_PAGE = "/etc/apache2/conf-enabled/paceline-status.conf"
-LOOKS = ("apache2ctl", "nginx", "haproxy", "httpd", "blkid", "blockdev", "find", "ip")
+LOOKS = ("apache2ctl", "nginx", "haproxy", "httpd", "blkid", "blockdev", "find", "ip", "openssl")
 
 
 class Cluster(ExampleCluster):

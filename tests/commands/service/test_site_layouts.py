@@ -72,7 +72,8 @@ def test_part_of_a_site_is_named_until_it_is_added_or_excluded(tmp_path, root, l
         chosen = choose_roots(tree, declared)
         scope = Scope(roots=chosen.roots, excludes=excludes)
         assert added or chosen.roots == ((b"/srv/www",) if root == "/srv/www" else ())
-        return find_left_out(tree, chosen, scan(tree, scope, Scanned(), reading_s_max=None).listing)
+        scanned, _ = scan(tree, scope, Scanned(), reading_s_max=None)
+        return find_left_out(tree, chosen, scanned.listing)
 
     assert [each.addition for each in left_out()] == addition.split()
     for each in left_out():
@@ -135,7 +136,7 @@ def test_answer_no_turns_comparison_and_sync_off(tmp_path, monkeypatch):
 
 def test_exclusions_mean_the_same_in_a_meta_attribute_and_git_is_one(tmp_path):
     cluster = cluster_with(tmp_path, "DocumentRoot /srv/www\n", "srv/www/index")
-    cluster.run(WEB, is_terminal=False)
+    assert "will copy" not in cluster.run(f"{WEB} --take-over", is_terminal=False)
     meta = "paceline resource meta web paceline-service"
     cluster.run(f"{meta}-excluded='/srv//www/own/ cache/'")
     lay_out(tmp_path / "node1/root/srv/www", "own/a cache/a .git/index new")
