@@ -23,7 +23,7 @@ GUIDE = Path(__file__).parents[2] / "docs/guide/site-files.md"
 LIVE, RENEWAL = "/etc/letsencrypt/live/example.com", "/etc/letsencrypt/renewal/example.com.conf"
 SYNC, OVERVIEW = "paceline service sync web", "paceline overview | xargs -d '\\n' | tr -s ' '"
 PREPARE = f"""set -e
-(cd {PACKAGES}; tar -c etc/apache2 usr/sbin/a* lib/systemd/system/apache2.* lib/*/*/certbot.*) |
+(cd {PACKAGES}; tar -c etc/apache2 usr/*/apache2* usr/sbin/a2* lib/*/*/apache2.* lib/*/*/certbot.*) |
     tar -xC / --keep-directory-symlink --no-overwrite-dir
 mkdir -p /var/www/html /var/log/apache2 /var/lib/apache2 /etc/letsencrypt
 echo one >/var/www/html/index.html
@@ -107,6 +107,7 @@ def renew(node: SystemdNode) -> str:
 def test_renewal_is_served_by_both_after_both_timers_have_run(nodes: Nodes) -> None:
     for node in nodes:
         fire_timer(node)
+        run(node, "sleep 1")  # Certbot notes a time in whole seconds.
     assert len({run(node, f"grep ari_retry_after {RENEWAL}") for node in nodes}) == 2
     assert "is not as on" not in run(nodes[0], "paceline service verify web")
     serial = renew(nodes[0])
