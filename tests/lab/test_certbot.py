@@ -23,7 +23,7 @@ GUIDE = Path(__file__).parents[2] / "docs/guide/site-files.md"
 LIVE, RENEWAL = "/etc/letsencrypt/live/example.com", "/etc/letsencrypt/renewal/example.com.conf"
 SYNC, OVERVIEW = "paceline service sync web", "paceline overview | xargs -d '\\n' | tr -s ' '"
 PREPARE = f"""set -e
-(cd {PACKAGES}; tar -c etc/apache2 usr/sbin/a* lib/systemd/system/apache2.* lib/*/*/certbot.*) |
+(cd {PACKAGES}; tar -c etc/apache2 usr/*/apache2* usr/sbin/a2* lib/*/*/apache2.* lib/*/*/certbot.*) |
     tar -xC / --keep-directory-symlink --no-overwrite-dir
 mkdir -p /var/www/html /var/log/apache2 /var/lib/apache2 /etc/letsencrypt
 echo one >/var/www/html/index.html
@@ -107,6 +107,7 @@ def renew(node: SystemdNode) -> str:
 def test_renewal_is_served_by_both_after_both_timers_have_run(nodes: Nodes) -> None:
     for node in nodes:
         fire_timer(node)
+        run(node, "sleep 1")  # Certbot notes a time in whole seconds.
     assert len({run(node, f"grep ari_retry_after {RENEWAL}") for node in nodes}) == 2
     assert "is not as on" not in run(nodes[0], "paceline service verify web")
     serial = renew(nodes[0])
@@ -172,3 +173,8 @@ def test_release_is_left_out_until_the_advice_is_followed(nodes: Nodes) -> None:
     wait_for(two, "curl -s localhost", "release 2")
     run(one, "touch /var/www/app/new; paceline service update web --sync-files=no")
     assert "is not as on" not in run(one, "paceline service verify web")
+
+
+def test_dry_run_of_a_new_timer_warns_only_of_the_timer_itself(nodes: Nodes) -> None:
+    said = run(nodes[0], "paceline service update web --timer certbot --take-over --dry-run")
+    assert re.findall(r"Warning: (\S+ \S+ \w+)", said) == ["certbot.timer has Persistent"]
