@@ -94,7 +94,8 @@ def test_folder_stays_shared_while_the_other_node_lacks_its_mount(cluster):
     cluster.sync("a", is_forced=True, has_consent=True)
     assert b.tree()[PAGE] == "live"
     a.write("srv/www/later", "no longer shared")
-    cluster.sync("a")
+    assert cluster.sync("a").plans["b"].planned.harm
+    cluster.sync("a", has_consent=True)
     assert "srv/www/later" in b.tree()
 
 

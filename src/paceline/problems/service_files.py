@@ -65,8 +65,8 @@ def _copying(
         names = names_text([name for name, _, _ in difference.packages])
         return Remedy(text=f"Install or upgrade {names}, so that all nodes have the same version")
     sync = ("sync", service.name, "--from", source)
-    for node in (each for each in pair if each in active):
-        if pair[node].pending or (node != source and node not in difference.harmless_to):
+    for node in active:
+        if node not in (source, *difference.harmless_to) or pair[node].pending:
             text = f"A sync from {source} could harm the service on {node}. To see what it changes"
             return Remedy(text=text, command=_command(*sync, "--dry-run"))
     return Remedy(text=f"Copy the changes of {source}", command=_command(*sync))

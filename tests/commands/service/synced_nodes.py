@@ -39,6 +39,12 @@ class PowerCut(BaseException):
     pass
 
 
+def show_own_process(root: Path) -> None:
+    """Make the test a process of a node, so that the files which it holds open count there."""
+    (root / "proc/1").mkdir(parents=True)
+    (root / "proc/1/fd").symlink_to("/proc/self/fd")
+
+
 def is_refused(prepared: Prepared, is_forced: bool = False, has_consent: bool = False) -> bool:
     return any(
         x.conflicts.count or (x.unmounted.count and not is_forced) or (x.harm and not has_consent)
@@ -56,6 +62,7 @@ class FolderNode:
             (self.root / each).mkdir(parents=True)
         for each in (self.root, *self.root.rglob("*")):
             each.chmod(0o755)
+        show_own_process(self.root)
         self.files = LocalServiceFiles(self.state, self, self.root)
 
     def write(self, path: str, text: str) -> Path:

@@ -237,7 +237,7 @@ def test_owner_goes_by_name(cluster: FolderCluster, monkeypatch: pytest.MonkeyPa
         attributes.pwd, "getpwuid", lambda x: ("app",) if x == users.get(here[-1]) else real(x)
     )
     monkeypatch.setattr(
-        attributes.pwd, "getpwnam", lambda x: (x, "", users[here[-1]] if x == "app" else 0)
+        attributes.pwd, "getpwnam", lambda x: (x, "", users[here[-1]] if x == "app" else 0, 0)
     )
     os.chown(cluster.nodes["a"].root / PAGE, 7001, -1)
     with pytest.raises(InvalidRequestError, match="c: the user 'app', which the files need"):

@@ -8,6 +8,7 @@ import pytest
 from tests.commands.examples.example_cluster import NOT_INSTALLED
 from tests.commands.nodes_in_memory import MemoryPeers
 from tests.commands.service.hosts_with_servers import RUNNING
+from tests.commands.service.synced_nodes import show_own_process
 from tests.commands.service.test_add import NODES, WEB, Cluster
 from tests.commands.service.test_verify import SITE, overview, titles
 
@@ -207,6 +208,7 @@ def advice(cluster: Cluster) -> str:
 
 
 def test_only_the_code_of_exactly_these_files_confirms_harm(cluster):
+    show_own_process(cluster.system("node1").folder / "root")
     page(cluster, "node1", "other").write_text("first")
     cluster.run(SYNC)
     page(cluster, "node2").write_text("second")

@@ -206,7 +206,10 @@ def test_new_node_gets_all_configuration_and_the_unchanged_content(cluster):
     cluster.catch_up("a")
     assert a.tree() == {path: text for path, text in synced.items() if path != LOG}
     assert not cluster.sync("b", "/etc/site").failures
+    b.is_up = False
     cluster.sync("a")
+    b.boot()
+    cluster.catch_up("b")
     assert texts(cluster, LOG) == [None, "later"]
     cluster.sync("b")
     assert a.tree() == b.tree()

@@ -30,7 +30,7 @@ def assess(tree: Tree, usage: Usage, steps: Sequence[Step], listing: Listing) ->
     users, groups = {*usage.writers, *_service_users(tree)}, set[str]()
     for user in users:
         with suppress(KeyError):
-            numbers = os.getgrouplist(user, pwd.getpwnam(user).pw_gid)
+            numbers = os.getgrouplist(user, pwd.getpwnam(user)[3])
             groups.update(tree.accounts.name_of(ACL_GROUP, each) for each in numbers)
     paths = {path for each in steps for path in (each.path, main_file_of(each.path))}
     application = Application(users=users, groups=groups, open_files=find_open(tree, paths))
@@ -52,7 +52,7 @@ def find_open(tree: Tree, paths: Iterable[bytes]) -> set[bytes]:
     for path in paths:
         by_name.setdefault(name_of(path), []).append(path)
     found = set[bytes]()
-    for link in _descriptors() if by_name else ():
+    for link in _descriptors(tree) if by_name else ():
         with suppress(OSError):
             # The name comes first: asking about another file could hang on a dead NFS server.
             named = by_name.get(name_of(os.readlink(link)))
@@ -63,17 +63,23 @@ def find_open(tree: Tree, paths: Iterable[bytes]) -> set[bytes]:
     return found
 
 
-def _descriptors() -> Iterator[bytes]:
-    for process in filter(bytes.isdigit, os.listdir(b"/proc")):
+def _processes(tree: Tree) -> list[bytes]:
+    top = os.fsencode(tree.root / "proc")
+    with suppress(FileNotFoundError):
+        return [top + b"/" + each for each in os.listdir(top) if each.isdigit()]
+    return []
+
+
+def _descriptors(tree: Tree) -> Iterator[bytes]:
+    for folder in (each + b"/fd/" for each in _processes(tree)):
         with suppress(OSError):
-            folder = b"/proc/%b/fd/" % process
             yield from (folder + each for each in os.listdir(folder))
 
 
 def _service_users(tree: Tree) -> set[str]:
     """Return who runs systemd's services, such as the pools of PHP-FPM. Logins do not count."""
     numbers = set[int]()
-    for process in tree.root.glob("proc/[0-9]*"):
+    for process in (Path(os.fsdecode(each)) for each in _processes(tree)):
         with suppress(OSError):
             number = process.stat().st_uid
             if number and b"/system.slice/" in (process / "cgroup").read_bytes():

@@ -158,7 +158,9 @@ def carry_out(site: Site, prepared: Prepared) -> dict[str, Report]:
     for node, plan in prepared.plans.items():
         sources = [x for x in dict.fromkeys((prepared.source, *prepared.plans)) if x != node]
         try:
-            plan_ids[node] = send_contents(site, plan, sources, node)
+            plan_ids[node] = send_contents(
+                site, plan, sources, node, is_source=node == prepared.source
+            )
         except InvalidRequestError as error:
             code = error.reports[0].code
             if code == OVERTAKEN or (code == CONTENT_MISSING and node not in prepared.behind):

@@ -33,10 +33,13 @@ def send_manifest(site: Site, generation: Generation, sources: Sequence[str], no
         raise refusal("generation-missing", message)
 
 
-def send_contents(site: Site, plan: FilesHandled, sources: Sequence[str], node: str) -> str:
+def send_contents(
+    site: Site, plan: FilesHandled, sources: Sequence[str], node: str, *, is_source: bool = False
+) -> str:
     """Give a node what its plan needs. Raises InvalidRequestError.
 
     Returns the id of the plan to apply, which skips content that has changed again everywhere.
+    The source of a sync lacks only what it has skipped before, and so depends on no other node.
     """
     sent, shown_ms, page, plan_id = 0, site.monotonic_ms(), plan, plan.planned.id
 
@@ -51,7 +54,7 @@ def send_contents(site: Site, plan: FilesHandled, sources: Sequence[str], node: 
         lacking, silent = _send(site.nodes, Shelf.CONTENT, page.needed, sources, node, count)
         if not lacking and page.is_complete:
             return plan_id
-        if lacking and (not sources or sources[0] in silent):
+        if lacking and not is_source and (not sources or sources[0] in silent):
             message = f"{node}: no node that answers has the synced {path_text(lacking[0].path)}"
             raise refusal(CONTENT_MISSING, message)
         missing = tuple(each.digest for each in lacking)
