@@ -23,7 +23,7 @@ GUIDE = Path(__file__).parents[2] / "docs/guide/site-files.md"
 LIVE, RENEWAL = "/etc/letsencrypt/live/example.com", "/etc/letsencrypt/renewal/example.com.conf"
 SYNC, OVERVIEW = "paceline service sync web", "paceline overview | xargs -d '\\n' | tr -s ' '"
 PREPARE = f"""set -e
-(cd {PACKAGES}; tar -c etc/apache2 usr/*/apache2* usr/sbin/a2* lib/*/*/apache2.* lib/*/*/certbot.*) |
+(cd {PACKAGES}; tar -c etc/apache2 usr/*/apache* usr/sbin/a2* lib/*/*/apache2.* lib/*/*/certbot.*) |
     tar -xC / --keep-directory-symlink --no-overwrite-dir
 mkdir -p /var/www/html /var/log/apache2 /var/lib/apache2 /etc/letsencrypt
 echo one >/var/www/html/index.html
@@ -78,7 +78,7 @@ def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Nodes]:
         for node in (one, two):
             run(node, f"ln -sf {certbot}/bin/certbot /usr/bin; {PREPARE}")
         run(one, "paceline host auth worker1 worker2 -u hacluster -p secret")
-        run(one, "paceline cluster setup web worker1 worker2 totem token=5000 --start --wait")
+        run(one, "paceline cluster setup web worker1 worker2 totem token=20000 --start --wait")
         run(one, "paceline property set stonith-enabled=false")
         run(one, f"paceline service add web --server apache --address {ADDRESS}/24 --warm")
         assert ADDRESS in run(one, "ip address")
