@@ -57,3 +57,13 @@ def test_files_that_a_deploy_has_written_again_unchanged_survive(cluster, disks,
         cluster.sync("a")
     power_cycle(disks[0])
     assert source.tree() == cluster.nodes["b"].tree()
+
+
+def test_received_file_that_is_written_again_unchanged_survives(cluster, disks):
+    node = cluster.nodes["b"]
+    (node.root / "srv/www/edited").unlink()
+    node.write("srv/www/edited", "old")
+    node.write("srv/www/other", "new")
+    cluster.sync("b")
+    power_cycle(disks[1])
+    assert node.tree()["srv/www/edited"] == "old"

@@ -206,8 +206,8 @@ class Replacement:
             folders=folders | {each.path for each in steps if is_folder(each.new)},
         )
 
-    def flush_rewritten(self, paths: Sequence[bytes], roots: Sequence[bytes]) -> None:
-        """Do the same for files that were written again unchanged. Many stand for all."""
+    def flush_written(self, paths: Sequence[bytes], roots: Sequence[bytes]) -> None:
+        """Do the same for files that may have been written again unchanged. Many stand for all."""
         if len(paths) > FSYNCS_MAX:
             self._flush(folders={*roots, *map(parent_of, roots)}, fsyncs_max=0)
         else:

@@ -29,7 +29,7 @@ from paceline.adapters.service_files.store import (
     Store,
 )
 from paceline.adapters.service_files.summary import (
-    REWRITTEN,
+    UNFLUSHED,
     describe_skipped,
     forget_summary,
     summarize,
@@ -195,9 +195,9 @@ class _Service:
         roots, notes, _ = chosen = choose_roots(self._tree, declared)
         scope = Scope(roots=roots, excludes=declared.excludes)
         found, _ = update_listing(self._tree, self._store, scope)
-        if found.is_complete and (rewritten := self._store.load(REWRITTEN, list[bytes])):
-            self._replacement.flush_rewritten(rewritten, roots)
-            (self._store.folder / REWRITTEN).unlink()
+        if found.is_complete and (unflushed := self._store.load(UNFLUSHED, list[bytes])):
+            self._replacement.flush_written(unflushed, roots)
+            (self._store.folder / UNFLUSHED).unlink()
         mounts, shared = found.listing.mounts, sharing.find_shared(self._tree, self._store)
         return replace(
             standing,

@@ -28,7 +28,6 @@ from paceline.model.service.file_tree import (
     Listing,
     Scope,
     is_folder,
-    is_same,
     pack_folder,
     parent_of,
     parents_of,
@@ -77,7 +76,7 @@ def resolve_roots(tree: Tree, paths: Iterable[str]) -> tuple[tuple[bytes, ...], 
 def scan(
     tree: Tree, scope: Scope, last: Scanned, *, reading_s_max: float | None
 ) -> tuple[Scanned, list[bytes]]:
-    """Return the files in a scope, and those that were written again with the same content.
+    """Return the files in a scope, and those that may have been written since the last scan.
 
     After `reading_s_max`, files that would have to be read are left for the next scan.
     Raises OSError, InvalidRequestError.
@@ -104,7 +103,7 @@ def scan(
         mount_points=walk.mount_points,
         is_complete=walk.is_complete and walk.mount_points == find_mount_points(tree, scope.roots),
     )
-    return found, walk.rewritten
+    return found, walk.unflushed
 
 
 class _Walk:
@@ -125,7 +124,7 @@ class _Walk:
         self.parents: dict[bytes, Entry] = {}
         self.skipped: set[bytes] = set()
         self.mounts = {x for x in self.mount_points if not Coverage(scope).is_excluded(x)}
-        self.rewritten: list[bytes] = []
+        self.unflushed: list[bytes] = []
         self.is_complete = True
 
     def add_root(self, root: bytes) -> None:
@@ -202,8 +201,7 @@ class _Walk:
             return None
         began_s = time.monotonic()
         entry = self._tree.read_entry(folder, name_of(path))
-        if is_same(known, entry):
-            self.rewritten.append(path)
+        self.unflushed.append(path)
         # Only new files count: one that keeps changing would otherwise use up every scan.
         self._reading_s_left -= 0 if known else time.monotonic() - began_s
         return entry

@@ -22,8 +22,8 @@ from paceline.services.files.merge import Verdict, find_deviations
 from paceline.services.files.scope import Regions
 
 SUMMARY = "summary"
-REWRITTEN = "rewritten"
-"""The record of the first files that were written again unchanged since the last sync."""
+UNFLUSHED = "unflushed"
+"""The record of the first files that may have been written since the last sync."""
 REST_FACTOR = 250
 """A scan is followed by a rest that is this much longer. So scans take 0.4 % of a processor, and
 comparing two nodes, which follows a scan that has found a change, fits into the rest of 1 %."""
@@ -52,10 +52,10 @@ def update_listing(
 ) -> tuple[Scanned, bool]:
     """Scan the files and keep the result. Also say whether anything has changed."""
     last = store.load(Shelf.LISTING, Scanned) or Scanned()
-    found, rewritten = scan(tree, scope, last, reading_s_max=reading_s_max)
-    if rewritten:
-        paths = {*rewritten, *(store.load(REWRITTEN, list[bytes]) or ())}
-        store.cache(REWRITTEN, sorted(paths)[: FSYNCS_MAX + 1])
+    found, unflushed = scan(tree, scope, last, reading_s_max=reading_s_max)
+    if unflushed:
+        paths = {*unflushed, *(store.load(UNFLUSHED, list[bytes]) or ())}
+        store.cache(UNFLUSHED, sorted(paths)[: FSYNCS_MAX + 1])
     if has_changed := found != last:
         forget_summary(store)
         store.cache(Shelf.LISTING, found)
