@@ -17,6 +17,7 @@ echo one >{ROOT}/index.html
 cat >/etc/nginx/nginx.conf <<END
 user www-data;
 pid /run/nginx.pid;
+error_log /var/log/nginx/error.log;
 events {{}}
 http {{
     server {{
@@ -59,7 +60,7 @@ def lab():
         set_up(made, print)
         made.shell_everywhere(PREPARE)
         one = made.nodes[0]
-        run(one, "pcs stonith create power fence_lab")
+        run(one, "pcs stonith create power fence_lab --wait")
         run(one, f"paceline service add web --server nginx --address {ADDRESS}/24")
         if "running on worker1" not in run(one, "paceline service show web"):
             run(one, "paceline service move web worker1")

@@ -18,6 +18,8 @@ from paceline.services.files.merge import Verdict, decide
 
 def check_unshared(tree: Tree, store: Store, steps: Sequence[Step]) -> None:
     """Raise InvalidRequestError if a step would write to a shared folder."""
+    if not steps:
+        return
     shared = find_shared(tree, store)
     for path in (each.path for each in steps if each.path in shared):
         raise refusal(

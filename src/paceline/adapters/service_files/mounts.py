@@ -41,7 +41,10 @@ def find_mounts_written(
     tree: Tree, steps: Iterable[Step], known: Iterable[bytes] | None = None
 ) -> tuple[bytes, ...]:
     """Return the mount points in which steps write: now, or of the `known` ones."""
-    above = {path for each in steps for path in (each.path, *parents_of(each.path))}
+    above = {each.path for each in steps}
+    above |= {x for folder in {*map(parent_of, above)} for x in (folder, *parents_of(folder))}
+    if not above:
+        return ()
     if known is None:
         known = _visible(tree, (x for x in read_mount_table(tree).items() if x[1] in above))
     return tuple(each for each in known if each in above and not holds_own_files(each))

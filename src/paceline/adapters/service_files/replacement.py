@@ -198,18 +198,13 @@ class Replacement:
                     _switch(folder, step, token, stamps[step.path])
         self._flush(folders={parent_of(each.path) for each in steps})
 
-    def flush_found(self, steps: Sequence[Step]) -> None:
-        """Make changes durable that somebody else has made. Their loss would look like an edit."""
-        folders = {parent_of(each.path) for each in steps}
-        self._flush(
-            files=(each.path for each in steps if each.new and each.new.kind is Kind.FILE),
-            folders=folders | {each.path for each in steps if is_folder(each.new)},
-        )
+    def flush_found(self, paths: Sequence[bytes], roots: Sequence[bytes] = ()) -> None:
+        """Make changes durable that somebody else has made. Their loss would look like an edit.
 
-    def flush_written(self, paths: Sequence[bytes], roots: Sequence[bytes]) -> None:
-        """Do the same for files that may have been written again unchanged. Many stand for all."""
+        For many paths, their whole file systems are flushed, and those of `roots`.
+        """
         if len(paths) > FSYNCS_MAX:
-            self._flush(folders={*roots, *map(parent_of, roots)}, fsyncs_max=0)
+            self._flush(folders={*roots, *map(parent_of, (*paths, *roots))}, fsyncs_max=0)
         else:
             self._flush(files=paths, folders={*paths, *map(parent_of, paths)})
 

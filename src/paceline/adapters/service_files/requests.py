@@ -196,7 +196,7 @@ class _Service:
         scope = Scope(roots=roots, excludes=declared.excludes)
         found, _ = update_listing(self._tree, self._store, scope)
         if found.is_complete and (unflushed := self._store.load(UNFLUSHED, list[bytes])):
-            self._replacement.flush_written(unflushed, roots)
+            self._replacement.flush_found(unflushed, roots)
             (self._store.folder / UNFLUSHED).unlink()
         mounts, shared = found.listing.mounts, sharing.find_shared(self._tree, self._store)
         return replace(
@@ -290,7 +290,7 @@ class _Service:
         content = [each for each in merged.changed if each.path not in configuration]
         keeps += content[: KEPT_FILES_FEW if request.is_for_all else KEPT_FILES_MAX]
         written = {each.path for each in merged.steps}
-        self._replacement.flush_found([x for x in merged.changed if x.path not in written])
+        self._replacement.flush_found([x.path for x in merged.changed if x.path not in written])
         failure = self._replace(merged.steps, trial, after, keeps=keeps)
         if failure:
             self._store.save("state", replace(state, serial=state.serial + 1, rejected=plan.digest))

@@ -222,7 +222,8 @@ class Store:
         except OSError:
             partial.unlink(missing_ok=True)
             raise
-        partial.unlink(missing_ok=True)
+        if not is_right:
+            partial.unlink()
         return is_right
 
     def secure(self, entry: Entry, flusher: Flusher) -> bool:

@@ -3,7 +3,6 @@
 import fnmatch
 import re
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass
 from itertools import takewhile
 
 from paceline.model.service.file_tree import Scope, parent_of, parents_of
@@ -12,11 +11,12 @@ TEMPORARY_PREFIX = ".paceline-sync-"
 """Of a new file that has not got its name yet."""
 
 
-@dataclass(frozen=True, slots=True)
 class Regions:
     """Answers `path in regions`. The nearest of the `tops` at or above a path decides."""
 
-    tops: Mapping[bytes, bool]
+    def __init__(self, tops: Mapping[bytes, bool]) -> None:
+        """Prepare for many questions, mostly about paths outside."""
+        self.tops, self._beginnings = tops, tuple(each for each in tops if tops[each])
 
     def top_of(self, path: bytes) -> bytes:
         """Return the folder that decides about a path; empty if none does."""
@@ -26,7 +26,7 @@ class Regions:
 
     def __contains__(self, path: bytes) -> bool:
         """Say whether a path is in one of the regions."""
-        return self.tops.get(self.top_of(path), False)
+        return path.startswith(self._beginnings) and self.tops.get(self.top_of(path), False)
 
     def meeting(self, scope: Scope) -> list[bytes]:
         """Return the tops of the regions that have some of a service's files."""
