@@ -57,6 +57,7 @@ def cluster_with(folder: Path, site: str, layout: str) -> Cluster:
         ("/srv/app/public", "srv/app/public/index srv/app/composer.json", "/srv/app"),
         ("/srv/app/dist/web", "srv/app/dist/web/index srv/app/package.json", "/srv/app"),
         ("/srv/www", "srv/uploads/a srv/www/storage>../uploads", "/srv/uploads"),
+        ("/srv/www", f"{RELEASE.format(1)} srv/www/shop>{ROOT}", "/srv/app"),
         ("/srv/www", "srv/www/composer.json srv/other/.env", ""),
         ("/srv/www", "srv/www/a srv/www/b>a srv/www/c>/gone srv/www/d>/loop loop>loop", ""),
         ("/srv/www", "usr/share/js/a srv/www/js>/usr/share/js", ""),
@@ -116,6 +117,14 @@ def test_variables_and_password_files_are_found():
     assert read_other_paths(text) == ["/srv/shop/public", "/srv/sites", "/etc/users", "/srv/cgi"]
 
 
+def test_used_path_counts_only_if_something_is_there(tmp_path):
+    lay_out(tmp_path, "etc/users srv/sites/a")
+    (tmp_path / "srv/cgi").mkdir()
+    declared = Declared(used=("/etc/users", "/srv/sites", "/srv/cgi", "/srv/gone"))
+    chosen = choose_roots(Tree(tmp_path), declared)
+    assert (chosen.roots, [x.path for x in chosen.left_out]) == ((), ["/etc/users", "/srv/sites"])
+
+
 def test_answer_no_turns_comparison_and_sync_off(tmp_path, monkeypatch):
     cluster = cluster_with(tmp_path, "DocumentRoot /srv/www\n", "srv/www/index")
     monkeypatch.setattr(Terminal, "ask", lambda *_, **__: "n")
@@ -142,7 +151,9 @@ def test_exclusions_mean_the_same_in_a_meta_attribute_and_git_is_one(tmp_path):
     lay_out(tmp_path / "node1/root/srv/www", "own/a cache/a .git/index new")
     cluster.run(SYNC)
     assert {x.name for x in (tmp_path / "node2/root/srv/www").iterdir()} == {"index", "new"}
-    assert "neither an absolute path" in cluster.run(f"{meta}-excluded=www/own", 1)
+    exported = cluster.run("paceline cluster export --output-format=yaml")
+    cluster.files.write("new.yaml", exported.replace("/srv//www/own/", "www/own"))
+    assert "neither an absolute path" in cluster.run("paceline cluster apply new.yaml --yes", 1)
     assert "belongs to each node" in cluster.run(f"{meta}-files=/etc/ssh/", 1)
     assert "100 levels" in cluster.run(f"{SYNC} /srv/www{'/a' * 1500}", 1)
 

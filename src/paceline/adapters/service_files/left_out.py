@@ -6,7 +6,7 @@ release, a standby fails. So in doubt nothing of a path is synced, and the user 
 
 import os
 import stat
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from itertools import chain, islice
 from posixpath import join, normpath
@@ -70,13 +70,8 @@ def choose_roots(tree: Tree, declared: Declared) -> Roots:
         withheld.update(doubt.links[-1:])
         if not any(map(covered.is_excluded, (normpath(path.encode()), doubt.real))):
             left_out.append(_left_out(path.encode(), doubt.why, doubt.whole))
-    for used in map(str.encode, declared.used):
-        if not covered.is_excluded(used) and _is_open(
-            tree, real := _real_path(tree, used), covered
-        ):
-            larger = _find_doubt(tree, used, is_guessed=True)
-            why = "the server's configuration refers to it"
-            left_out.append(_left_out(used, why, larger.whole if larger else real))
+    for used in (x for x in map(str.encode, declared.used) if not _is_empty_folder(tree, x)):
+        left_out += _undecided(tree, used, "the server's configuration refers to it", covered)
     notes += (f"{each.path} is left out: {each.why}" for each in left_out[:LEFT_OUT_MAX])
     return Roots(tuple(sorted(roots - withheld)), notes, left_out)
 
@@ -121,28 +116,37 @@ def _skipped(tree: Tree, listing: Listing) -> Iterator[LeftOut]:
 
 def _link_targets(tree: Tree, listing: Listing) -> Iterator[LeftOut]:
     covered = Coverage(listing.scope)
-    for link in islice(_leading_out(listing.entries.links(), covered), FOLLOWED_MAX):
-        target = _real_path(tree, link)
+    for link, target in islice(_leading_out(listing, covered), FOLLOWED_MAX):
         # Such as RHEL's /etc/httpd/state. The configuration names what it reads in a folder.
         is_layout = is_within(link, b"/etc") or link in listing.scope.roots
-        if _is_open(tree, target, covered) and not (
-            is_layout and stat.S_ISDIR(_mode(tree, target))
-        ):
-            yield _left_out(target, f"the link {path_text(link)} leads there", target)
+        if not (is_layout and stat.S_ISDIR(_mode(tree, _real_path(tree, target)))):
+            yield from _undecided(tree, target, f"the link {path_text(link)} leads there", covered)
 
 
-def _leading_out(links: Iterable[tuple[bytes, bytes]], covered: Coverage) -> Iterator[bytes]:
-    for link, text in links:
+def _leading_out(listing: Listing, covered: Coverage) -> Iterator[tuple[bytes, bytes]]:
+    for link, text in listing.entries.links():
         target = normpath(join(parent_of(link) or b"/", text))
-        if not (_is_packaged(link) or target in covered or covered.is_excluded(target)):
-            yield link
+        if not (_is_packaged(link) or target in covered):
+            yield link, target
 
 
-def _is_open(tree: Tree, path: bytes, covered: Coverage) -> bool:
-    """Say whether there is a file or folder that the user could add, and has not decided about."""
-    if why_forbidden(path) or _is_packaged(path) or path in covered or covered.is_excluded(path):
-        return False
-    return stat.S_IFMT(_mode(tree, path)) in (stat.S_IFREG, stat.S_IFDIR)
+def _undecided(tree: Tree, path: bytes, why: str, covered: Coverage) -> Iterator[LeftOut]:
+    """Yield a file or folder that the user could add, and has neither added nor excluded."""
+    if covered.is_excluded(path):
+        return
+    real = _real_path(tree, path)
+    if why_forbidden(real) or _is_packaged(real) or real in covered or covered.is_excluded(real):
+        return
+    if stat.S_IFMT(_mode(tree, real)) in (stat.S_IFREG, stat.S_IFDIR):
+        larger = _find_doubt(tree, path, is_guessed=True)
+        yield _left_out(path, why, larger.whole if larger else real)
+
+
+def _is_empty_folder(tree: Tree, path: bytes) -> bool:
+    """RHEL's default configuration names an empty /var/www/cgi-bin."""
+    with suppress(OSError), tree.folder(path) as folder, os.scandir(folder) as names:
+        return next(names, None) is None
+    return False
 
 
 def _is_packaged(path: bytes) -> bool:
