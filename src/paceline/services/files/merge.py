@@ -5,7 +5,7 @@ base, nobody has changed the file there, and it may be replaced. Otherwise the n
 its own, which only the user may discard. No clock is needed for that.
 """
 
-from collections.abc import Collection, Container, Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
@@ -28,7 +28,7 @@ from paceline.model.service.file_tree import (
 )
 from paceline.services.files.certbot import is_renewal_file
 from paceline.services.files.protection import with_journals
-from paceline.services.files.scope import Coverage
+from paceline.services.files.scope import Coverage, Regions
 
 ANCESTORS_MAX = 1000
 """A node that has missed more generations is treated as one that has never been synced."""
@@ -116,7 +116,7 @@ def find_deviations(base: Base, listing: Listing) -> dict[bytes, Verdict]:
     }
 
 
-def propose(base: Base, listing: Listing, choice: Choice, shared: Container[bytes]) -> Manifest:
+def propose(base: Base, listing: Listing, choice: Choice, shared: Regions) -> Manifest:
     """Return the next generation: the source's own, with the changes that were made there."""
     old, scope = base.manifest, _next_scope(base.manifest.scope, listing.scope, choice)
     covered = Coverage(scope)
@@ -185,7 +185,7 @@ def merge(
     wanted: Manifest,
     listing: Listing,
     choice: Choice,
-    shared: Container[bytes],
+    shared: Regions,
 ) -> Merge:
     """Return how a node with this base and these files gets to a generation."""
     if base.digest != digest and base.digest[:_ID_LENGTH] not in wanted.ancestors:
