@@ -20,6 +20,7 @@ pid /run/nginx.pid;
 error_log /var/log/nginx/error.log;
 events {{}}
 http {{
+    include /etc/nginx/conf.d/*.conf;
     server {{
         listen 80;
         root {ROOT};
@@ -60,7 +61,7 @@ def lab():
         set_up(made, print)
         made.shell_everywhere(PREPARE)
         one = made.nodes[0]
-        run(one, "pcs stonith create power fence_lab --wait")
+        run(one, "pcs property set stonith-enabled=false --force")
         run(one, f"paceline service add web --server nginx --address {ADDRESS}/24")
         if "running on worker1" not in run(one, "paceline service show web"):
             run(one, "paceline service move web worker1")

@@ -78,7 +78,7 @@ class FolderNode:
             for each in list(os.scandir(f"{self.root}/{folder}")):
                 if each.is_symlink():
                     found[folder + each.name] = os.readlink(each)
-                elif each.is_dir():
+                elif each.is_dir() and folder + each.name != "proc":
                     found[folder + each.name] = "/"
                     folders.append(f"{folder}{each.name}/")
                 elif each.is_file():
