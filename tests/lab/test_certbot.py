@@ -98,9 +98,8 @@ def renew(node: SystemdNode) -> str:
     old = run(node, f"{SERIAL} -in {LIVE}/cert.pem")
     run(node, f"sed -i -e '1i renew_before_expiry = 10 years' -e /renew_before_expiry/d {RENEWAL}")
     fire_timer(node)
-    print(run(node, "journalctl -u certbot -n 20 -o cat"))
     new = run(node, f"{SERIAL} -in {LIVE}/cert.pem")
-    assert new != old
+    assert new != old, run(node, "journalctl -u certbot")
     return new
 
 
@@ -132,12 +131,14 @@ def test_failed_delivery_is_reported_until_it_is_made_up_for(nodes: Nodes) -> No
 
 def test_standby_that_did_not_answer_fetches_the_renewal(nodes: Nodes) -> None:
     one, two = nodes
-    run(two, f"echo '# rewritten' >>{RENEWAL}; systemctl stop paceline-api")
+    for node in nodes:
+        run(node, f"sed -i '1a # rewritten on {node.name}' {RENEWAL}")
+    run(two, "systemctl stop paceline-api")
     serial = renew(one)
     wait_for(one, SERVED, serial)
     run(two, "systemctl start paceline-api")
     wait_for(two, SERVED, serial)
-    assert "rewritten" not in run(two, f"cat {RENEWAL}")
+    assert "rewritten on worker1" in run(two, f"cat {RENEWAL}")
 
 
 def test_foreign_address_and_wrong_key_are_refused_before_any_reload(nodes: Nodes) -> None:
