@@ -29,7 +29,7 @@ from paceline.adapters.service_files.store import (
     Store,
 )
 from paceline.adapters.service_files.summary import (
-    REWRITTEN,
+    UNFLUSHED,
     describe_skipped,
     forget_summary,
     summarize,
@@ -195,9 +195,9 @@ class _Service:
         roots, notes, _ = chosen = choose_roots(self._tree, declared)
         scope = Scope(roots=roots, excludes=declared.excludes)
         found, _ = update_listing(self._tree, self._store, scope)
-        if found.is_complete and (rewritten := self._store.load(REWRITTEN, list[bytes])):
-            self._replacement.flush_rewritten(rewritten, roots)
-            (self._store.folder / REWRITTEN).unlink()
+        if found.is_complete and (unflushed := self._store.load(UNFLUSHED, list[bytes])):
+            self._replacement.flush_found(unflushed, roots)
+            (self._store.folder / UNFLUSHED).unlink()
         mounts, shared = found.listing.mounts, sharing.find_shared(self._tree, self._store)
         return replace(
             standing,
@@ -290,7 +290,7 @@ class _Service:
         content = [each for each in merged.changed if each.path not in configuration]
         keeps += content[: KEPT_FILES_FEW if request.is_for_all else KEPT_FILES_MAX]
         written = {each.path for each in merged.steps}
-        self._replacement.flush_found([x for x in merged.changed if x.path not in written])
+        self._replacement.flush_found([x.path for x in merged.changed if x.path not in written])
         failure = self._replace(merged.steps, trial, after, keeps=keeps)
         if failure:
             self._store.save("state", replace(state, serial=state.serial + 1, rejected=plan.digest))
