@@ -258,7 +258,7 @@ def test_links_and_special_files_lead_nowhere_else(cluster: FolderCluster) -> No
         (up / "hard").hardlink_to(secret)
     cluster.declared = Declared(paths=(*cluster.declared.paths, "/srv/www/up/link/key"))
     notes = "\n".join(cluster.sync("a").notes)
-    assert "/srv/www/up/link is a link that others than root can change" in notes
+    assert "the link /srv/www/up/link, which others than root can change" in notes
     assert "/srv/www/up/fifo is left out" in notes
     assert cluster.nodes["b"].tree()["srv/www/up/link"] == "../../../private"
     assert "SECRET" not in cluster.nodes["b"].tree().values()
