@@ -6,7 +6,7 @@ Paths are absolute, and bytes: a file's name need not be text. They lead through
 import hashlib
 import zlib
 from collections.abc import Iterator, Mapping
-from enum import IntEnum
+from enum import IntEnum, StrEnum
 from functools import cached_property
 from typing import TypeVar
 
@@ -17,10 +17,14 @@ from paceline.model.text.plain_text import one_line
 
 FILES_MAX = 500_000
 """Of one service. Comparing two nodes takes about 1 KiB of memory for each."""
+_BIDI_ESCAPES = {x: f"\\u{x:04x}" for x in (*range(0x202A, 0x202F), *range(0x2066, 0x206A))}
+"""These characters make a terminal show the rest of a line in another order."""
 _Stored = TypeVar("_Stored")
 
 Acl = tuple[tuple[int, str, int], ...]
 """For each entry of a POSIX ACL: its tag, the name of its user or group, and its permissions."""
+ACL_USER, ACL_GROUP = 0x02, 0x08
+"""The tags of an ACL's entries that name somebody."""
 
 
 class Kind(IntEnum):
@@ -29,6 +33,16 @@ class Kind(IntEnum):
     FILE = 0
     FOLDER = 1
     LINK = 2
+
+
+class Harm(StrEnum):
+    """Why a change of a file on the active node needs the user's consent."""
+
+    OPEN = "open"
+    WRITTEN = "written"
+    MANY = "many"
+    UNKNOWN = "unknown"
+    """The node runs a release that cannot tell."""
 
 
 class Entry(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False):
@@ -95,6 +109,16 @@ class Entries(Struct, frozen=True, dict=True):
         for folder in (each for each in self.folders if is_within(each, top)):
             yield from ((folder + b"/" + name, x) for name, x in self.names_in(folder).items())
 
+    def links(self) -> Iterator[tuple[bytes, bytes]]:
+        """Yield each link with its target. Few folders have one, and only those are unpacked."""
+        start = msgspec.msgpack.encode((Kind.LINK, 0o777))[
+            1:
+        ]  # On Linux, no link has another mode.
+        for folder in sorted(path for path, each in self.folders.items() if start in each.packed):
+            for name, entry in self.names_in(folder).items():
+                if entry.kind is Kind.LINK:
+                    yield folder + b"/" + name, entry.content
+
     def changed(self, changes: Mapping[bytes, Entry | None]) -> "Entries":
         """Return a copy with these entries. None removes one."""
         by_folder: dict[bytes, dict[bytes, Entry | None]] = {}
@@ -128,7 +152,7 @@ class Listing(Struct, frozen=True, kw_only=True):
     entries: Entries = msgspec.field(default_factory=Entries)
     parents: dict[bytes, Entry] = {}
     mounts: tuple[bytes, ...] = ()
-    """The mount points among the roots and their parents."""
+    """The mount points above, at and below the roots."""
 
 
 class Manifest(Struct, frozen=True, kw_only=True):
@@ -201,7 +225,7 @@ def is_within(path: bytes, folder: bytes) -> bool:
 
 def path_text(path: bytes) -> str:
     """Return a path as one line that is safe to show."""
-    return one_line(path.decode(errors="backslashreplace"))
+    return one_line(path.decode(errors="backslashreplace")).translate(_BIDI_ESCAPES)
 
 
 def pack(value: object) -> bytes:

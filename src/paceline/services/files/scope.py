@@ -1,41 +1,38 @@
-"""Decide which paths belong to a service, and which never may."""
+"""Decide which paths belong to a service."""
 
 import fnmatch
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
+from itertools import takewhile
 
-from paceline.model.service.file_tree import Scope, is_within, parent_of, path_text
+from paceline.model.service.file_tree import Scope, parent_of, parents_of
 
 TEMPORARY_PREFIX = ".paceline-sync-"
 """Of a new file that has not got its name yet."""
-_OF_THE_NODE = b"""
-    /boot /dev /proc /run /sys /var/run /var/log /etc/corosync /etc/paceline /etc/pacemaker
-    /etc/booth /etc/default/sbd /etc/sysconfig/sbd /var/lib/paceline /var/lib/corosync
-    /var/lib/pacemaker /var/lib/pcsd /var/lib/dpkg /var/lib/rpm /opt/paceline /etc/hostname
-    /etc/machine-id /etc/fstab /etc/passwd /etc/shadow /etc/group /etc/gshadow /etc/ssh
-    /etc/network /etc/netplan /etc/NetworkManager /etc/systemd/network /etc/iscsi
-""".split()
-"""Neither these, nor what is in them, nor a folder that contains them."""
-_TOO_WIDE = b"""
-    /bin /sbin /lib /lib64 /usr /usr/bin /usr/sbin /usr/lib /usr/lib64 /usr/share /tmp /var/tmp
-    /etc/systemd/system
-""".split()
-"""What is in them may be synced. The last has the drop-ins with which the cluster runs units."""
 
 
-def why_forbidden(path: bytes) -> str:
-    """Return why a path cannot be synced, or ""."""
-    name, parts = path_text(path), path.split(b"/")
-    if path == b"/" or path in _TOO_WIDE:
-        return f"{name} belongs to the operating system; name the service's own paths in it"
-    if parts[0] or not path or b"\0" in path or {b"", b".", b".."} & {*parts[1:]}:
-        return f"'{name}' is not an absolute path without '.' and '..'"
-    for own in _OF_THE_NODE:
-        if is_within(path, own):
-            return f"{path_text(own)} belongs to each node itself"
-        if is_within(own, path):
-            return f"{name} contains {path_text(own)}, which belongs to each node itself"
-    return ""
+class Regions:
+    """Answers `path in regions`. The nearest of the `tops` at or above a path decides."""
+
+    def __init__(self, tops: Mapping[bytes, bool]) -> None:
+        """Prepare for many questions, mostly about paths outside."""
+        self.tops, self._beginnings = tops, tuple(each for each in tops if tops[each])
+
+    def top_of(self, path: bytes) -> bytes:
+        """Return the folder that decides about a path; empty if none does."""
+        while path and path not in self.tops:
+            path = parent_of(path)
+        return path
+
+    def __contains__(self, path: bytes) -> bool:
+        """Say whether a path is in one of the regions."""
+        return path.startswith(self._beginnings) and self.tops.get(self.top_of(path), False)
+
+    def meeting(self, scope: Scope) -> list[bytes]:
+        """Return the tops of the regions that have some of a service's files."""
+        covered = Coverage(scope)
+        places = (*scope.roots, *(top for top, is_in in self.tops.items() if is_in))
+        return sorted({self.top_of(x) for x in places if x in self and x in covered})
 
 
 def excluder(patterns: Iterable[str]) -> Callable[[bytes], bool]:
@@ -76,7 +73,10 @@ class Coverage:
 
     def _judge(self, path: bytes) -> tuple[bool, bool]:
         if (folder := parent_of(path)) not in self._folders:
-            self._folders[folder] = self._judge(folder)
+            # From the top down: the target of a link can have more levels than the stack.
+            unknown = takewhile(lambda each: each not in self._folders, parents_of(path))
+            for each in reversed([*unknown]):
+                self._folders[each] = self._judge(each)
         is_covered, is_excluded = self._folders[folder]
         if is_excluded or self._is_excluded(path):
             return False, True

@@ -1,24 +1,23 @@
 """Which files of a web server are the same on all nodes, and how it is tested and reloaded."""
 
 from collections.abc import Iterator
-from contextlib import suppress
-from ipaddress import ip_interface
+from glob import escape
 from posixpath import basename, dirname
 
 from msgspec.structs import replace
 
 from paceline.commands.service.builtin.web import servers
-from paceline.commands.service.builtin.web.files import ServerFiles
+from paceline.commands.service.builtin.web.files import ServerFiles, virtual_ips
 from paceline.commands.service.builtin.web.servers import Layout
 from paceline.commands.service.builtin.web.status_page import STATUS_FILE
-from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job, SyncedFiles
-from paceline.commands.service.setups import PATHS_MAX, mount_points, without_comments
+from paceline.commands.service.setups import PATHS_MAX, mount_points
+from paceline.commands.service.sync.choosing import is_turned_off
+from paceline.ports.file_calls import Examination
 from paceline.ports.host_calls import RunProgram
+from paceline.services.files.certbot import CERTBOT, CERTBOT_SCRATCH
+from paceline.services.server_text import without_comments
 
-_CERTBOT = "/etc/letsencrypt"
-"""Taken whole: `live` has only links, and any node should be able to renew."""
-_CERTBOT_SCRATCH = (".certbot.lock", f"{_CERTBOT}/csr", f"{_CERTBOT}/keys")
 _USUAL_USERS = ("www-data", "apache", "wwwrun")
 """PHP-FPM runs as one of these, whichever user the server has."""
 _EDITORS = (".*.sw[nop]",)
@@ -35,7 +34,7 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
     text = without_comments("\n".join(trusted.values()))
     included = trusted if len(trusted) == len(files.texts) else ()
     named = (*(x for x in included if not x.startswith("/usr/")), *servers.read_tls_files(text))
-    paths = (_CERTBOT if x.startswith(f"{_CERTBOT}/") else x for x in named)
+    paths = map(_with_certbot, named)
     outside = (
         x for x in dict.fromkeys(paths) if x not in files.texts or not x.startswith(folder + "/")
     )
@@ -46,10 +45,19 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
     mixed = [x for x in content if any(y.startswith(f"{x}/") for y in (*files.texts, *named))]
     return SyncedFiles(
         paths=(folder, *mixed, *outside)[:PATHS_MAX],
-        content=tuple(each for each in content if each not in mixed)[:PATHS_MAX],
-        excludes=(STATUS_FILE, *_CERTBOT_SCRATCH, *_EDITORS),
+        content=tuple(content)[:PATHS_MAX],
+        guessed=(*content, *(x for x in included if not x.startswith("/etc/"))),
+        used=tuple(x for x in servers.read_other_paths(text) if x not in content)[:PATHS_MAX],
+        certificates=tuple(dict.fromkeys(map(_with_certbot, servers.read_tls_files(text)))),
+        is_off=is_turned_off(job),
+        excludes=(STATUS_FILE, *CERTBOT_SCRATCH, *_EDITORS),
         test=replace(files.command, argv=(program, test, *options)),
         excuses=(*mount_points(job), *_binding_errors(job)),
+        examination=Examination(
+            list_files=replace(files.command, argv=(program, *layout.test, *options)),
+            files=tuple(map(escape, files.texts)),
+            virtual_ips=tuple(virtual_ips(job)),
+        ),
         reload=_reload(job, layout, files.command, is_unit=is_unit),
         server=f"{job.name}-server",
         is_running=RunProgram(argv=("systemctl", "is-active", layout.unit)) if is_unit else None,
@@ -58,12 +66,13 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
     )
 
 
+def _with_certbot(path: str) -> str:
+    return CERTBOT if path.startswith(f"{CERTBOT}/") else path
+
+
 def _binding_errors(job: Job) -> Iterator[str]:
     """A standby lacks the virtual IPs. Any other address would keep nginx from starting there."""
-    for each in configured_primitives(job):
-        with suppress(ValueError):
-            address = ip_interface(parameter_of(each, "ip") or parameter_of(each, "ipv6addr")).ip
-            yield f"bind() to [{address}]" if ":" in str(address) else f"bind() to {address}"
+    return (f"bind() to [{x}]" if ":" in x else f"bind() to {x}" for x in virtual_ips(job))
 
 
 def _content(text: str) -> list[str]:
