@@ -18,6 +18,8 @@ from paceline.adapters.node_paths import CIB_NAME, node_paths
 from paceline.api.watched_work import WatchedWork
 from paceline.cib.options.service_meta import SERVICE
 from paceline.model.errors import UnreachableError
+from paceline.model.service.check_settings import COMMAND_CHECK
+from paceline.model.service.decision import CHECK_FAILS
 from paceline.model.service.readiness import FILE_MISSING, INTERVAL_MS, READINESS_PREFIX, Readiness
 from paceline.model.serving import serving_in
 from paceline.model.status import ClusterStatus
@@ -86,7 +88,11 @@ class ReadinessWatch:
         with suppress(UnreachableError, msgspec.ValidationError):
             answer = self._daemon.state("status")
             status = msgspec.convert(answer.status, ClusterStatus)
-            return answer.version, status.readiness, serving_in(status)
+            failing = [
+                (x.name, a) for x in status.nodes for a in x.attributes if a[1] == CHECK_FAILS
+            ]
+            checks = {x.resource for x in status.checks if x.check == COMMAND_CHECK and x.problem}
+            return answer.version, status.readiness, serving_in(status), failing, checks
         return None
 
     def _examine_in_time(self) -> None:

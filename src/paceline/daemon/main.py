@@ -28,6 +28,7 @@ from paceline.adapters.corosync.ring_sampler import RingWatch
 from paceline.adapters.executor.address_repair import AddressRepair
 from paceline.adapters.executor.environment import AgentFolders
 from paceline.adapters.executor.executor import AgentExecutor
+from paceline.adapters.executor.hook_runner import HookRunner
 from paceline.adapters.history.messages import Limits
 from paceline.adapters.history.recorder import Recorder
 from paceline.adapters.host.node_files import LocalNodeFiles
@@ -54,9 +55,14 @@ from paceline.daemon.abandoned_changes import AbandonedChanges
 from paceline.daemon.addresses import repair_policy
 from paceline.daemon.announcement import make_announcement
 from paceline.daemon.answers import Answerer, Checker, PlanTrial
-from paceline.daemon.checking import check_configuration, check_watchdog_timeout
+from paceline.daemon.checking import (
+    check_commands_known,
+    check_configuration,
+    check_watchdog_timeout,
+)
 from paceline.daemon.device_checks import DeviceChecks
 from paceline.daemon.driver import Driver
+from paceline.daemon.hooks import Hooks
 from paceline.daemon.late_edit import LateEdit
 from paceline.daemon.lifetimes import LifetimeKeeper
 from paceline.daemon.loop import StallMeter, make_loop
@@ -156,7 +162,7 @@ class Daemon:
         self._is_stop_wanted = asyncio.Event()
         self._failure: BaseException | None = None
         self._identity: Identity | None = None
-        self._is_engine_blocked = False
+        self._is_engine_blocked = self._has_left = False
         self._driver: Driver | None = None
         self._feeder: WatchdogFeeder | None = None
         self._reset_ms = 0
@@ -206,6 +212,7 @@ class Daemon:
         engine.start()
         executor: AgentExecutor | None = None
         recorder: Recorder | None = None
+        hooks: Hooks | None = None
         try:
             stored = await self._loop.run_in_executor(None, journal.read)
             stored = structs.replace(
@@ -255,17 +262,21 @@ class Daemon:
                 }
 
             def check(running: bytes, submitted: bytes, *, is_forced: bool) -> str:
-                return check_configuration(
-                    running, submitted, is_forced=is_forced
-                ) or check_watchdog_timeout(
-                    running,
-                    submitted,
-                    ring_ms=engine.ring_ms(),
-                    reset_ms=self._reset_ms,
-                    now_ms=self._clock.wall_ms(),
+                return (
+                    check_configuration(running, submitted, is_forced=is_forced)
+                    or check_commands_known(running, submitted, replica.level)
+                    or check_watchdog_timeout(
+                        running,
+                        submitted,
+                        ring_ms=engine.ring_ms(),
+                        reset_ms=self._reset_ms,
+                        now_ms=self._clock.wall_ms(),
+                    )
                 )
 
             devices = DeviceChecks(executor.check_device, self._clock.wall_ms)
+            runner = HookRunner(folders, self._clock, identity.incarnation)
+            hooks = Hooks(identity.node, runner, lambda: replica.configuration, self._notes.say)
             own = SelfCheck(
                 identity.node,
                 folders,
@@ -275,6 +286,7 @@ class Daemon:
                 planner.last_error,
                 devices.faults,
                 self._survey.unreached,
+                hooks.faults,
             )
             reporter = Reporter(driver, identity, self._clock, own, replica.shared_reports)
             upgrade = Upgrade(
@@ -312,6 +324,8 @@ class Daemon:
             await planner.close()
             if recorder is not None:
                 await recorder.close()
+            if hooks is not None:  # Last, so that no other node waits for them.
+                await hooks.close(waits=self._has_left)
             self._notes.close()
 
     def _roll_back_syncs(self) -> None:
@@ -600,6 +614,7 @@ class Daemon:
         if self._failure is not None:
             raise self._failure
         if leave.is_clean:
+            self._has_left = True
             self._life.forget_node()
         self._notes.say(
             "notice", "daemon-leaves", leave.why or "left", status=str(leave.exit_status)

@@ -31,6 +31,7 @@ from paceline.model.health.node_report import (
     REMOTE_KEY,
     DeadInterface,
     DeviceFault,
+    HookFault,
     Link,
     NodeReport,
     SharedFile,
@@ -114,10 +115,12 @@ class SelfCheck:
         plan_error: Callable[[], str] = str,
         device_faults: Callable[[], tuple[DeviceFault, ...]] = tuple,
         unreached: Callable[[], tuple[tuple[str, str], ...]] = tuple,
+        hook_faults: Callable[[], tuple[HookFault, ...]] = tuple,
     ) -> None:
         """Look at nothing yet. The functions return the report's fields of the same names."""
         self._shortage, self._plan_error = shortage, plan_error
         self._device_faults, self._unreached = device_faults, unreached
+        self._hook_faults = hook_faults
         self._node, self._folders, self._environment = node, folders, environment
         self._paths = node_paths(environment)
         self._files = LocalNodeFiles(self._paths)
@@ -154,6 +157,7 @@ class SelfCheck:
             shortage=self._shortage(),
             plan_error=self._plan_error(),
             device_faults=self._device_faults()[:NAMES_MAX],
+            hook_faults=self._hook_faults()[:NAMES_MAX],
             unreached=self._unreached()[:NAMES_MAX],
             dead_interfaces=tuple(
                 replace(each, since_ms=since)

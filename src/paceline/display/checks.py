@@ -6,7 +6,7 @@ from shlex import join
 from paceline.display.problems import remedy_text
 from paceline.model.health.problem import Remedy
 from paceline.model.service.check_result import CheckResult
-from paceline.model.service.check_settings import ServiceCheck, parse_target
+from paceline.model.service.check_settings import COMMAND_CHECK, ServiceCheck, parse_target
 from paceline.model.service.decision import Condition
 from paceline.model.service.observation import Outcome
 from paceline.model.snapshot import Snapshot
@@ -22,6 +22,11 @@ _DOUBTS: dict[Condition | None, str] = {
 
 def check_text(result: CheckResult) -> str:
     """Return what a node saw, as a clause."""
+    if result.check == COMMAND_CHECK:
+        if not result.problem:
+            return "the check command passes on the active node"
+        doubt = _DOUBTS[result.doubt] if result.doubt is Condition.NEVER_PASSED else ""
+        return f"the check command fails on the active node ({result.problem}){doubt}"
     asked = f"check '{result.check}'" if result.check else result.url
     if result.is_cut_off:
         return f"{result.node} cannot check {result.url}: no host answers on that network"
@@ -49,6 +54,9 @@ def check_of(checks: Sequence[ServiceCheck], result: CheckResult) -> ServiceChec
 
 def check_command(verb: str, check: ServiceCheck, *more: str) -> str:
     """Return the command that replaces or removes this check."""
+    if check.name == COMMAND_CHECK:
+        value = "none" if verb == "remove" else "COMMAND"
+        return join(("paceline", "service", "update", check.resource, COMMAND_CHECK, value))
     name = ("--name", check.name) if check.name else ()
     return join(("paceline", "service", "check", verb, check.resource, *more, *name))
 
@@ -65,6 +73,9 @@ def listening_remedy(check: ServiceCheck, place: str) -> Remedy:
 
 def first_pass_remedies(check: ServiceCheck, result: CheckResult, place: str) -> list[Remedy]:
     """Return how to get a check to pass that never has."""
+    if check.command:
+        text = f"It runs as {check.command.user}. Name another --check-user, or correct it"
+        return [Remedy(text=text, command=check_command("add", check))]
     found = []
     if result.outcome in (Outcome.REFUSED, Outcome.UNREACHABLE, None):
         found.append(listening_remedy(check, place))

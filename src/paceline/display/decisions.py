@@ -11,6 +11,7 @@ _TROUBLES = {
     Condition.NO_CARRIER: "An interface that it needs on {} is down.",
     Condition.CUT_OFF: "In its network, {} does not reach the hosts that another node reaches.",
     Condition.NO_ROUTE: "The default route of {} is gone.",
+    Condition.COMMAND_FAILS: "The check command fails on {}.",
     Condition.BLOCKED: "The network works, but connections do not reach the server on {}.",
     Condition.REFUSING: "The server on {} refuses connections.",
     Condition.ERRORS: "The server on {} answers with errors.",
@@ -49,6 +50,7 @@ _MARKS: dict[str, str] = {
     Mark.CUT_OFF: "it cannot reach the service's network",
     Mark.FAILED: "the service did not answer clients there",
     Mark.FAILED_EARLIER: "the service did not answer clients there a short time ago",
+    Mark.CHECK_FAILS: "the check command fails there",
     Mark.NOT_READY: "it was not ready at the last decision",
 }
 

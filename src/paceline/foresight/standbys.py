@@ -12,7 +12,7 @@ from paceline.model.identifiers import NodeName
 from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
-from paceline.services.failover.marks import NETWORK_MARKS, marks_of
+from paceline.services.failover.marks import NETWORK_MARKS, Mark, marks_of
 from paceline.services.probe_obstacles import find_probe_obstacles
 from paceline.services.readiness import find_obstacles
 
@@ -62,4 +62,6 @@ def _find_unfit(now: Snapshot, service: Service) -> Iterable[tuple[str, str]]:
     for node, mark in marks_of(now.status.nodes, main).items():
         if mark in NETWORK_MARKS:
             found[node] = f"{node} cannot reach its network"
+        elif mark == Mark.CHECK_FAILS:
+            found.setdefault(node, f"the check command fails on {node}")
     return found.items()

@@ -39,11 +39,13 @@ class InspectHost(Struct, frozen=True, kw_only=True):
     """Each site gets 30 seconds for its answer instead of 2."""
     connections: tuple[tuple[str, int], ...] = ()
     with_network: bool = False
+    commands: tuple[tuple[str, tuple[str, ...]], ...] = ()
+    """Commands of a service, each as its user and its arguments. They are not run."""
 
     @property
     def is_privileged(self) -> bool:
         """Say whether the answer can hold something that only root may see."""
-        on_disk = (self.paths, self.files, self.disks, self.certificates)
+        on_disk = (self.paths, self.files, self.disks, self.certificates, self.commands)
         return any((*on_disk, self.neighbors, self.sites, self.connections))
 
 
@@ -149,6 +151,8 @@ class HostInspected(Struct, frozen=True, kw_only=True):
     sites: tuple[str, ...] = ()
     answers: tuple[Answer, ...] = ()
     handshakes: tuple[Handshake, ...] = ()
+    commands: tuple[str, ...] = ()
+    """Why each could not be run, or "". 0.5.0 leaves this empty."""
 
 
 class WriteFile(Struct, frozen=True, kw_only=True, tag="write-file"):
@@ -187,6 +191,8 @@ class RunProgram(Struct, frozen=True, kw_only=True, tag="run-program"):
     timeout_ms: int = 120_000
     variables: tuple[tuple[str, str], ...] = ()
     """Further environment variables. 0.4.0 ignores them."""
+    is_user_command: bool = False
+    """It is refused if others than root can change it. The end of all its output is in `err`."""
 
     def __repr__(self) -> str:
         """Leave out all that may hold a password."""
@@ -209,6 +215,8 @@ class HostChanged(Struct, frozen=True, kw_only=True):
     out: str = ""
     err: str = ""
     has_timed_out: bool = False
+    is_refused: bool = False
+    """The command of a service was not started, and `err` says why."""
 
 
 class HostSystem(Protocol):

@@ -37,6 +37,7 @@ from paceline.problems.moves import is_managed, what_follows
 from paceline.problems.needs import blame_needs
 from paceline.problems.network import dead_interfaces_towards, network_remedy
 from paceline.problems.readiness import remedies_after_failure
+from paceline.problems.user_commands import failing_command
 from paceline.services.checks.configured import (
     asks_former_address,
     read_all_checks,
@@ -80,7 +81,9 @@ def _of_service(known: Known, checks: Sequence[ServiceCheck]) -> Iterator[Proble
     if failing and (verdict.problem or failing[0].is_cut_off or agreed_ms >= DISAGREEMENT_MS_MIN):
         seen = verdict if verdict.problem else failing[0]
         check = check_of(checks, seen)
-        if doubt := _find_doubt(known, seen):
+        if check.command:
+            found, evidence = failing_command(known, seen, nodes[0]), ()
+        elif doubt := _find_doubt(known, seen):
             found = _doubted(check, seen, doubt, nodes[0])
         elif verdict.problem:
             found = _failed(known, check, service, nodes, verdict)

@@ -23,6 +23,7 @@ from paceline.problems.known import Check, Known
 from paceline.problems.maintenance import with_maintenance
 from paceline.problems.past_fencing import past_fencing_problems
 from paceline.problems.stateless import stateless_problems
+from paceline.problems.user_commands import hook_problems
 
 CHECKS: tuple[Check, ...] = (
     cluster.quorum_problems,
@@ -37,6 +38,7 @@ CHECKS: tuple[Check, ...] = (
     network.network_problems,
     fencing.fencing_problems,
     readiness.readiness_problems,
+    hook_problems,
     hosts.host_problems,
     nodes.patch_problems,
     cluster.property_problems,

@@ -15,6 +15,7 @@ from paceline.model.health.problem import (
     problem_id,
     resource,
 )
+from paceline.model.service.check_settings import COMMAND_CHECK
 from paceline.model.service.decision import Condition, find_decision
 from paceline.model.service.readiness import CERTIFICATE_EXPIRED, SERVER_SILENT, Obstacle, Readiness
 from paceline.model.service.services import Service
@@ -72,6 +73,9 @@ def _explained_elsewhere(known: Known, main: str, node: str) -> tuple[str, ...]:
     decision = find_decision(known.snapshot.status.decisions, main)
     condition = decision.condition if decision and decision.holder == node else None
     if condition in (Condition.OVERLOADED, Condition.MAINTENANCE) or (decision and decision.needs):
+        return CERTIFICATE_EXPIRED, SERVER_SILENT
+    results = (x for x in known.snapshot.status.checks if x.resource == main and x.problem)
+    if condition and any(each.check == COMMAND_CHECK for each in results):
         return CERTIFICATE_EXPIRED, SERVER_SILENT
     return (CERTIFICATE_EXPIRED,)
 

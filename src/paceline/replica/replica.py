@@ -169,6 +169,11 @@ class Replica:
         return self._state.core.value.version
 
     @property
+    def level(self) -> int:
+        """The feature level at which the cluster works."""
+        return self._state.core.value.level
+
+    @property
     def format(self) -> int:
         """The format in which entries are sent: what a person allowed, as far as all read it."""
         view = self._log.view

@@ -204,12 +204,21 @@ class Observer:
         # A check that passes shows that this node's network works, but not a gateway's return.
         is_shown = attention.is_checker and not (is_alarm or is_holder) and len(self._links) == 1
         for link in self._links.values():
-            is_rare = is_shown and not (link.hearing and link.hearing.gateway is False)
+            is_rare = (
+                is_shown
+                and watched.requests
+                and not (link.hearing and link.hearing.gateway is False)
+            )
             network_ms = ROUTINE_MS if is_rare else min([NETWORK_MS, *urgent_ms])
             if link.has_carrier and (is_alarm or (watched.may_move and matters)):
                 yield AskNetwork(resource=name, address=link.address), network_ms
-        for check in watched.checks:
-            pause_ms = min([check.interval_ms, *(len(watched.checks) * x for x in urgent_ms)])
+        if (command := watched.command) and self._node in standing.running:
+            # A move waits for a standby to pass after the active node has failed.
+            is_new = is_alarm and lasts_ms < PAUSES_MS[0][0]
+            pause_ms = min([command.interval_ms, *urgent_ms, *([RETRY_MS] if is_new else [])])
+            yield self._request(command, self._node, ""), pause_ms
+        for check in watched.requests:
+            pause_ms = min([check.interval_ms, *(len(watched.requests) * x for x in urgent_ms)])
             if attention.is_checker or (is_alarm and standing.is_up):
                 retry_ms = self._find_retry_ms(check, attention, now_ms)
                 yield self._request(check, AT_SERVICE, ""), retry_ms or pause_ms
@@ -220,11 +229,11 @@ class Observer:
                 is_routine = not is_needed or (is_holder and place == self._node)
                 own_ms = max(ROUTINE_MS, pause_ms) if is_routine else pause_ms
                 yield self._request(check, place, host), own_ms
-        if is_holder and watched.checks and attention.condition is not Condition.SERVING:
+        if is_holder and watched.requests and attention.condition is not Condition.SERVING:
             question = AskKernel(
                 resource=name,
                 addresses=watched.addresses,
-                ports=_ports_of(watched.checks, self._destination_ports.values()),
+                ports=_ports_of(watched.requests, self._destination_ports.values()),
                 ignored=tuple(x.address for x in evidence.observations.values() if x.address),
             )
             yield question, PAUSES_MS[0][1]
@@ -252,7 +261,7 @@ class Observer:
                 resource=check.resource,
                 check=check.key,
                 place=place,
-                target=replace(parse_target(check.url, check.host), via=host),
+                target=replace(check.target, via=host),
                 timeout_ms=check.timeout_ms,
                 overtime_ms=self._overtime_ms(check) if place == AT_SERVICE else 0,
             )
@@ -353,7 +362,8 @@ class Observer:
             self._follow_right_answers(question.check, outcome, streak)
         # A node's request to itself passes also if no client could ever connect.
         is_witness = self._is_alone or self._holder not in ("", self._node)
-        if outcome.passes and question.place == AT_SERVICE and is_witness:
+        is_command = question.target.command is not None
+        if outcome.passes and (is_command or (question.place == AT_SERVICE and is_witness)):
             reached = question.check, _with_destination(question.check, answer)
             served = reached if outcome is Outcome.SERVED else ()
             self.learn(Passes(passed=(question.check,), served=served))
@@ -374,6 +384,7 @@ class Observer:
             streak=streak,
             changed_after_ms=changed_ms - streak.first_ms,
             has_passed=key in self._passed,
+            text=answer.text if is_command else "",
         )
 
     def _take_hearing(self, link: Link, hearing: Hearing | None, streak: Streak) -> None:

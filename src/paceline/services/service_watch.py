@@ -112,7 +112,7 @@ class ServiceWatch:
         """Weigh all that is known, choose the questions, and return what is to be published."""
         evidence = self._gather(now_ms)
         condition = diagnose_server(evidence).condition if self._alarms else Condition.SERVING
-        result = self._report(evidence, wall_ms)
+        result = self._report(evidence, now_ms, wall_ms)
         marks = self._decide(evidence, condition, now_ms)
         attention = Attention(
             is_checker=self._reporter is not None, alarm_ms=self._alarm_ms, condition=condition
@@ -159,7 +159,7 @@ class ServiceWatch:
     def _is_urgent(self, now_ms: int) -> bool:
         return self._alarm_ms is not None and now_ms - self._alarm_ms < URGENT_MS
 
-    def _report(self, evidence: Evidence, wall_ms: int) -> CheckResult | None:
+    def _report(self, evidence: Evidence, now_ms: int, wall_ms: int) -> CheckResult | None:
         standing, checks, node = self._standing, self.watched.checks, self._node
         checkers = choose_checkers(
             list(standing.published), standing.holders, standing.results, is_up=standing.is_up
@@ -169,6 +169,9 @@ class ServiceWatch:
             return None
         self._reporter = self._reporter or Reporter(node, checks, verdict_of(standing.results))
         published = next((each for each in standing.results if each.node == node), None)
+        if command := self.watched.command:
+            run = evidence.find_command_run(evidence.holder) if standing.is_up else None
+            self._reporter.see_command(command.key, run, wall_ms - now_ms)
         is_local = node in standing.holders
         is_cut_off = False if is_local or not self._alarms else _is_cut_off(evidence, node)
         if is_cut_off is None:
@@ -181,7 +184,7 @@ class ServiceWatch:
             reaches_node=bool(seen and evidence.reaches_holder(node, seen.streak)),
             now_ms=wall_ms,
         )
-        return result or published
+        return (result or published) if self.watched.requests else result
 
     def _decide(self, evidence: Evidence, condition: Condition, now_ms: int) -> dict[str, str]:
         """Decide if this is the first node by name that observes, and return the marks to set."""
@@ -245,11 +248,12 @@ class ServiceWatch:
 
 
 def _find_failing(evidence: Evidence) -> frozenset[object]:
+    command = evidence.find_command_run(evidence.holder)
     return frozenset(
         (node, each.check)
         for node, seen in evidence.observations.items()
         for each in seen.sightings
-        if each.place == AT_SERVICE and not each.outcome.passes
+        if (each.place == AT_SERVICE or each is command) and not each.outcome.passes
     )
 
 
@@ -262,7 +266,7 @@ def _is_cut_off(evidence: Evidence, node: str) -> bool | None:
     """Say whether a standby's own network explains its failed requests; None while it is asked."""
     check = evidence.watched.checks[0]
     address, seen = address_of(evidence, check), evidence.find_sighting(node, check.key)
-    if not address or not evidence.link(evidence.holder, address).has_carrier:
+    if check.command or not address or not evidence.link(evidence.holder, address).has_carrier:
         return False
     link = evidence.link(node, address)
     if not link.has_carrier:

@@ -11,7 +11,7 @@ from paceline.model.configuration import Configuration
 from paceline.model.identifiers import base_name
 from paceline.model.resource_tree import primitives_in, virtual_ips, with_inner
 from paceline.model.service.check_result import CheckResult, runs_checks
-from paceline.model.service.check_settings import ServiceCheck, parse_target
+from paceline.model.service.check_settings import ServiceCheck
 from paceline.model.service.decision import AVOID_PREFIX, Decision, find_decision
 from paceline.model.service.observation import OBSERVATION_PREFIX
 from paceline.model.service.server_answer import find_call_id
@@ -27,6 +27,7 @@ from paceline.services.maintenance import find_resuming
 from paceline.services.needs import Need, read_needs
 from paceline.services.readiness import find_avoided, find_obstacles
 from paceline.services.records import is_timer, read_services
+from paceline.services.user_commands import is_checked_everywhere
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -47,6 +48,20 @@ class Watched:
     """The `parts` that run timers."""
     server: str = ""
     """The primitive of a warm server."""
+    is_checked_everywhere: bool = False
+    """The standbys run the check command too."""
+    nodes: tuple[str, ...] = ()
+    """The nodes that may run it; none stands for all."""
+
+    @property
+    def requests(self) -> list[ServiceCheck]:
+        """The checks that ask through the network."""
+        return [each for each in self.checks if not each.command]
+
+    @property
+    def command(self) -> ServiceCheck | None:
+        """The check that runs the administrator's command."""
+        return next((each for each in self.checks if each.command), None)
 
     @property
     def failover_after_ms(self) -> int:
@@ -73,7 +88,7 @@ def read_watched(configuration: Configuration) -> list[Watched]:
             resource=name,
             parts=tuple(each.id for each in parts),
             checks=checks,
-            addresses=own or _keep_addresses(*(parse_target(each.url).host for each in checks)),
+            addresses=own or _keep_addresses(*(each.target.host for each in checks)),
             has_own_addresses=bool(own),
             is_promotable=(
                 checked[name].is_promotable if checks else bool(database_in(configuration, name))
@@ -83,6 +98,8 @@ def read_watched(configuration: Configuration) -> list[Watched]:
             needs=read_needs(configuration, by_name, service.name) if service else (),
             timers=tuple(each.id for each in parts if is_timer(each)),
             server=servers[-1].id if servers else "",
+            is_checked_everywhere=service is not None and is_checked_everywhere(service),
+            nodes=service.nodes if service else (),
         )
         found.append(watched)
     return found
@@ -120,6 +137,8 @@ class Standing:
     failures: Mapping[str, Failures] = field(default_factory=dict)
     down_needs: tuple[str, ...] = ()
     """The services that it needs and that are down."""
+    running: frozenset[str] = frozenset()
+    """The nodes on which its software runs, and so its check command."""
 
     @property
     def holder(self) -> str:
@@ -166,6 +185,7 @@ class Survey:
             },
             holders=frozenset[str]().union(*places),
             is_up=all(places),
+            running=self._find_running(watched, places),
             is_changing=bool(pending),
             stopping=frozenset(node for node, task in pending if task in ("stop", "demote")),
             not_ready={
@@ -185,6 +205,12 @@ class Survey:
             database=database,
             failures={each.name: _read_failures(each, database) for each in self._members},
         )
+
+    def _find_running(self, watched: Watched, places: list[set[str]]) -> frozenset[str]:
+        if watched.server:
+            return frozenset(self._serving.get((watched.server, False), ()))
+        nodes = frozenset(watched.nodes or self.attributes)
+        return nodes if watched.is_checked_everywhere else nodes.intersection(*places)
 
     def find_own_call(self, server: str) -> int | None:
         """Return the call that has started or found a server here; None unless it runs."""

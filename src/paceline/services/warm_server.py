@@ -9,7 +9,6 @@ answer. The others then claim no points, so that a finished start is enough.
 
 from dataclasses import replace
 
-from paceline.model.service.check_settings import parse_target
 from paceline.model.service.observation import Answer, Outcome
 from paceline.model.service.readiness import SERVER_SILENT
 from paceline.model.service.server_answer import (
@@ -41,7 +40,7 @@ class WarmServer:
                 resource=watched.resource,
                 check=each.key,
                 place=OWN_SERVER,
-                target=replace(parse_target(each.url, each.host), via=address),
+                target=replace(each.target, via=address),
                 timeout_ms=each.timeout_ms,
             ): 0
             for each in watched.checks

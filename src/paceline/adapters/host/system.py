@@ -18,11 +18,12 @@ from paceline.adapters.executor.service import UNIT_FOLDERS, has_unit_file, unit
 from paceline.adapters.host.handshakes import try_handshakes
 from paceline.adapters.host.neighbors import Neighbors
 from paceline.adapters.host.os_release import read_os_release
-from paceline.adapters.host.systemctl import SEARCH_PATH
+from paceline.adapters.host.user_commands import program_environment, run_user_command, why_refused
 from paceline.adapters.process.run_command import RC_NOT_STARTED, Completed, run_bounded
 from paceline.adapters.storage.durable_files import sync_folder
 from paceline.model.errors import refusal
-from paceline.model.service.observation import Answer
+from paceline.model.service.observation import Answer, Outcome
+from paceline.model.service.user_commands import UserCommand, failure_text
 from paceline.ports.host_calls import (
     ITEMS_MAX,
     TEXT_BYTES_MAX,
@@ -53,18 +54,14 @@ class LocalSystem:
     def __init__(self, environment: Mapping[str, str]) -> None:
         """Programs get only PATH and Paceline's own variables."""
         self.neighbors = Neighbors()
-        self._path = ":".join(filter(None, (environment.get("PATH"), SEARCH_PATH)))
-        self._environment = {
-            "PATH": self._path,
-            "LC_ALL": "C.UTF-8",
-            **{name: value for name, value in environment.items() if name.startswith("PACELINE_")},
-        }
+        self._environment = program_environment(environment)
+        self._path = self._environment["PATH"]
 
     def inspect(self, request: InspectHost) -> HostInspected:
         """Look at what is named. Raises InvalidRequestError."""
         paths = (*request.paths, *request.files, *request.disks, *request.certificates)
         named = (request.programs, request.units, paths, request.neighbors, request.connections)
-        if max(map(len, named)) > ITEMS_MAX:
+        if max(map(len, (*named, request.commands))) > ITEMS_MAX:
             raise refusal("too-many", f"more than {ITEMS_MAX} names in one request")
         for path in paths:
             _check_path(path)
@@ -84,6 +81,7 @@ class LocalSystem:
             certificates={path: ms for path in request.certificates if (ms := _expiry_ms(path))},
             sites=tuple("" if each.outcome.passes else each.text for each in answers),
             answers=answers,
+            commands=tuple(why_refused(*x, self._environment) for x in request.commands),
             handshakes=try_handshakes(request.connections),
             listeners=self._listeners() if request.with_network else (),
             neighbors={
@@ -114,6 +112,14 @@ class LocalSystem:
     def _run_program(self, change: RunProgram) -> HostChanged:
         if not change.argv or any("\0" in word for word in change.argv):
             raise refusal("bad-request", "the command is empty or contains a NUL character")
+        if change.is_user_command:
+            command = UserCommand(
+                argv=change.argv,
+                user=change.user,
+                timeout_ms=change.timeout_ms,
+                variables=change.variables,
+            )
+            return run_user_command(command, self._environment)
         program = self._which(change.argv[0])
         if not program:
             return HostChanged(status=RC_NOT_STARTED, err=f"{change.argv[0]}: command not found")
@@ -134,6 +140,14 @@ class LocalSystem:
             err=done.err[-TEXT_BYTES_MAX:].decode(errors="replace"),
             has_timed_out=done.has_timed_out,
         )
+
+    def run_check(self, command: UserCommand) -> Answer:
+        """Run the check command of a service."""
+        done = run_user_command(command, self._environment)
+        if done.is_refused:
+            return Answer(outcome=Outcome.CHECKER, text=done.err)
+        failure = failure_text(done.status, done.err, has_timed_out=done.has_timed_out)
+        return Answer(outcome=Outcome.ERROR if failure else Outcome.SERVED, text=failure)
 
     def _which(self, name: str) -> str:
         if "\0" in name or ("/" in name and not name.startswith("/")):

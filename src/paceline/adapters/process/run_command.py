@@ -20,6 +20,8 @@ OUTPUT_BYTES_MAX = 4 * 1024 * 1024
 TERM_GRACE_MS = 2_000
 """How long a program may take after TERM before it is killed."""
 CHUNK_BYTES = 1 << 16
+DRAIN_READS_MAX = 16
+"""Enough for the largest pipe. A process that was left behind may write for ever."""
 RC_NOT_STARTED = 127
 
 
@@ -41,11 +43,14 @@ class _Stream:
     size_max: int = OUTPUT_BYTES_MAX
     chunks: list[bytes] = field(default_factory=list)
     size: int = 0
+    keeps_end: bool = False
 
     def take(self) -> bool:
         """Read what is there; False at end of file."""
         chunk = os.read(self.descriptor, CHUNK_BYTES)
-        if self.size < self.size_max:
+        if self.keeps_end:
+            self.chunks = [b"".join((*self.chunks, chunk))[-self.size_max :]]
+        elif self.size < self.size_max:
             self.chunks.append(chunk[: self.size_max - self.size])
             self.size += len(chunk)
         return bool(chunk)
@@ -59,12 +64,16 @@ def run_bounded(
     *,
     output_bytes_max: int = OUTPUT_BYTES_MAX,
     waits: Waits = SILENT,
+    is_probe: bool = False,
 ) -> Completed:
     """Run `argv` (the first word is a path) and return what came of it.
 
     What cannot be started at all ends with 127 and the reason in `err`. Input is limited to what a
     pipe holds (64 KB): raises ValueError beyond. `waits` is told the program's name, and none of
     its words: they may hold secrets.
+
+    A program that `is_probe` only answers a question. Its whole group is killed when it exits or
+    times out, and `out` has the end of both its outputs.
     """
     if len(stdin) >= CHUNK_BYTES:
         raise ValueError("the input is too large for a pipe")
@@ -85,19 +94,20 @@ def run_bounded(
                 file_actions=(
                     (os.POSIX_SPAWN_DUP2, in_read, 0),
                     (os.POSIX_SPAWN_DUP2, out_write, 1),
-                    (os.POSIX_SPAWN_DUP2, err_write, 2),
+                    (os.POSIX_SPAWN_DUP2, out_write if is_probe else err_write, 2),
                 ),
                 setpgroup=0,
+                setsigdef=(signal.SIGPIPE,) if is_probe else (),
                 **loading,
             )
             make_ordinary(pid)
         for descriptor in (out_write, err_write):
             os.close(descriptor)
             ours.remove(descriptor)
-        out = _Stream(descriptor=out_read, size_max=output_bytes_max)
+        out = _Stream(descriptor=out_read, size_max=output_bytes_max, keeps_end=is_probe)
         err = _Stream(descriptor=err_read)
         with waits.saying(f"`{os.path.basename(argv[0])}` is still running."):
-            rc, has_timed_out = _wait(pid, (out, err), timeout_ms)
+            rc, has_timed_out = _wait(pid, (out, err), timeout_ms, is_probe=is_probe)
         return Completed(
             rc=rc, out=b"".join(out.chunks), err=b"".join(err.chunks), has_timed_out=has_timed_out
         )
@@ -108,7 +118,9 @@ def run_bounded(
             os.close(descriptor)
 
 
-def _wait(pid: int, streams: Sequence[_Stream], timeout_ms: int) -> tuple[int, bool]:
+def _wait(
+    pid: int, streams: Sequence[_Stream], timeout_ms: int, *, is_probe: bool
+) -> tuple[int, bool]:
     """Collect outputs until the process exits; return its status and whether it ran out of time."""
     pidfd = os.pidfd_open(pid)
     poller = select.poll()
@@ -117,7 +129,7 @@ def _wait(pid: int, streams: Sequence[_Stream], timeout_ms: int) -> tuple[int, b
     for descriptor in by_descriptor:
         poller.register(descriptor, select.POLLIN)
     deadline = time.monotonic() + timeout_ms / 1000
-    signals = [signal.SIGTERM, signal.SIGKILL]
+    signals = [] if is_probe else [signal.SIGTERM]
     has_timed_out = False
     try:
         while True:
@@ -127,6 +139,8 @@ def _wait(pid: int, streams: Sequence[_Stream], timeout_ms: int) -> tuple[int, b
                 if descriptor in by_descriptor and not by_descriptor[descriptor].take():
                     poller.unregister(descriptor)
             if pidfd in ready:
+                if is_probe:
+                    _signal_group(pid, signal.SIGKILL)
                 _drain(streams)
                 return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]), has_timed_out
             if time.monotonic() >= deadline:
@@ -142,8 +156,9 @@ def _drain(streams: Sequence[_Stream]) -> None:
     for stream in streams:
         os.set_blocking(stream.descriptor, False)
         with contextlib.suppress(BlockingIOError):
-            while stream.take():
-                pass
+            for _ in range(DRAIN_READS_MAX):
+                if not stream.take():
+                    break
 
 
 def _signal_group(pid: int, number: signal.Signals) -> None:

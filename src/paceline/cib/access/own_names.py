@@ -103,8 +103,8 @@ def _names_of_check(name: str) -> tuple[OwnName, ...]:
 FEATURES = (
     Feature(
         write="change the meta attributes `paceline-service*`",
-        effect="decides what root's `service`, `init --add` and `cluster node replace` run, ban "
-        "and delete",
+        effect="sets the commands that all nodes run for a service, and decides what root's "
+        "`service`, `init --add` and `cluster node replace` run, ban and delete",
         need=Need.EVERYTHING,
         names=(
             OwnName(Place.META, service_meta.SERVICE, WORD),

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
 from paceline.cib.access.own_names import FEATURES, PREFIX, Feature, OwnName, Place
-from paceline.cib.features.services import find_ambiguous
+from paceline.cib.features.services import check_command_options, find_ambiguous, find_with_commands
 from paceline.cib.parse.document import read_configuration
 from paceline.model.configuration import AttributeSet, Configuration
 from paceline.model.resource_tree import primitives_in, with_inner
@@ -94,6 +94,11 @@ def _invalid_values(configuration: Configuration) -> dict[object, str]:
     for each in own_values(configuration):
         if reason := _why_invalid(each.declared, each.text):
             found[each.label, each.text] = f"{each.label} is invalid: {reason}"
+    for name, answers in find_with_commands(configuration).items():
+        try:
+            check_command_options(answers)
+        except ValueError as error:
+            found[name, str(error)] = f"service '{name}' has an invalid {error}"
     return found
 
 

@@ -1,14 +1,19 @@
 """Validate the meta attributes that store services and checks. The layer `services` reads them."""
 
 import shlex
+from collections.abc import Callable, Mapping
+from contextlib import suppress
 
 from paceline.cib.options.service_meta import (
+    KIND,
+    OPTIONS,
     SERVICE,
 )
 from paceline.model.configuration import (
     Configuration,
 )
 from paceline.model.resource_tree import own_meta, with_inner
+from paceline.model.service import user_commands as names
 from paceline.model.service.check_settings import (
     DURATION_MS_MAX,
     DURATION_MS_MIN,
@@ -32,6 +37,32 @@ def find_ambiguous(configuration: Configuration) -> dict[str, str]:
 def parse_answers(text: str) -> dict[str, str]:
     """Return the options that a service was added with. Raises ValueError."""
     return {name: value for name, _, value in (word.partition("=") for word in shlex.split(text))}
+
+
+def check_command_options(answers: Mapping[str, str]) -> None:
+    """Raise ValueError if a service's commands or their settings are invalid."""
+    durations = (names.CHECK_INTERVAL, names.CHECK_TIMEOUT, names.HOOK_TIMEOUT)
+    parsers: dict[str, Callable[[str], object]] = {
+        **dict.fromkeys(names.COMMANDS, names.parse_command),
+        **dict.fromkeys(durations, parse_check_duration),
+        names.CHECK_USER: names.parse_user,
+    }
+    for name in filter(answers.get, parsers):
+        try:
+            parsers[name](answers[name])
+        except ValueError as error:
+            raise ValueError(f"--{name}: {error}") from None
+
+
+def find_with_commands(configuration: Configuration) -> dict[str, dict[str, str]]:
+    """Return the options of each service that has a command, by its name."""
+    found = {}
+    for meta in (own_meta(each) for each in with_inner(configuration.resources) if each.meta):
+        with suppress(ValueError):
+            answers = parse_answers(meta.get(OPTIONS, "")) if meta.get(KIND) in names.KINDS else {}
+            if any(map(answers.get, names.COMMANDS)):
+                found[meta.get(SERVICE, "")] = answers
+    return found
 
 
 def parse_check_flag(text: str) -> bool:

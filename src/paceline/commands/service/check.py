@@ -19,11 +19,18 @@ from paceline.commands.request.named_resources import unknown_resource
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
 from paceline.commands.service.parts import Words
 from paceline.commands.service.settings import keep_choice
+from paceline.display.checks import check_command
 from paceline.model.configuration import Configuration
 from paceline.model.errors import refusal
 from paceline.model.resource_tree import with_inner
 from paceline.model.rights import Right
-from paceline.model.service.check_settings import CHECKS_MAX, INTERVAL_MS, TIMEOUT_MS, ServiceCheck
+from paceline.model.service.check_settings import (
+    CHECKS_MAX,
+    COMMAND_CHECK,
+    INTERVAL_MS,
+    TIMEOUT_MS,
+    ServiceCheck,
+)
 from paceline.services.checks.configured import (
     has_address,
     is_failover_chosen,
@@ -99,7 +106,11 @@ def remove_check(request: Request, ports: Ports) -> Outcome:
         raise UsageError()
     configuration, name = read_configuration(read_cib(ports)), request.value("name") or ""
     resource = _find_resource(configuration, request.arguments[0])
-    names = [each.name for each in read_all_checks(configuration).get(resource, ())]
+    checks = read_all_checks(configuration).get(resource, ())
+    names = [each.name for each in checks]
+    if COMMAND_CHECK in names and (name == COMMAND_CHECK or len(names) == 1):
+        advice = f"  To remove it: {check_command('remove', checks[-1])}"
+        raise refusal("check-unknown", f"the check of '{resource}' is a command", advice=advice)
     if not names:
         return Outcome(text=f"'{resource}' has no end-to-end check.")
     others = ", ".join(each or "the one without a name" for each in names if each != name)

@@ -24,6 +24,7 @@ from paceline.commands.service.preflight import check_software, check_unused_por
 from paceline.commands.service.preparing import find_missing_files
 from paceline.commands.service.recipe import Job, Plan, address_of
 from paceline.commands.service.sync.watching import examine_files
+from paceline.commands.service.user_commands import examine_commands
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, find_resources, places, primitives
 from paceline.model.errors import InvalidRequestError
@@ -68,6 +69,7 @@ def examine(job: Job, service: Service, node: str, view: StatusView) -> Readines
         plan = plan_recorded(recipe, job)
         host = check_software(job, plan)[node]
         result = _with_facts(result, job, plan, host)
+        examine_commands(job, service, view)
         files, interrupted = examine_files(job, service, plan.synced, node)
         result = structs.replace(result, files=files)
         found += interrupted

@@ -53,6 +53,8 @@ class OptionType(StrEnum):
     NODE = "node"
     DURATION = "duration"
     """The recipe checks it, together with its range."""
+    COMMAND = "command"
+    """A program with its arguments. The recipe checks it."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -189,6 +191,10 @@ class SyncedFiles:
     workers: RunProgram | None = None
     writers: tuple[str, ...] = ()
     """The users that the application runs as. Their new files on one node only are reported."""
+    own_test: RunProgram | None = None
+    """The administrator's test command, which runs after `test`."""
+    check: RunProgram | None = None
+    """The administrator's check command. If it passed before a change, it must pass after it."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -1,9 +1,7 @@
 """Refuse an option of a service that a node of an earlier release would ignore."""
 
 from paceline.commands.service.recipe import Job
-
-LEVEL_MIN = 7
-"""The feature level from which all members know the kinds and options that came after 0.5.0."""
+from paceline.model.service.user_commands import LEVEL_MIN
 
 
 def check_upgraded(job: Job, what: str) -> None:

@@ -299,6 +299,8 @@ def _settings_text(check: ServiceCheck) -> str:
     if check.fault:
         return f"invalid: {check.fault}"
     parts = [f"every {length_text(check.interval_ms)}"]
+    if check.command:
+        parts.append(f"as the user {check.command.user}")
     if check.host:
         parts.append(f"as {check.host}")
     if check.is_strict or check.becomes_strict:

@@ -69,6 +69,7 @@ from paceline.commands.service.recipe import (
 from paceline.commands.service.settings import bans, correct_check, failover, planned_check, record
 from paceline.commands.service.state import wait_for_check, wait_until_running, wait_until_settled
 from paceline.commands.service.take_over import Found, agree_on_units, taking_over
+from paceline.commands.service.user_commands import try_new_check
 from paceline.commands.service.verify import examine_standbys
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.model.errors import InvalidRequestError, refusal
@@ -107,6 +108,7 @@ def update(request: Request, ports: Ports) -> Outcome:
         plan = replace(plan, resources=service.resources)
     is_port_new = answers.get("port", "") != before.answers["port"]
     added = _check_changes(job, plan, before, is_port_new=is_port_new)
+    try_new_check(job, service)
     adjusting = plan.adjust() if plan.adjust else ()
     commands = (
         *adjusting,
@@ -195,7 +197,9 @@ def _change_checks(job: Job, plan: Plan, old: Plan, before: Job, recorded: Job) 
     changes = {
         check_attributes(each.name).url: url
         for each in checks
-        if not each.fault and (url := _carry_along(each, job, plan, before, recorded)) != each.url
+        if each.url
+        and not each.fault
+        and (url := _carry_along(each, job, plan, before, recorded)) != each.url
     }
     first = next((each for each in checks if not each.name), None)
     if (given := job.request.value("check")) is not None:

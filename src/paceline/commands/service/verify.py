@@ -47,6 +47,7 @@ from paceline.services.readiness import (
     has_other_version,
 )
 from paceline.services.records import present_answers, read_services
+from paceline.services.user_commands import is_untested
 
 MARKS_MS_MAX, LOOK_MS = 5_000, 100
 """How long the deciding node gets to mark the standbys by a new result. It takes half a second."""
@@ -124,7 +125,7 @@ def _wait_for_marks(ports: Ports, results: Sequence[Readiness]) -> ClusterStatus
 def _is_mark_behind(status: ClusterStatus, result: Readiness) -> bool:
     mark = marks_of(status.nodes, result.resource).get(result.node)
     is_avoided = result.node in find_avoided(status.readiness, result.resource)
-    return mark == ("" if is_avoided else Mark.NOT_READY)
+    return mark in (("",) if is_avoided else (Mark.NOT_READY, Mark.CHECK_FAILS))
 
 
 def _withdraw_others(ports: Ports, status: ClusterStatus, results: Sequence[Readiness]) -> None:
@@ -143,6 +144,8 @@ def _lines(
     for each in results:
         state = "NOT READY" if each.obstacles else "ready"
         yield f"  {each.node}: {f'unknown: {each.unchecked}' if each.unchecked else state}"
+        if is_untested(service) and not (each.obstacles or each.unchecked):
+            yield "    but its configuration was not tested, because there is no --test-command"
         if each.failed:
             yield "    but the service has not run there since it failed"
         if not each.obstacles and (mark := marks_of(status.nodes, each.resource).get(each.node)):

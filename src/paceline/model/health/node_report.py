@@ -101,6 +101,14 @@ class DeviceFault(Struct, frozen=True, kw_only=True, omit_defaults=True):
     since_ms: int = 0
 
 
+class HookFault(Struct, frozen=True, kw_only=True):
+    """The last hook of a service on this node has failed. `option` names the hook."""
+
+    service: str
+    option: str
+    why: str
+
+
 class NodeReport(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What one member found on its own host. A member of an earlier release has no report."""
 
@@ -127,6 +135,7 @@ class NodeReport(Struct, frozen=True, kw_only=True, omit_defaults=True):
     clocks_ahead: tuple[tuple[str, int], ...] = ()
     """Members whose clocks are ahead of this node's, with by how many seconds at least."""
     device_faults: tuple[DeviceFault, ...] = ()
+    hook_faults: tuple[HookFault, ...] = ()
     unreached: tuple[tuple[str, str], ...] = ()
     """Active virtual IPs, each with what this node does not reach: its `network` or `gateway`."""
     has_checked_needs: bool = False

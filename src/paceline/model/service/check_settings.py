@@ -7,6 +7,7 @@ from functools import lru_cache
 from urllib.parse import urlsplit
 
 from paceline.model.secrecy.secret_names import is_secret_name, masked_url
+from paceline.model.service.user_commands import UserCommand
 
 DEFAULT_PORTS = {"http": 80, "https": 443, "postgresql": 5432, "tcp": None}
 INTERVAL_MS, TIMEOUT_MS = 2_000, 5_000
@@ -17,6 +18,8 @@ DEADLINE_MS = 30_000
 DURATION_MS_MIN, DURATION_MS_MAX = 100, 3_600_000
 CHECKS_MAX = 8
 """For one resource. In an outage, every node runs all of them."""
+COMMAND_CHECK = "--check-command"
+"""The name of the check that runs a service's command. No other check can have it."""
 HTTP_STATUS = "HTTP status"
 PAGE_MISSING = (f"{HTTP_STATUS} 403", f"{HTTP_STATUS} 404")
 """What missing or unreadable content causes. Some healthy sites answer so too, as an API does."""
@@ -33,6 +36,8 @@ class Target:
     name: str = ""
     via: str = ""
     """Connect to this address instead of `host`, with the same request."""
+    command: UserCommand | None = None
+    """Run this on the asking node, instead of making a request."""
 
 
 def parse_host_name(name: str) -> str:
@@ -98,14 +103,25 @@ class ServiceCheck:
     """The service goes to another node if that can serve its clients (`services.failover`)."""
     failover_after_ms: int = 0
     """It does so only after a check has failed for this long. All of its checks have the same."""
+    command: UserCommand | None = None
+    """In place of a URL: each node on which the software runs asks itself with this."""
+
+    @property
+    def target(self) -> Target:
+        """What is asked. Raises ValueError for a check with a fault."""
+        if self.command:
+            return Target(scheme="", host="", port=0, command=self.command)
+        return parse_target(self.url, self.host)
 
     @property
     def key(self) -> str:
         """A short name that changes with what is asked, and does not spell out the URL."""
         asked = f"{self.resource} {self.name} {self.url} {self.host} {self.is_strict}"
+        if self.command:
+            asked += f" {self.command.user} {self.command.argv}"
         return f"{zlib.crc32(asked.encode()):08x}"
 
     @property
     def shown_url(self) -> str:
         """The URL without its secrets, for results and all output."""
-        return masked_url(self.url)
+        return f"command:{self.command.argv[0]}" if self.command else masked_url(self.url)

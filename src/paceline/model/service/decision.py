@@ -15,6 +15,8 @@ from paceline.model.values.stored_json import parse_stored
 
 AVOID_PREFIX, DECISION_PREFIX = "paceline-avoid-", "paceline-decision-"
 """Followed by the resource's id, these name the attributes for a mark and for a `Decision`."""
+CHECK_FAILS = "check-fails"
+"""The mark of a standby on which the check command fails. It is no successor."""
 
 
 class Condition(StrEnum):
@@ -33,6 +35,8 @@ class Condition(StrEnum):
     CUT_OFF = "cut-off"
     """Another node reaches the gateway or other hosts, and the active node does not."""
     NO_ROUTE = "no-route"
+    COMMAND_FAILS = "command-fails"
+    """The administrator's check command says that the node cannot serve."""
     BLOCKED = "blocked"
     """The network works, and connections do not reach the server."""
     REFUSING = "refusing"
@@ -47,6 +51,7 @@ DOUBTS = (Condition.OVERLOADED, Condition.NEVER_PASSED, Condition.CHECKER_FAILS)
 NETWORK_TROUBLES = (Condition.NO_CARRIER, Condition.CUT_OFF, Condition.NO_ROUTE)
 TROUBLES = (
     *NETWORK_TROUBLES,
+    Condition.COMMAND_FAILS,
     *(Condition.BLOCKED, Condition.REFUSING, Condition.ERRORS, Condition.HUNG, Condition.CRASHED),
 )
 """The conditions that a move can end."""

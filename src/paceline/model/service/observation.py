@@ -91,6 +91,8 @@ class Sighting(Struct, frozen=True, kw_only=True, omit_defaults=True):
     changed_after_ms: int = 0
     """How far into the run timeouts last gave way to quick failures, or these to timeouts."""
     has_passed: bool = False
+    text: str = ""
+    """How a check command has failed. Its `place` is the node that has run it."""
 
     @property
     def changed_ms(self) -> int:

@@ -31,3 +31,8 @@ class Service:
     def needs(self) -> tuple[str, ...]:
         """The names of the services that it needs."""
         return tuple(filter(None, self.answers.get(NEEDS, "").split(",")))
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """The nodes that it is limited to; none if it may run on all."""
+        return tuple(filter(None, self.answers.get("nodes", "").split(",")))

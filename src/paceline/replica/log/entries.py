@@ -34,6 +34,7 @@ FEATURE_LEVEL = 7
 5: stricter proofs for activation records, the configuration's ancestry, a cluster time that
    follows the clock, and a node that starts alone with a quorum device (docs/reference/formats.md).
 6: the additions of release 0.5.0, which the same page lists.
+7: no new entries; all members know the kinds and options of services that came after 0.5.0.
 """
 COMPRESSED = 1
 COMPRESS_BYTES_MIN = 2048

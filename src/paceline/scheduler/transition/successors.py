@@ -6,6 +6,7 @@ the holder's loss could start them at once.
 
 from collections.abc import Iterator
 
+from paceline.model.service.decision import AVOID_PREFIX, CHECK_FAILS
 from paceline.model.values.scores import INFINITY
 from paceline.scheduler.work import Action, Node, Resource, Work
 
@@ -51,6 +52,8 @@ def _is_ready(top: Resource, node: Node) -> bool:
     """The first address has the scores of the whole group, and of the clones that it follows."""
     addresses = top.primitives()
     if not node.can_run() or addresses[0].score_on(node.name) < 0:
+        return False
+    if node.attributes.get(AVOID_PREFIX + top.id) == CHECK_FAILS:
         return False
     clones = (x.primary for rsc in top.walk() for x in rsc.this_with if x.score >= INFINITY)
     return all(node.name in rsc.known_on for rsc in addresses) and all(

@@ -19,15 +19,24 @@ from paceline.model.configuration import (
 from paceline.model.identifiers import ResourceId
 from paceline.model.resource_tree import own_meta, virtual_ips, with_inner
 from paceline.model.service.check_settings import (
+    COMMAND_CHECK,
     INTERVAL_MS,
     TIMEOUT_MS,
     ServiceCheck,
     parse_check_name,
     parse_target,
 )
+from paceline.model.service.services import Service
+from paceline.model.service.user_commands import CHECK_COMMAND
 from paceline.model.values.booleans import is_true
 from paceline.services.failover.rule import find_failover_rules, why_check_cannot_move
 from paceline.services.records import is_timer, read_services
+from paceline.services.user_commands import (
+    check_interval_ms,
+    find_command,
+    has_command,
+    read_addresses,
+)
 
 
 def read_checks(configuration: Configuration) -> dict[str, ServiceCheck]:
@@ -36,8 +45,13 @@ def read_checks(configuration: Configuration) -> dict[str, ServiceCheck]:
 
 
 def read_all_checks(configuration: Configuration) -> dict[str, tuple[ServiceCheck, ...]]:
-    """Return the checks by resource, in the order of their names."""
+    """Return the checks by resource, in the order of their names. A command comes last."""
     found, rules = {}, find_failover_rules(configuration)
+    commands = {
+        each.resources[0]: _make_command_check(configuration, each)
+        for each in read_services(configuration).values()
+        if has_command(each, CHECK_COMMAND)
+    }
     for resource in with_inner(configuration.resources):
         meta, checks = own_meta(resource) if resource.meta else {}, []
         for name in sorted(check_name_in(x) for x in meta if meta[x] and is_check_url(x)):
@@ -49,9 +63,23 @@ def read_all_checks(configuration: Configuration) -> dict[str, tuple[ServiceChec
                 moves_service=resource.id in rules,
             )
             checks.append(_with_wait(check, meta.get(FAILOVER_AFTER, "")))
+        if resource.id in commands:
+            check = replace(commands[resource.id], moves_service=resource.id in rules)
+            checks.append(_with_wait(check, meta.get(FAILOVER_AFTER, "")))
         if checks:
             found[str(resource.id)] = tuple(checks)
     return found
+
+
+def _make_command_check(configuration: Configuration, service: Service) -> ServiceCheck:
+    check = ServiceCheck(resource=service.resources[0], url="", name=COMMAND_CHECK)
+    addresses = read_addresses(configuration, service)
+    try:
+        command = find_command(CHECK_COMMAND, service.name, service.answers, addresses)
+        check = replace(check, interval_ms=check_interval_ms(service.answers))
+    except ValueError as error:
+        return replace(check, fault=str(error))
+    return replace(check, command=command, timeout_ms=command.timeout_ms) if command else check
 
 
 def _with_wait(check: ServiceCheck, text: str) -> ServiceCheck:
@@ -94,6 +122,8 @@ def find_lacking_failover(configuration: Configuration) -> list[str]:
 
 def asks_former_address(configuration: Configuration, check: ServiceCheck) -> bool:
     """Say whether the virtual IP of a check's service was changed, and the check was not."""
+    if check.command:
+        return False
     host = parse_target(check.url).host
     addresses = virtual_ips(configuration.resources)
     for service in read_services(configuration).values():

@@ -6,7 +6,7 @@ from paceline.model.health.node_report import CLOCK_APART_MS
 from paceline.model.service.check_result import CheckResult
 from paceline.model.service.check_settings import ServiceCheck
 from paceline.model.service.decision import DOUBTS, Condition
-from paceline.model.service.observation import Answer, Outcome
+from paceline.model.service.observation import Answer, Outcome, Sighting
 
 
 class Reporter:
@@ -31,6 +31,14 @@ class Reporter:
             self._failing_since_ms[check] = began_ms
             return
         self._answers[check] = answer
+
+    def see_command(self, check: str, seen: Sighting | None, to_wall_ms: int) -> None:
+        """Take the active node's last run of the check command, or that there is none."""
+        if seen is None:
+            self._answers.pop(check, None)
+        else:
+            self._answers[check] = Answer(outcome=seen.outcome, text=seen.text)
+            self._failing_since_ms[check] = seen.streak.first_ms + to_wall_ms
 
     def result(
         self,
@@ -65,7 +73,7 @@ class Reporter:
             check=check.name,
             outcome=answer.outcome,
             problem=answer.text if failing else "",
-            caveat="" if failing else answer.text,
+            caveat="" if failing or self._checks[-1].command else answer.text,
             doubt=doubt,
             is_local=is_local,
             is_cut_off=is_cut_off,

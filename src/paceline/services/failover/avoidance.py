@@ -48,6 +48,8 @@ def _mark_of(memory: Memory, evidence: Evidence, node: str, now_ms: int) -> str:
     is_unproved = any(x.carrier_changed_ms is not None and x.streak is None for x in links)
     if (lost or is_unproved) and evidence.standing.marks[node] in NETWORK_MARKS:
         return Mark.CUT_OFF  # A switch may forward nothing for a while after the carrier is back.
+    if evidence.fails_command(node):
+        return Mark.CHECK_FAILS
     if has_failed(memory, node):
         is_over = memory.stay.served_ms(now_ms) >= RECOVERY_MS
         was_over = evidence.standing.marks[node] == Mark.FAILED_EARLIER
@@ -95,7 +97,8 @@ def _has_obstacle(evidence: Evidence, node: str, *, is_drained: bool) -> bool:
     """Say whether a node lacks its own address, or its cold server is not ready."""
     if node in evidence.observations and not evidence.observations[node].address:
         return True
-    return is_drained and node in evidence.standing.not_ready and not evidence.watched.is_warm
+    is_cold = not (evidence.watched.is_warm or evidence.watched.is_checked_everywhere)
+    return is_drained and node in evidence.standing.not_ready and is_cold
 
 
 def _next_phase(memory: Memory, evidence: Evidence, node: str, now_ms: int) -> Phase:

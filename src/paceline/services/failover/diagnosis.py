@@ -8,7 +8,7 @@ kernel shows whether new clients get through, and whether many requests wait.
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
-from paceline.model.service.check_settings import DEADLINE_MS, ServiceCheck, parse_target
+from paceline.model.service.check_settings import DEADLINE_MS, ServiceCheck
 from paceline.model.service.decision import TROUBLES, Condition
 from paceline.model.service.observation import LAST_RIGHT, Link, Outcome, Sighting, Streak, Traffic
 from paceline.services.failover.evidence import TRANSIT_MS, Evidence, overlap
@@ -86,6 +86,8 @@ def diagnose_server(evidence: Evidence) -> Finding:
 
 def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
     """Return what one check says."""
+    if check.command:
+        return _diagnose_command(evidence)
     own, address = evidence.find_sighting(evidence.holder, check.key), address_of(evidence, check)
     witnesses = {
         node: sighting
@@ -111,6 +113,20 @@ def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
     if not evidence.has_ever_passed(check.key):
         return Finding(condition=Condition.NEVER_PASSED)
     return _explain_failure(evidence, able, own, address)
+
+
+def _diagnose_command(evidence: Evidence) -> Finding:
+    """It needs no witness: the administrator has said what its result means."""
+    seen = evidence.find_command_run(evidence.holder)
+    if seen is None or not evidence.standing.is_up:
+        return Finding(condition=Condition.UNCONFIRMED)
+    if seen.outcome.passes:
+        return Finding(condition=Condition.SERVING)
+    if seen.outcome is Outcome.CHECKER:
+        return Finding(condition=Condition.CHECKER_FAILS)
+    if not evidence.has_ever_passed(seen.check):
+        return Finding(condition=Condition.NEVER_PASSED)
+    return Finding(condition=Condition.COMMAND_FAILS, streak=seen.streak, outcome=seen.outcome)
 
 
 def _explain_failure(
@@ -159,7 +175,7 @@ def _may_be_load(evidence: Evidence, condition: Condition) -> bool:
 
 def address_of(evidence: Evidence, check: ServiceCheck) -> str:
     """Return the address in whose network a check's requests arrive; "" if that is unknown."""
-    host, addresses = parse_target(check.url).host, evidence.watched.addresses
+    host, addresses = check.target.host, evidence.watched.addresses
     return host if host in addresses else next(iter(addresses), "")
 
 

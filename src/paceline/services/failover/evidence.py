@@ -64,9 +64,19 @@ class Evidence:
         known = seen.sightings if seen else self.older.get(node, ())
         return next((x for x in known if (x.check, x.place) == (check, place)), None)
 
+    def find_command_run(self, node: str) -> Sighting | None:
+        """Return what the check command says on a node; None if it does not run there."""
+        command = self.watched.command if node in self.standing.running else None
+        return self.find_sighting(node, command.key, node) if command else None
+
+    def fails_command(self, node: str) -> bool:
+        """Say whether the check command fails on a node. One that never passed shows nothing."""
+        seen = self.find_command_run(node)
+        return seen is not None and not seen.outcome.passes and self.has_ever_passed(seen.check)
+
     def reaches_holder(self, node: str, trouble: Streak) -> bool:
         """Say whether a standby has reached the active node's own address during a trouble."""
-        found = (self.find_sighting(node, each.key, self.holder) for each in self.watched.checks)
+        found = (self.find_sighting(node, each.key, self.holder) for each in self.watched.requests)
         return any(each and each.outcome.passes and overlap(each.streak, trouble) for each in found)
 
     def link(self, node: str, address: str) -> Link:

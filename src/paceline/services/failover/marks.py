@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 from enum import StrEnum
 
 from paceline.model.health.node_report import NodeReport
-from paceline.model.service.decision import AVOID_PREFIX
+from paceline.model.service.decision import AVOID_PREFIX, CHECK_FAILS
 from paceline.model.status import NodeStatus
 
 BONUS = 100_000
@@ -22,6 +22,7 @@ class Mark(StrEnum):
     CUT_OFF = "cut-off"
     FAILED = "failed"
     FAILED_EARLIER = "failed-earlier"
+    CHECK_FAILS = CHECK_FAILS
     NOT_READY = "not-ready"
 
 

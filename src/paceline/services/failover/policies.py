@@ -49,7 +49,7 @@ NEW_PRIMARY_MS = 20_000
 SWITCHOVER_PAUSE_MS_MIN, SWITCHOVER_PAUSE_MS_MAX = 30_000, 480_000
 """The pause after a switchover that did not help. It doubles with each one."""
 
-_OF_APPLICATION = (Condition.ERRORS, Condition.HUNG)
+_OF_APPLICATION = (Condition.ERRORS, Condition.HUNG, Condition.COMMAND_FAILS)
 """These often have a cause that all nodes share, or one that ends by itself."""
 
 
@@ -200,8 +200,9 @@ def _proved_ms(memory: Memory, finding: Finding) -> int:
 
 
 def _has_lasted(memory: Memory, finding: Finding, wait_ms: int) -> bool:
-    if finding.streak is None or finding.streak.last_ms <= finding.streak.first_ms:
-        return False  # One request proves nothing.
+    is_single = finding.streak is None or finding.streak.last_ms <= finding.streak.first_ms
+    if is_single and finding.condition is not Condition.COMMAND_FAILS:
+        return False  # One request proves nothing. A command makes as many as its author wants.
     return _proved_ms(memory, finding) >= wait_ms
 
 
@@ -220,6 +221,8 @@ def _confirmation_ms(
             wait_ms = START_MS
         case Condition.REFUSING:
             wait_ms = 0 if _is_relapse(memory, finding) else OUTAGE_MS  # That is a crash loop.
+        case Condition.COMMAND_FAILS:
+            wait_ms = 0
         case _:
             wait_ms = DOUBT_MS if is_starting or _is_relapse(memory, finding) else OUTAGE_MS
     return max(wait_ms, evidence.watched.failover_after_ms)

@@ -28,6 +28,8 @@ def assess(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> Pros
         return Prospect.NO_NETWORK
     if evidence.is_older_release(node) and evidence.standing.marks[node] == Mark.FAILED:
         return Prospect.FAILS
+    if evidence.fails_command(node):
+        return Prospect.DOUBTFUL if _is_dead(finding) else Prospect.FAILS
     prospect = _ask_warm(evidence, finding, node, now_ms)
     obstacles = set(evidence.standing.not_ready.get(node, ()))
     if prospect is Prospect.ANSWERS and obstacles - {SERVER_SILENT}:  # Its answer is newer.
@@ -87,23 +89,31 @@ def _has_network(evidence: Evidence, finding: Finding, node: str, now_ms: int) -
 
 
 def _proven_checks(evidence: Evidence) -> list[str]:
-    keys = (each.key for each in evidence.watched.checks if evidence.watched.is_warm)
+    watched = evidence.watched
+    keys = (
+        each.key
+        for each in watched.checks
+        if (watched.is_checked_everywhere if each.command else watched.is_warm)
+    )
     return [key for key in keys if evidence.has_ever_passed(key)]
+
+
+def _is_dead(finding: Finding) -> bool:
+    """No node can be worse than one without a carrier, so no answer is waited for."""
+    return finding.condition is Condition.NO_CARRIER and not finding.is_partial
 
 
 def _ask_warm(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> Prospect:
     """A standby is better if it passes a check that fails now, and no other check would suffer."""
     checks, seen = _proven_checks(evidence), evidence.observations.get(node)
-    # No node can be worse than one without a carrier, so no answer is waited for.
-    is_dead = finding.condition is Condition.NO_CARRIER and not finding.is_partial
-    can_be_asked = checks and seen and seen.address
-    if is_dead or not can_be_asked or finding.streak is None:
+    can_be_asked = checks and seen and (seen.address or not evidence.watched.requests)
+    if _is_dead(finding) or not can_be_asked or finding.streak is None:
         return Prospect.READY
     found = {x: _ask_check(evidence, finding, finding.streak, node, x, now_ms) for x in checks}
     order = list(Prospect)
     gained = (each for key, each in found.items() if key in (finding.failing or checks))
     kept = (each for key, each in found.items() if key not in (finding.failing or checks))
-    return max((min(gained, key=order.index), *kept), key=order.index)
+    return max((min(gained, key=order.index, default=Prospect.READY), *kept), key=order.index)
 
 
 def _ask_check(

@@ -140,7 +140,7 @@ function changeForm({ options, changeable }, { name, options: present }) {
   /** What an emptied field means. */
   const emptied = (/** @type {Option} */ { name, type }) => {
     if (name === "nodes") return members.map((each) => each.name).join(",");
-    return type === "switch" ? "no" : ["addresses", "names"].includes(type) ? "none" : "";
+    return type === "switch" ? "no" : ["addresses", "names", "command"].includes(type) ? "none" : "";
   };
   return commandForm({
     label: "Change the service",

@@ -1,0 +1,63 @@
+"""Find a program, and make sure that only root can change what it would run.
+
+If only root can change the file and every folder on the way to it, nobody else can replace it
+between this check and its start.
+"""
+
+import os
+import re
+import shutil
+import stat
+from collections.abc import Iterator, Sequence
+
+LINKS_MAX = 40
+"""As in the kernel."""
+FIRST_LINE_BYTES = 256
+_INTERPRETER = re.compile(r"((ba|da|k|z)?sh|python|perl|ruby|php|node)[0-9.]*")
+
+
+def find_root_program(argv: Sequence[str], search_path: str) -> str:
+    """Return the path of a command's program. Raises ValueError, which says why it is refused."""
+    program = shutil.which(argv[0], path=search_path)
+    if not program or not program.startswith("/") or not os.path.isfile(program):
+        raise ValueError(f"{argv[0]} is not installed, or is not executable")
+    try:
+        _check_path(program)
+        for path in _further_code(program, argv[1:]):
+            _check_path(path)
+    except OSError as error:
+        raise ValueError(f"cannot read {error.filename or program}: {error.strerror}") from error
+    return program
+
+
+def _further_code(program: str, arguments: Sequence[str]) -> Iterator[str]:
+    """Yield a script's interpreter, an interpreter's script, and programs among the arguments."""
+    with open(program, "rb", buffering=0) as file:
+        if found := re.match(rb"#![ \t]*([^\s\0]+)", file.read(FIRST_LINE_BYTES)):
+            yield os.fsdecode(found[1])
+    before = program
+    for word in (each for each in arguments if not each.startswith("-")):
+        path, is_script = os.path.join("/", word), _INTERPRETER.fullmatch(os.path.basename(before))
+        if os.path.isfile(path) and (is_script or os.access(path, os.X_OK)):
+            yield path
+        before = word
+
+
+def _check_path(path: str) -> None:
+    """Follow a path as the kernel does: a link in the middle may be in a folder of anybody's."""
+    place, names, links = "/", path.split("/"), 0
+    while names:
+        step = os.path.normpath(os.path.join(place, names.pop(0)))
+        found = os.lstat(step)
+        if stat.S_ISLNK(found.st_mode):
+            if (links := links + 1) > LINKS_MAX:
+                raise ValueError(f"{path} leads through too many links")
+            target = os.readlink(step)
+            place, names = "/" if target.startswith("/") else place, [*target.split("/"), *names]
+        # With an access control list, the group's bits are the most that any entry grants.
+        elif found.st_uid or found.st_mode & (stat.S_IWGRP | stat.S_IWOTH):
+            why = "does not belong to root" if found.st_uid else "is writable for a group or all"
+            subject = "it" if step == path else step
+            raise ValueError(f"others than root can change {path}, because {subject} {why}")
+        else:
+            place = step

@@ -1,0 +1,183 @@
+"""The options by which an administrator gives a service commands: a check, a test and two hooks.
+
+A recipe only lists them. The API service runs the check (`services.observer`), and the daemon runs
+the hooks (`daemon.hooks`). Here they are accepted, and used for examinations and syncs.
+"""
+
+from dataclasses import replace
+
+from paceline.cib.features.services import check_command_options
+from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.commands.service.recipe import Job, Option, OptionType, Plan, addresses_in
+from paceline.commands.service.releases import check_upgraded
+from paceline.display.services import is_disabled, serving_nodes
+from paceline.display.status.view import StatusView
+from paceline.model.errors import refusal
+from paceline.model.service import user_commands as names
+from paceline.model.service.readiness import SERVER_SILENT
+from paceline.model.service.services import Service
+from paceline.ports.host_calls import HostChanged, InspectHost, RunProgram
+from paceline.services.user_commands import find_command, has_command
+
+OPTIONS = (
+    Option(
+        name=names.CHECK_COMMAND,
+        help="Command that exits with 0 on a node that can serve clients",
+        type=OptionType.COMMAND,
+    ),
+    Option(
+        name=names.CHECK_USER,
+        help=f"User who runs the check command (default: {names.UNPRIVILEGED_USER})",
+        is_advanced=True,
+    ),
+    Option(
+        name=names.CHECK_INTERVAL,
+        help="Pause between two runs of the check command (default: 2s)",
+        type=OptionType.DURATION,
+        is_advanced=True,
+    ),
+    Option(
+        name=names.CHECK_TIMEOUT,
+        help="Timeout of the check command (default: its interval)",
+        type=OptionType.DURATION,
+        is_advanced=True,
+    ),
+    Option(
+        name=names.TEST_COMMAND,
+        help="Command that tests the configuration, as root, for verify, restart and sync",
+        type=OptionType.COMMAND,
+        is_advanced=True,
+    ),
+    Option(
+        name=names.ON_ACTIVE,
+        label="Command on becoming active",
+        help="Command that a node runs as root when it has taken the addresses",
+        type=OptionType.COMMAND,
+        is_advanced=True,
+    ),
+    Option(
+        name=names.ON_STANDBY,
+        label="Command on becoming a standby",
+        help="Command that a node runs as root when it has given them up; a dead node runs nothing",
+        type=OptionType.COMMAND,
+        is_advanced=True,
+    ),
+    Option(
+        name=names.HOOK_TIMEOUT,
+        help="Timeout of --on-active and --on-standby (default: 60s)",
+        type=OptionType.DURATION,
+        is_advanced=True,
+    ),
+)
+NAMES = tuple(each.name for each in OPTIONS)
+EVIDENCE_LINES_MAX = 5
+_HOOKS = (names.ON_ACTIVE, names.ON_STANDBY)
+_OF_CHECK = (names.CHECK_USER, names.CHECK_INTERVAL, names.CHECK_TIMEOUT)
+_NEEDS: dict[str, tuple[str, ...]] = {
+    **dict.fromkeys(_OF_CHECK, (names.CHECK_COMMAND,)),
+    **dict.fromkeys(_HOOKS, ("address",)),
+    names.HOOK_TIMEOUT: _HOOKS,
+}
+"""An option has no effect without one of these."""
+
+
+def with_commands(job: Job, plan: Plan) -> Plan:
+    """Return a plan whose sync uses the commands, and record what is wrong with new ones."""
+    try:
+        check_command_options(job.answers)
+    except ValueError as error:
+        raise refusal("invalid-answer", str(error)) from None
+    given = [each for each in NAMES if job.request.has(each) and job.answers[each]]
+    for name in given:
+        if name in _NEEDS and not any(map(job.answers.get, _NEEDS[name])):
+            job.error("invalid-answer", f"--{name} needs --{' or --'.join(_NEEDS[name])}")
+    if given:
+        check_upgraded(job, f"--{given[0]}")
+    if given or job.request.has("nodes"):
+        _check_programs(job, *names.COMMANDS)
+    test, check = (_find_program(job, x) for x in (names.TEST_COMMAND, names.CHECK_COMMAND))
+    return replace(plan, synced=replace(plan.synced, own_test=test, check=check))
+
+
+def _find_program(job: Job, option: str) -> RunProgram | None:
+    addresses = [each.partition("/")[0] for each in addresses_in(job.answers)]
+    if (command := find_command(option, job.name, job.answers, addresses)) is None:
+        return None
+    return RunProgram(
+        argv=command.argv,
+        user=command.user,
+        timeout_ms=command.timeout_ms,
+        variables=command.variables,
+        is_user_command=True,
+    )
+
+
+def _check_programs(job: Job, *options: str) -> None:
+    programs = {x: program for x in options if (program := _find_program(job, x))}
+    wanted = InspectHost(commands=tuple((each.user, each.argv) for each in programs.values()))
+    for node, host in job.inspect(wanted).items() if programs else ():
+        if len(host.commands) != len(programs):
+            job.error("old-release", f"{node} runs an older release of Paceline; upgrade it first")
+        for option, why in zip(programs, host.commands, strict=False):
+            if why:
+                job.error(
+                    "command-refused",
+                    f"--{option} cannot be run on {node}: {why}",
+                    f"Correct that on {node}. A good place for a script is /usr/local/bin, with "
+                    "the owner root and the mode 755.",
+                )
+
+
+def _failure_of(done: HostChanged) -> str:
+    return names.failure_text(done.status, done.err, has_timed_out=done.has_timed_out)
+
+
+def _checked_nodes(job: Job, service: Service, view: StatusView) -> list[str]:
+    """Return those of the job's nodes on which the software runs."""
+    if service.kind == "address":
+        return [] if is_disabled(view, service.resources[0]) else list(job.nodes)
+    running = serving_nodes(view, service.resources[-1:] if service.is_warm else service.resources)
+    return [node for node in job.nodes if node in running]
+
+
+def try_new_check(job: Job, service: Service) -> None:
+    """Refuse a new check command that the active node fails: it is probably a mistake."""
+    is_new = any(
+        job.answers[x] != service.answers.get(x, "") for x in (names.CHECK_COMMAND, *_OF_CHECK)
+    )
+    if (
+        not is_new
+        or service.kind not in names.KINDS
+        or job.request.is_forced
+        or job.steps.is_dry_run
+    ):
+        return
+    check = _find_program(job, names.CHECK_COMMAND)
+    view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
+    holders = serving_nodes(view, service.resources)
+    if check and holders and (failure := _failure_of(job.hosts.query(holders[0], check))):
+        raise refusal(
+            "check-failed",
+            f"the new check command fails on {holders[0]} ({failure}), so nothing was changed",
+            advice=f"  It ran as {check.user}. Correct it. If it is right, add --force.",
+        )
+
+
+def examine_commands(job: Job, service: Service, view: StatusView) -> None:
+    """Run the test and the check on the job's only node, and record their failures."""
+    if not has_command(service, *names.COMMANDS):
+        return
+    (node,) = job.nodes
+    _check_programs(job, *_HOOKS)
+    if test := _find_program(job, names.TEST_COMMAND):
+        done = job.hosts.query(node, test)
+        if how := names.failure_text(done.status, "", has_timed_out=done.has_timed_out):
+            lines = done.err.strip().splitlines()[-EVIDENCE_LINES_MAX:]
+            message = "\n  ".join((f"the test command fails on {node} ({how})", *lines))
+            job.error("test-failed", message, f"Correct the configuration on {node}.")
+    check = _find_program(job, names.CHECK_COMMAND)
+    if check and not _checked_nodes(job, service, view):
+        _check_programs(job, names.CHECK_COMMAND)
+    elif check and (failure := _failure_of(job.hosts.query(node, check))):
+        advice = f"On {node}, read the log of the software that it checks."
+        job.error(SERVER_SILENT, f"the check command fails on {node} ({failure})", advice)
