@@ -18,11 +18,13 @@ from paceline.commands.service.recipe import (
     endpoint,
     report_missing,
 )
+from paceline.commands.service.warm import STANDBY_OPTIONS, with_standby
 from paceline.ports.host_calls import InspectHost, RunProgram
 
 __all__ = [
     "ADDRESS",
     "MORE_ADDRESSES",
+    "STANDBY_OPTIONS",
     "Check",
     "Clone",
     "Colocation",
@@ -43,4 +45,5 @@ __all__ = [
     "endpoint",
     "remove_files",
     "report_missing",
+    "with_standby",
 ]

@@ -74,7 +74,7 @@ def present_answers(configuration: Configuration, service: Service) -> dict[str,
     """Return a service's options, with its present address and mark: `pcs` may change them."""
     answers = {name: value for name, value in service.answers.items() if name != "stateless"}
     tops = (each for each in configuration.resources if each.id == service.resources[0])
-    if service.is_warm and any(map(is_marked, tops)):
+    if service.moves_only_addresses and any(map(is_marked, tops)):
         answers["stateless"] = "yes"
     for each in primitives_in(configuration.resources):
         values = {name: value for one in each.parameters for name, value in one.pairs}

@@ -78,7 +78,7 @@ def read_watched(configuration: Configuration) -> list[Watched]:
             is_promotable=(
                 checked[name].is_promotable if checks else bool(database_in(configuration, name))
             ),
-            is_warm=bool(service and service.is_warm),
+            is_warm=bool(service and service.moves_only_addresses),
             may_move=name in rules,
             needs=read_needs(configuration, by_name, service.name) if service else (),
             timers=tuple(each.id for each in parts if is_timer(each)),

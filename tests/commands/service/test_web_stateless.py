@@ -88,7 +88,7 @@ def test_it_is_offered_on_a_terminal_after_warm(cluster, answer, is_stateless):
 
 
 def test_it_is_refused_for_other_kinds_without_warm_and_in_a_cloud(cluster):
-    assert "only for web services" in cluster.refused(f"{NFS} --stateless")
+    assert "not for a service of the kind 'nfs'" in cluster.refused(f"{NFS} --stateless")
     assert "cannot be used with --warm=no" in cluster.refused(f"{WEB} --stateless --warm=no")
     cluster.network.nodes["node2"].platform = "aws"
     assert "node2 runs on AWS" in cluster.refused(f"{WEB} --stateless")

@@ -27,7 +27,7 @@ from paceline.foresight.failover import YES
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.model.service.readiness import SERVER_SILENT, Obstacle
-from paceline.model.service.services import Service
+from paceline.model.service.services import ADDRESS_KIND, Service
 from paceline.model.temporary_change import Purpose
 from paceline.services.checks.configured import read_checks
 from paceline.services.failover.marks import BONUS, Mark
@@ -75,6 +75,13 @@ def restart(request: Request, ports: Ports) -> Outcome:
     A service without either is held there by a temporary constraint.
     """
     service = find_service(request, ports)
+    if service.kind == ADDRESS_KIND:
+        raise refusal(
+            "no-server",
+            f"service '{service.name}' has only addresses, so there is no server to restart",
+            advice="  Restart its software yourself. To move the clients away first: "
+            f"{request.program} service move {service.name}",
+        )
     check_no_maintenance(request, ports, service)
     check_needs_run(request, ports, service.needs, service.name)
     if (recipe := find_recipe(service.kind)) and recipe.restart:
@@ -177,6 +184,11 @@ def move(request: Request, ports: Ports) -> Outcome:
     check_needs_run(request, ports, () if service.is_warm else service.needs, service.name)
     if service.is_warm:
         standbys = {*serving_nodes(view, service.resources[-1:])} - {*serving_nodes(view, (main,))}
+        _check_answers(request, ports, service, target or sorted(standbys))
+    elif service.kind == ADDRESS_KIND:
+        standbys = {*find_job(request, ports, service.name)[0].nodes} - {
+            *serving_nodes(view, (main,))
+        }
         _check_answers(request, ports, service, target or sorted(standbys))
     elif Mark.NOT_READY in read_marks(ports, main).values():
         Steps(request, ports).read("service", "verify", service.name)  # It may be repaired by now.

@@ -8,7 +8,13 @@ from paceline.commands.service.plugins import Kinds, load_plugins
 from paceline.commands.service.recipe import Option, Recipe
 from paceline.model.errors import InvalidRequestError, refusal
 
-BUILT_IN = {"web": "web.recipe", "unit": "unit", "nfs": "nfs", "postgresql": "postgresql.recipe"}
+BUILT_IN = {
+    "web": "web.recipe",
+    "unit": "unit",
+    "address": "address",
+    "nfs": "nfs",
+    "postgresql": "postgresql.recipe",
+}
 """Each kind, and the module in `builtin` that has its RECIPE."""
 
 

@@ -88,6 +88,8 @@ def _agent_paths(plan: Plan) -> dict[str, tuple[str, str]]:
 
 def check_unused_ports(job: Job, plan: Plan, node: str, host: HostInspected) -> None:
     """Record the plan's ports that another program has on a node."""
+    if not plan.has_server:
+        return
     has_running_unit = any(unit.is_active for unit in host.units.values())
     others = [
         each

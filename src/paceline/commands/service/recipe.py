@@ -235,6 +235,10 @@ class Plan:
     prepare: Callable[[], None] | None = None
     finish: Callable[[], None] | None = None
     adjust: Callable[[], Sequence[Words]] | None = None
+    switch: Callable[[], Sequence[Words]] = tuple
+    """Returns the commands that make a configured service warm or stateless, or end that."""
+    cold_parts: tuple[Part, ...] = ()
+    """If there is `switch`: the parts without what it changes."""
     check_result: Callable[[bytes], None] = lambda _document: None
     """May refuse the CIB that `add` or `update` is about to submit."""
     examine: Callable[[str], Setup | None] | None = None
@@ -255,6 +259,16 @@ class Plan:
         if self.move.is_warm and (len(tops) < 2 or tops[-1] not in clones):
             raise ValueError("a warm service needs its addresses first, and a clone last")
         object.__setattr__(self, "resources", self.resources or tops)
+
+    @property
+    def has_server(self) -> bool:
+        """Whether the cluster runs more than addresses. If not, `ports` need not be free."""
+        return any(each.agent != ADDRESS_AGENT for each in resources_in(self.parts).values())
+
+    @property
+    def has_disk(self) -> bool:
+        """Whether the cluster mounts a file system for the service."""
+        return any(each.agent.endswith(":Filesystem") for each in resources_in(self.parts).values())
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

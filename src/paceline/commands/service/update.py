@@ -107,7 +107,7 @@ def update(request: Request, ports: Ports) -> Outcome:
         plan = replace(plan, resources=service.resources)
     is_port_new = answers.get("port", "") != before.answers["port"]
     added = _check_changes(job, plan, before, is_port_new=is_port_new)
-    adjusting = plan.adjust() if plan.adjust else ()
+    adjusting = (*(plan.adjust() if plan.adjust else ()), *plan.switch())
     commands = (
         *adjusting,
         *_resource_changes(job, old, plan),
@@ -136,6 +136,13 @@ def _find_recipe(request: Request, service: Service) -> Recipe:
     recipe = get_recipe(service.kind)
     check_options(recipe, request)
     for name in _changed_options(request):
+        if all(each.name != name for each in all_options(recipe)):
+            raise refusal(
+                "not-changeable",
+                f"--{name} of service '{service.name}' cannot be changed: the kind "
+                f"'{recipe.kind}' has no such option",
+                advice=f"  To see its options: {request.program} service add {recipe.kind} --help",
+            )
         if name not in changeable_of(recipe) or name in recipe.fixed_options(service.answers):
             raise refusal(
                 "not-changeable",
@@ -177,7 +184,8 @@ def _check_changes(job: Job, plan: Plan, before: Job, *, is_port_new: bool) -> l
 
 
 def _resource_changes(job: Job, old: Plan, new: Plan) -> Iterator[Words]:
-    if new.adjust is None and not has_same_structure(old.parts, new.parts):
+    is_same = has_same_structure(old.cold_parts or old.parts, new.cold_parts or new.parts)
+    if new.adjust is None and not is_same:
         raise refusal(
             "not-changeable",
             f"this change of service '{job.name}' needs other agents, operations, groups, clones "
@@ -273,7 +281,7 @@ def _finish(job: Job, plan: Plan, *, is_port_new: bool) -> Iterator[str]:
     running = wait_until_running(job, plan.resources, advice=_advice(job))
     if plan.adjust and plan.finish:
         plan.finish()
-    if is_port_new:
+    if is_port_new and plan.has_server:
         nodes = serving_nodes(view_of_snapshot(ports.cib.read(), ports.now_ms()), plan.resources)
         hosts = job.on(*nodes).inspect(InspectHost(with_network=True))
         if not any(each.port in plan.ports for host in hosts.values() for each in host.listeners):

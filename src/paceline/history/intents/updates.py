@@ -138,7 +138,8 @@ class Update:
         self._come_and_go("timer", "timer", self._old.timers, self._new.timers)
 
     def _warm(self) -> None:
-        server, clone = f"{self._name}-server", f"{self._name}-server-clone"
+        clone = max(self._old.record.resources, self._new.record.resources, key=len)[-1]
+        server = clone.removesuffix("-clone")
         is_warm = clone in self._new.parts
         if (
             is_warm == (clone in self._old.parts)

@@ -7,6 +7,8 @@ WARM = "warm"
 """The answer that records a warm move policy, for every kind."""
 NEEDS = "needs"
 """The answer that names the services that it needs, for every kind."""
+ADDRESS_KIND = "address"
+"""The kind that has no server: its software runs outside the cluster."""
 OTHER_RESOURCES = "paceline-service-resources"
 """The meta attribute of the main resource that names the other top-level ones, with commas."""
 TIMER_PREFIX = "paceline-timer-"
@@ -26,6 +28,11 @@ class Service:
     def is_warm(self) -> bool:
         """Its last resource is a server that runs on all nodes, so only the addresses move."""
         return bool(self.answers.get(WARM))
+
+    @property
+    def moves_only_addresses(self) -> bool:
+        """Its software runs on all nodes, in the cluster or outside it."""
+        return self.is_warm or self.kind == ADDRESS_KIND
 
     @property
     def needs(self) -> tuple[str, ...]:

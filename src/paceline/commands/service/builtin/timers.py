@@ -64,11 +64,6 @@ def target_text(timer: str, unit: str) -> str:
     return _TARGET.format(timer=timer, job=unit)
 
 
-def runs_timer(job: Job, resource: str) -> bool:
-    """Say whether a member of the service's group is one of its timers."""
-    return resource.startswith(_member_id(job, ""))
-
-
 def _member_id(job: Job, timer: str) -> str:
     return f"{job.name}-timer-{_stem(timer)}"
 

@@ -6,8 +6,11 @@ from dataclasses import replace
 from functools import partial
 from shlex import quote
 
+from paceline.commands.service import warm
 from paceline.commands.service.builtin import disk as disks
 from paceline.commands.service.builtin import timers
+from paceline.commands.service.cleanup import remove_files
+from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.parts import Resource
 from paceline.commands.service.recipe import (
     ADDRESS,
@@ -17,6 +20,7 @@ from paceline.commands.service.recipe import (
     Job,
     Option,
     OptionType,
+    OwnFile,
     Plan,
     Recipe,
     address_resources,
@@ -26,11 +30,20 @@ from paceline.commands.service.setups import read_setup, read_unit
 from paceline.model.errors import refusal
 from paceline.model.service.readiness import Setup
 from paceline.ports.host_calls import InspectHost
+from paceline.services.records import read_services
 
 _CLUSTER_UNITS = re.compile(
     r"(paceline.*|pacemaker.*|corosync.*|sbd|dbus|systemd-.*|sshd?)(\.\w+)?"
 )
 """Units without which a node does not work or cannot be reached. They must run on every node."""
+_WITH_SOCKETS = """\
+# Written by 'paceline service add unit'. The unit's sockets start and stop with it.
+[Unit]
+Wants={sockets}
+After={sockets}
+PropagatesStopTo={sockets}
+"""
+"""For a warm unit: a clone of several resources could not be stateless."""
 
 
 def plan(job: Job) -> Plan:
@@ -60,7 +73,8 @@ def plan(job: Job) -> Plan:
     disk = disks.check_optional_disk(job)
     triggers = sorted({each for host in hosts.values() for each in host.units[unit].triggers})
     # The unit may need its sockets. Timers and paths only start it, which the cluster does now.
-    sockets = (each for each in triggers if each.endswith(".socket"))
+    sockets = [each for each in triggers if each.endswith(".socket")]
+    files = _socket_files(job, sockets) if sockets else ()
     no_check = (
         "There is no end-to-end check without --address and --port. To add one: "
         f"{job.request.program} service check add {job.name} URL"
@@ -69,17 +83,40 @@ def plan(job: Job) -> Plan:
         parts=(
             *(disks.disk_parts(job, disk) if disk else ()),
             *address_resources(job, group=job.name),
-            *(_member(job, f"socket{n}", each) for n, each in enumerate(sockets, start=1)),
+            *(
+                _member(job, f"socket{n}", each)
+                for n, each in enumerate(sockets, start=1)
+                if not files
+            ),
             _member(job, "unit", unit),
         ),
         check=Check(endpoint(job, "tcp", port)) if address and port else None,
         ports=(int(port),) if port else (),
         units=(*triggers, unit),
+        files=files,
         prepare=partial(disks.prepare_disk, job, disk) if disk else None,
         examine=partial(_examine, job, unit),
         notes=() if address and port else (no_check,),
     )
-    return timers.with_timers(job, planned)
+    return warm.with_standby(job, timers.with_timers(job, planned), server=f"{job.name}-unit")
+
+
+def _socket_files(job: Job, sockets: Sequence[str]) -> tuple[OwnFile, ...]:
+    """Return the drop-ins of a warm unit. Raises InvalidRequestError."""
+    service, is_warm = read_services(read_configured(job)).get(job.name), warm.is_asked_for(job)
+    if service is not None and service.is_warm != is_warm:
+        raise refusal(
+            "not-changeable",
+            f"--warm of service '{job.name}' cannot be changed, because its unit has {sockets[0]}",
+            advice="  Remove the service, which keeps its data, and add it again.",
+        )
+    text = _WITH_SOCKETS.format(sockets=" ".join(sockets))
+    return tuple(OwnFile(node, _drop_in(job), text) for node in job.nodes if is_warm)
+
+
+def _drop_in(job: Job) -> str:
+    unit = job.answers["unit"].removesuffix(".service")
+    return f"/etc/systemd/system/{unit}.service.d/00-paceline-sockets.conf"
 
 
 def _member(job: Job, suffix: str, unit: str) -> Resource:
@@ -98,7 +135,9 @@ def default_name(answers: Mapping[str, str]) -> str:
 
 
 def after_remove(job: Job) -> Sequence[str]:
-    """Say what was kept."""
+    """Remove the drop-in, and say what was kept."""
+    if warm.is_asked_for(job):
+        remove_files(job, (_drop_in(job),))
     return (
         f"The unit {job.answers['unit']} was kept. It does not start at boot.",
         *disks.kept_data(job),
@@ -118,12 +157,13 @@ RECIPE = Recipe(
         Option(
             name="port", help="TCP port of the unit, for the end-to-end check", type=OptionType.PORT
         ),
+        *warm.STANDBY_OPTIONS,
         *disks.OPTIONS,
         disks.DIRECTORY,
         timers.OPTION,
     ),
     plan=plan,
-    changeable=("address", "more-addresses", "port", "nodes", "timer"),
+    changeable=("address", "more-addresses", "port", "nodes", "warm", "stateless", "timer"),
     hint_codes=(timers.HINT,),
     fixed_options=disks.fixed_options,
     default_name=default_name,

@@ -12,10 +12,11 @@ from functools import partial
 from msgspec import structs
 
 from paceline.commands.request.questions import ask_value
+from paceline.commands.service import stateless, warm
 from paceline.commands.service.addresses import is_reached_at
 from paceline.commands.service.builtin import disk as disks
 from paceline.commands.service.builtin import timers
-from paceline.commands.service.builtin.web import servers, stateless, warm
+from paceline.commands.service.builtin.web import servers
 from paceline.commands.service.builtin.web.check import choose_check
 from paceline.commands.service.builtin.web.files import (
     INVALID,
@@ -23,8 +24,9 @@ from paceline.commands.service.builtin.web.files import (
     check_apache_files,
     read_files,
 )
+from paceline.commands.service.builtin.web.ports import choose_port, usual_ports
 from paceline.commands.service.builtin.web.running import find_listening, read_served_certificates
-from paceline.commands.service.builtin.web.servers import HTTP_PORT, HTTPS_PORT, LAYOUTS, Layout
+from paceline.commands.service.builtin.web.servers import HTTPS_PORT, LAYOUTS, Layout
 from paceline.commands.service.builtin.web.status_page import (
     STATUS_FILE,
     agent_resource,
@@ -32,15 +34,15 @@ from paceline.commands.service.builtin.web.status_page import (
     status_port,
 )
 from paceline.commands.service.builtin.web.synced import synced_files
+from paceline.commands.service.builtin.web.warm_obstacles import find_warm_obstacle
 from paceline.commands.service.cleanup import remove_files
-from paceline.commands.service.parts import Part, Resource
+from paceline.commands.service.parts import Resource
 from paceline.commands.service.preflight import refuse_if_managed
 from paceline.commands.service.recipe import (
     ADDRESS,
     MORE_ADDRESSES,
     UNIT_MONITOR,
     Job,
-    MovePolicy,
     Option,
     OptionType,
     OwnFile,
@@ -85,8 +87,6 @@ TimeoutStopFailureMode=kill
 
 def plan(job: Job) -> Plan:
     """Plan a group of the virtual IPs and the server."""
-    job = stateless.with_warm(job)
-    warm.check_no_disk(job)
     layout = _choose_layout(job)
     refuse_if_managed(job, (layout.server, layout.unit))
     disk = disks.check_optional_disk(job)
@@ -106,7 +106,8 @@ def plan(job: Job) -> Plan:
         configs[node] = read_files(job, layout, node, _program(layout, host), unit)
     whole = {node: each.text for node, each in configs.items()}
     listens = {node: servers.read_listens(layout.server, text) for node, text in whole.items()}
-    port, text = _choose_port(job, layout, hosts, listens), whole[job.nodes[0]]
+    text = whole[job.nodes[0]]
+    port = choose_port(job, layout, hosts, listens, text)
     is_tls = port == HTTPS_PORT or any(
         x.is_tls for x in listens[job.nodes[0]] if x.socket.port == port
     )
@@ -120,35 +121,27 @@ def plan(job: Job) -> Plan:
         server = agent_resource(name, layout, own_port)
         files = [OwnFile(x, path, status_page(layout, own_port, listens[x])) for x in hosts]
     check, find_check = choose_check(job, layout, hosts, text, port)
-    is_warm = warm.choose(job, whole, listens, port)
-    is_stateless = stateless.choose(job, is_warm=is_warm)
 
     def examine(node: str) -> Setup | None:
         disks.examine_disk(job, node)
-        is_serving = is_warm and warm.check_answers(job, node, hosts[node], check)
-        setup = _examine(job, layout, node, hosts[node], configs[node], port)
-        return setup and structs.replace(setup, is_serving=is_serving)
+        return _examine(job, layout, node, hosts[node], configs[node], port)
 
     planned = Plan(
         parts=(
             *(disks.disk_parts(job, disk) if disk else ()),
-            *_parts(job, server, is_warm=is_warm, is_stateless=is_stateless),
+            *address_resources(job, group=job.name),
+            replace(server, group=job.name),
         ),
         prepare=partial(disks.prepare_disk, job, disk) if disk else None,
-        move=MovePolicy(is_warm=is_warm),
-        adjust=lambda: (*warm.switch(job, is_warm=is_warm), *stateless.switch(job)),
-        check_result=lambda document: stateless.check_result(job, document),
         check=check._replace(timeout=CHECK_TIMEOUT),
         find_check=find_check,
         detected={
             "server": layout.server,
             "port": str(port),
             "run-as": "unit" if is_unit else "agent",
-            "warm": "yes" * is_warm,
-            "stateless": "yes" * is_stateless,
         },
         ports=(port,),
-        more_ports=tuple(_usual_ports(job, layout, hosts[job.nodes[0]], text) - {port}),
+        more_ports=tuple(usual_ports(job, layout, hosts[job.nodes[0]], text) - {port}),
         programs=layout.processes,
         units=(layout.unit,),
         files=tuple(files),
@@ -159,18 +152,8 @@ def plan(job: Job) -> Plan:
             f"after each change: {job.request.program} service sync {job.name}",
         ),
     )
-    return timers.with_timers(job, planned)
-
-
-def _parts(job: Job, server: Resource, *, is_warm: bool, is_stateless: bool) -> Iterator[Part]:
-    yield from address_resources(job, group=job.name)
-    if is_warm:
-        yield replace(server, clone=warm.CLONE)
-        yield from warm.constraints(job)
-    else:
-        yield replace(server, group=job.name)
-    if is_stateless:
-        yield stateless.mark(job, is_stateless=True)
+    planned, obstacle = timers.with_timers(job, planned), find_warm_obstacle(job, whole, listens)
+    return warm.with_standby(job, planned, server=name, obstacle=obstacle, may_offer=True)
 
 
 def _choose_layout(job: Job) -> Layout:
@@ -252,53 +235,6 @@ def _drop_ins(layout: Layout, hosts: Mapping[str, HostInspected]) -> Iterator[Ow
             yield OwnFile(node, _DROP_IN.format(layout.unit), _QUICK_STOP)
         if text == _QUICK_STOP:
             yield OwnFile(node, old, _MOVED, outdated=_QUICK_STOP)
-
-
-def _usual_ports(job: Job, layout: Layout, host: HostInspected, text: str) -> set[int]:
-    """Return those of 80 and 443 that clients can use. Debian's Apache names 443 without TLS."""
-    sockets = [each for each in host.listeners if each.program in layout.processes]
-    has_tls = layout.server != "apache" or "sslcertificatefile" in text.lower()
-    configured = (each.socket for each in servers.read_listens(layout.server, text))
-    sockets += (each for each in configured if has_tls or each.port != HTTPS_PORT)
-    reached = {each.port for each in sockets if is_reached_at(each, address_of(job))}
-    return reached & {HTTP_PORT, HTTPS_PORT}
-
-
-def _choose_port(
-    job: Job,
-    layout: Layout,
-    hosts: Mapping[str, HostInspected],
-    listens: Mapping[str, Sequence[servers.Listen]],
-) -> int:
-    """Return the port that clients use. The server must listen on it at the virtual IP."""
-    ports = {}
-    for node, host in hosts.items():
-        running = [each for each in host.listeners if each.program in layout.processes]
-        configured = [each.socket for each in listens[node]]
-        # The text may ask for a port under a condition that does not hold.
-        sockets = (
-            *running,
-            *(x for x in configured if not running or job.is_configured or x.address != "*"),
-        )
-        ports[node] = [x.port for x in sockets if is_reached_at(x, address_of(job))]
-    first = ports[job.nodes[0]]
-    usual = next((each for each in (HTTP_PORT, HTTPS_PORT, *first) if each in first), HTTP_PORT)
-    port = int(job.answers["port"] or usual)
-    for node in (node for node, found in ports.items() if port not in found):
-        message = f"{layout.server} on {node} does not listen on {address_of(job)}, port {port}"
-        if (
-            job.is_configured
-            and job.request.value("port") == str(port)
-            and not job.request.is_forced
-        ):
-            advice = f"Add that to {layout.config} first. If it is there, add --force."
-            job.error("not-listening", message, advice)
-        elif job.answers["port"]:  # The directive may have a form that was not understood.
-            job.request.findings.warn("not-listening", f"{message}, as far as can be seen")
-        else:
-            advice = f"Add that to {layout.config}, or name the port with --port."
-            job.error("not-listening", message, advice)
-    return port
 
 
 def _examine(
@@ -385,13 +321,7 @@ RECIPE = Recipe(
             help="Port for clients (default: from the server's configuration)",
             type=OptionType.PORT,
         ),
-        Option(
-            name="warm",
-            label="Keep the server running on all nodes",
-            help="Run the server on all nodes, and move only the address, which is much faster",
-            type=OptionType.SWITCH,
-        ),
-        stateless.OPTION,
+        *warm.STANDBY_OPTIONS,
         *disks.OPTIONS,
         replace(disks.DIRECTORY, help="Mount point of the disk, such as the folder for uploads"),
         timers.OPTION,

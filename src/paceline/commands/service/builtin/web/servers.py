@@ -96,6 +96,8 @@ class Listen(NamedTuple):
 
     socket: Listener
     is_tls: bool
+    is_transparent: bool = False
+    """haproxy binds this address also on a node that does not have it."""
 
 
 def read_listens(server: str, text: str) -> list[Listen]:
@@ -119,7 +121,7 @@ def _listens(server: str, places: str = "", *options: str) -> Iterator[Listen]:
                 port=int(found[3]),
                 version=_version(server, host, found[1], options) if is_any else 0,
             )
-            yield Listen(socket, bool({"ssl", "https"} & {*options}))
+            yield Listen(socket, bool({"ssl", "https"} & {*options}), "transparent" in options)
 
 
 def _version(server: str, host: str, prefix: str | None, options: tuple[str, ...]) -> int:

@@ -1,36 +1,38 @@
-"""The option `--stateless` of a web service: its addresses move without fencing (ADR 26).
+"""The option `--stateless`: a service's addresses move without fencing (ADR 26).
 
 The mark on the group is the only state. `model.stateless` says when it counts.
 """
 
 import re
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from ipaddress import ip_interface
 
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.checks import read_facts
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.service.addresses import find_interface
-from paceline.commands.service.builtin.disk import has_disk
-from paceline.commands.service.lookup import narrow_job
 from paceline.commands.service.parts import Meta, Words, render
-from paceline.commands.service.recipe import Job, Option, OptionType, addresses_in
+from paceline.commands.service.recipe import Job, Option, OptionType, Plan, addresses_in
 from paceline.model.corosync.platforms import CLOUDS
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.resource_tree import with_inner
 from paceline.model.stateless import STATELESS, is_marked, why_not_stateless
 from paceline.ports.host_calls import InspectHost, RunProgram
 
+HELP = (
+    "Move the address of a lost node in about 1 s, without waiting for fencing; two nodes can "
+    "then hold it after a pause or a network split"
+)
 OPTION = Option(
     name="stateless",
     label="Move the address without waiting for fencing",
-    help="Move the address of a lost node in about 1 s, without waiting for fencing; two nodes can "
-    "then hold it after a pause or a network split. It implies --warm",
+    help=f"{HELP}. It implies --warm",
     type=OptionType.SWITCH,
 )
 LEVEL_MIN = 6
 """The feature level from which all members probe an address before they start it."""
-_CANNOT = "cannot-be-stateless"
+CANNOT = "cannot-be-stateless"
 _QUESTION = (
     "Move the address of a lost node in about 1 s, without waiting for fencing, although two nodes "
     "can then hold it after a pause or a network split?"
@@ -39,61 +41,70 @@ _GATEWAY = re.compile(r"\bvia (?:inet6? )?\S+ dev (\S+)")
 
 
 def refusal_for_kind(kind: str) -> InvalidRequestError:
-    """Return the error for the option with a service that is not `web`."""
+    """Return the error for the option with a kind that lacks it."""
     return refusal(
-        _CANNOT,
-        f"--stateless is only for web services: a service of the kind '{kind}' can have data, "
+        CANNOT,
+        f"--stateless is not for a service of the kind '{kind}': it can have data, "
         "and only fencing makes sure that a lost node no longer writes to it",
         advice="  Repeat the command without --stateless.",
     )
 
 
-def with_warm(job: Job) -> Job:
-    """Return the job with the `--warm` that a stateless service implies.
-
-    Raises InvalidRequestError if the service has something that only one node may have.
-    """
-    if job.answers[OPTION.name] and (why := _why_fenced(job)):
+def check_possible(job: Job, plan: Plan) -> None:
+    """Raise InvalidRequestError if a stateless service has what only one node may have."""
+    if job.answers[OPTION.name] and (why := _why_fenced(plan)):
         advice = "  Leave out --stateless, or end it with --stateless=no."
-        raise refusal(_CANNOT, f"service '{job.name}' cannot be stateless: {why}", advice=advice)
-    if not job.answers[OPTION.name] or job.answers["warm"]:
-        return job
-    if job.request.has("warm") and job.request.has(OPTION.name):
-        message = "--stateless needs the server on all nodes, so it cannot be used with --warm=no"
-        job.error(_CANNOT, message, "Leave out one of the two options.")
-    elif job.request.has("warm"):
-        command = f"{job.request.program} service update {job.name} --stateless=no --warm=no"
-        message = f"service '{job.name}' is stateless, so its server must run on all nodes"
-        job.error(_CANNOT, message, f"To end both: {command}")
-    return narrow_job(job, job.name, {**job.answers, "warm": "yes"})
+        raise refusal(CANNOT, f"service '{job.name}' cannot be stateless: {why}", advice=advice)
 
 
-def _why_fenced(job: Job) -> str:
-    if has_disk(job.answers):
+def _why_fenced(plan: Plan) -> str:
+    if plan.has_disk:
         return "only fencing makes sure that a lost node no longer writes to its disk"
-    if job.answers["timer"]:
+    if plan.timers:
         return "only fencing makes sure that a lost node no longer runs its timers"
     return ""
 
 
-def choose(job: Job, *, is_warm: bool) -> bool:
-    """Say whether the service is stateless. On a terminal a new warm one is offered that."""
+def with_stateless(job: Job, plan: Plan, *, may_offer: bool) -> Plan:
+    """Return a plan with the mark if that is chosen. With `may_offer`, a terminal asks."""
+    is_stateless = _choose(job, plan, may_offer=may_offer)
+
+    def check_result(document: bytes) -> None:
+        plan.check_result(document)
+        _check_result(job, plan, document)
+
+    return replace(
+        plan,
+        parts=(*plan.parts, _mark(job, is_stateless=True)) if is_stateless else plan.parts,
+        cold_parts=plan.cold_parts or plan.parts,
+        switch=lambda: (*plan.switch(), *_switch(job)),
+        check_result=check_result,
+        detected={**plan.detected, OPTION.name: "yes" * is_stateless},
+    )
+
+
+def _choose(job: Job, plan: Plan, *, may_offer: bool) -> bool:
     request = job.request
     if request.has(OPTION.name):
         is_chosen = bool(job.answers[OPTION.name])
-        for why, advice in _obstacles(job) if is_chosen else ():
-            job.error(_CANNOT, f"service '{job.name}' cannot be stateless: {why}", advice)
+        for why, advice in _obstacles(job, plan) if is_chosen else ():
+            job.error(CANNOT, f"service '{job.name}' cannot be stateless: {why}", advice)
     elif job.is_configured:
         return bool(job.answers[OPTION.name])
     else:
-        may_ask = is_warm and request.is_terminal and not (_why_fenced(job) or any(_obstacles(job)))
+        may_ask = may_offer and request.is_terminal and not _why_fenced(plan)
+        may_ask = may_ask and not any(_obstacles(job, plan))
         is_chosen = may_ask and ask_yes_no(request, OPTION.name, _QUESTION, default=False)
     if is_chosen:
         _warn_without_gateway(job)
     return is_chosen
 
 
-def _obstacles(job: Job) -> Iterator[tuple[str, str]]:
+def _instead(plan: Plan) -> str:
+    return "with --warm in place of --stateless" if plan.has_server else "without --stateless"
+
+
+def _obstacles(job: Job, plan: Plan) -> Iterator[tuple[str, str]]:
     """Yield what rules it out on these nodes, each with the next step."""
     if int(job.ports.daemon.internals().values.get("feature-level", LEVEL_MIN)) < LEVEL_MIN:
         yield (
@@ -105,7 +116,7 @@ def _obstacles(job: Job) -> Iterator[tuple[str, str]]:
         yield (
             f"{node} runs on {CLOUDS[facts[node].platform].name}, whose network does not show "
             "whether an address is in use",
-            "Repeat the command with --warm in place of --stateless.",
+            f"Repeat the command {_instead(plan)}.",
         )
 
 
@@ -129,21 +140,21 @@ def _warn_without_gateway(job: Job) -> None:
             )
 
 
-def mark(job: Job, *, is_stateless: bool) -> Meta:
+def _mark(job: Job, *, is_stateless: bool) -> Meta:
     """Return the meta attribute that sets or removes the mark."""
     return Meta(resource=job.name, values={STATELESS: "true" if is_stateless else ""})
 
 
-def switch(job: Job) -> Sequence[Words]:
+def _switch(job: Job) -> Sequence[Words]:
     """Return the command that marks a configured service as the option asks, if it is needed."""
     resources = with_inner(read_configuration(job.ports.cib.read().document).resources)
     has_mark = any(is_marked(each) for each in resources if each.id == job.name)
     is_wanted = bool(job.answers[OPTION.name])
     is_needed = job.request.has(OPTION.name) and has_mark != is_wanted
-    return render(mark(job, is_stateless=is_wanted)) if is_needed else ()
+    return render(_mark(job, is_stateless=is_wanted)) if is_needed else ()
 
 
-def check_result(job: Job, document: bytes) -> None:
+def _check_result(job: Job, plan: Plan, document: bytes) -> None:
     """Raise InvalidRequestError if this command asks for a mark that would not count."""
     if job.is_configured and not job.request.has(OPTION.name):
         return
@@ -151,9 +162,9 @@ def check_result(job: Job, document: bytes) -> None:
     for group in (each for each in with_inner(configuration.resources) if each.id == job.name):
         if is_marked(group) and (why := why_not_stateless(configuration, group)):
             raise refusal(
-                _CANNOT,
+                CANNOT,
                 f"service '{job.name}' cannot be stateless: {why}. Only addresses that nothing "
                 "else depends on can move without fencing",
-                advice="  Change that, or use --warm in place of --stateless.\n"
+                advice=f"  Change that, or repeat the command {_instead(plan)}.\n"
                 "  To see the resources and constraints: pcs config",
             )

@@ -1,0 +1,78 @@
+"""Choose the port of a web service among those on which its server listens."""
+
+from collections.abc import Mapping, Sequence
+
+from paceline.commands.request.questions import ask_value
+from paceline.commands.service.addresses import is_reached_at
+from paceline.commands.service.builtin.web import servers
+from paceline.commands.service.builtin.web.servers import HTTP_PORT, HTTPS_PORT, Layout
+from paceline.commands.service.builtin.web.sites import read_sites
+from paceline.commands.service.recipe import Job, address_of
+from paceline.ports.host_calls import HostInspected
+
+
+def usual_ports(job: Job, layout: Layout, host: HostInspected, text: str) -> set[int]:
+    """Return those of 80 and 443 that clients can use. Debian's Apache names 443 without TLS."""
+    sockets = [each for each in host.listeners if each.program in layout.processes]
+    has_tls = layout.server != "apache" or "sslcertificatefile" in text.lower()
+    configured = (each.socket for each in servers.read_listens(layout.server, text))
+    sockets += (each for each in configured if has_tls or each.port != HTTPS_PORT)
+    reached = {each.port for each in sockets if is_reached_at(each, address_of(job))}
+    return reached & {HTTP_PORT, HTTPS_PORT}
+
+
+def choose_port(
+    job: Job,
+    layout: Layout,
+    hosts: Mapping[str, HostInspected],
+    listens: Mapping[str, Sequence[servers.Listen]],
+    text: str,
+) -> int:
+    """Return the port that clients use. The server must listen on it at the virtual IP."""
+    ports = {}
+    for node, host in hosts.items():
+        running = [each for each in host.listeners if each.program in layout.processes]
+        configured = [each.socket for each in listens[node]]
+        # The text may ask for a port under a condition that does not hold.
+        sockets = (
+            *running,
+            *(x for x in configured if not running or job.is_configured or x.address != "*"),
+        )
+        ports[node] = [x.port for x in sockets if is_reached_at(x, address_of(job))]
+    port = int(job.answers["port"] or _choose_among(job, layout, {*ports[job.nodes[0]]}, text))
+    for node in (node for node, found in ports.items() if port not in found):
+        message = f"{layout.server} on {node} does not listen on {address_of(job)}, port {port}"
+        if (
+            job.is_configured
+            and job.request.value("port") == str(port)
+            and not job.request.is_forced
+        ):
+            advice = f"Add that to {layout.config} first. If it is there, add --force."
+            job.error("not-listening", message, advice)
+        elif job.answers["port"]:  # The directive may have a form that was not understood.
+            job.request.findings.warn("not-listening", f"{message}, as far as can be seen")
+        else:
+            advice = f"Add that to {layout.config}, or name the port with --port."
+            job.error("not-listening", message, advice)
+    return port
+
+
+def _choose_among(job: Job, layout: Layout, found: set[int], text: str) -> int:
+    """Ask if there is a doubt. 80 and 443 count as one, because the check tries both."""
+    usual = {HTTP_PORT, HTTPS_PORT}
+    proxied = {
+        x for site in read_sites(layout.server, text) if site.has_backend for x in site.ports
+    }
+    best, *others = sorted(found or usual, key=lambda x: (x not in usual, x not in proxied, x))
+    if job.is_configured or usual.issuperset(others):
+        return best
+    if job.request.is_terminal:
+        question, choices = "Port that clients use", [*map(str, (best, *others))]
+        return int(ask_value(job.request, "port", question, default=str(best), choices=choices))
+    job.request.findings.warn(
+        "several-ports",
+        f"port {best} was chosen for the service and its check, but {layout.server} also listens "
+        f"on {', '.join(map(str, others))}.\n  To choose another, give --port to 'service add' "
+        "or 'service update'.",
+    )
+    return best
