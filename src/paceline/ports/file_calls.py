@@ -38,6 +38,10 @@ class Activation(Struct, frozen=True, kw_only=True):
     """
 
     test: RunProgram | None = None
+    own_test: RunProgram | None = None
+    """The service's test command."""
+    check: RunProgram | None = None
+    """The service's check command. It counts like a site."""
     excuses: tuple[str, ...] = ()
     reload: RunProgram | None = None
     content: tuple[str, ...] = ()

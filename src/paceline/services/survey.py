@@ -27,7 +27,6 @@ from paceline.services.maintenance import find_resuming
 from paceline.services.needs import Need, read_needs
 from paceline.services.readiness import find_avoided, find_obstacles
 from paceline.services.records import is_timer, read_services
-from paceline.services.user_commands import is_checked_everywhere
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -48,8 +47,6 @@ class Watched:
     """The `parts` that run timers."""
     server: str = ""
     """The primitive of a warm server."""
-    is_checked_everywhere: bool = False
-    """The standbys run the check command too."""
     nodes: tuple[str, ...] = ()
     """The nodes that may run it; none stands for all."""
 
@@ -98,7 +95,6 @@ def read_watched(configuration: Configuration) -> list[Watched]:
             needs=read_needs(configuration, by_name, service.name) if service else (),
             timers=tuple(each.id for each in parts if is_timer(each)),
             server=servers[-1].id if servers else "",
-            is_checked_everywhere=service is not None and is_checked_everywhere(service),
             nodes=service.nodes if service else (),
         )
         found.append(watched)
@@ -210,7 +206,7 @@ class Survey:
         if watched.server:
             return frozenset(self._serving.get((watched.server, False), ()))
         nodes = frozenset(watched.nodes or self.attributes)
-        return nodes if watched.is_checked_everywhere else nodes.intersection(*places)
+        return nodes if watched.is_warm else nodes.intersection(*places)
 
     def find_own_call(self, server: str) -> int | None:
         """Return the call that has started or found a server here; None unless it runs."""

@@ -47,12 +47,6 @@ def has_command(service: Service, *options: str) -> bool:
     return service.kind in names.KINDS and any(map(service.answers.get, options))
 
 
-def is_checked_everywhere(service: Service) -> bool:
-    """Say whether the standbys run a check command too, because the software runs there."""
-    runs_everywhere = service.is_warm or service.kind == "address"
-    return runs_everywhere and has_command(service, names.CHECK_COMMAND)
-
-
 def is_untested(service: Service) -> bool:
     """Say whether nothing tests the configuration of a service's server."""
     return service.kind == "unit" and not has_command(service, names.TEST_COMMAND)

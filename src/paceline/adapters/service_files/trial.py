@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from paceline.model.secrecy.masking import masked_output
 from paceline.model.service.check_settings import PAGE_MISSING
+from paceline.model.service.user_commands import failure_text
 from paceline.ports.file_calls import Activation
 from paceline.ports.host_calls import HostSystem, InspectHost, RunProgram
 from paceline.services.files.excuses import is_excused
@@ -18,7 +19,8 @@ WORKERS_S_MAX, WORKERS_LOOK_S = 20.0, 0.2
 """For new workers to appear. A server with thousands of sites takes seconds to read them."""
 LINES_MAX, LINE_LENGTH_MAX = 5, 300
 
-Site = tuple[str, str, bool]
+Site = tuple[str, str, bool] | RunProgram
+"""What is asked: a URL as in `Activation.sites`, or the check command."""
 
 
 class Trial:
@@ -32,10 +34,13 @@ class Trial:
 
     def ask_before(self) -> None:
         """Note which sites answer. One that is down already says nothing about the new files."""
-        self._sites = [each for each in self._activation.sites if not self._ask(each)]
+        sites: list[Site | None] = [*self._activation.sites, self._activation.check]
+        self._sites = [each for each in sites if each and not self._ask(each)]
 
     def test(self) -> str:
         """Test the configuration."""
+        if failure := self._run(self._activation.own_test, self._activation.excuses):
+            return failure
         return self._run(self._activation.test, self._activation.excuses)
 
     def reload(self) -> str:
@@ -77,6 +82,10 @@ class Trial:
         return failure
 
     def _ask(self, site: Site, *, waits_long: bool = False) -> str:
+        if isinstance(site, RunProgram):
+            done = self._system.change(site)
+            failure = failure_text(done.status, done.err, has_timed_out=done.has_timed_out)
+            return failure and f"the check command failed ({failure})"
         url, host, is_strict = site
         wanted = InspectHost(sites=((url, host),), waits_long=waits_long)
         problem = "".join(self._system.inspect(wanted).sites)

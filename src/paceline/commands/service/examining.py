@@ -69,7 +69,7 @@ def examine(job: Job, service: Service, node: str, view: StatusView) -> Readines
         plan = plan_recorded(recipe, job)
         host = check_software(job, plan)[node]
         result = _with_facts(result, job, plan, host)
-        examine_commands(job, service, view)
+        examine_commands(job, service, plan, view)
         files, interrupted = examine_files(job, service, plan.synced, node)
         result = structs.replace(result, files=files)
         found += interrupted

@@ -192,7 +192,7 @@ class SyncedFiles:
     writers: tuple[str, ...] = ()
     """The users that the application runs as. Their new files on one node only are reported."""
     own_test: RunProgram | None = None
-    """The administrator's test command, which runs after `test`."""
+    """The administrator's test command, which runs before `test`."""
     check: RunProgram | None = None
     """The administrator's check command. If it passed before a change, it must pass after it."""
 

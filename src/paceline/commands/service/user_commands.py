@@ -1,22 +1,23 @@
 """The options by which an administrator gives a service commands: a check, a test and two hooks.
 
-A recipe only lists them. The API service runs the check (`services.observer`), and the daemon runs
-the hooks (`daemon.hooks`). Here they are accepted, and used for examinations and syncs.
+The API service runs the check (`services.observer`), and the daemon runs the hooks
+(`daemon.hooks`). Here they are accepted, and used for examinations and syncs.
 """
 
 from dataclasses import replace
 
 from paceline.cib.features.services import check_command_options
 from paceline.commands.request.snapshots import view_of_snapshot
-from paceline.commands.service.recipe import Job, Option, OptionType, Plan, addresses_in
+from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe, addresses_in
 from paceline.commands.service.releases import check_upgraded
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.display.status.view import StatusView
 from paceline.model.errors import refusal
 from paceline.model.service import user_commands as names
 from paceline.model.service.readiness import SERVER_SILENT
-from paceline.model.service.services import Service
+from paceline.model.service.services import ADDRESS_KIND, Service
 from paceline.ports.host_calls import HostChanged, InspectHost, RunProgram
+from paceline.services.files.excuses import is_excused
 from paceline.services.user_commands import find_command, has_command
 
 OPTIONS = (
@@ -81,7 +82,17 @@ _NEEDS: dict[str, tuple[str, ...]] = {
 """An option has no effect without one of these."""
 
 
-def with_commands(job: Job, plan: Plan) -> Plan:
+def with_commands(recipe: Recipe) -> Recipe:
+    """Return a recipe with the options. Its kind must be one of `KINDS`."""
+    return replace(
+        recipe,
+        options=(*recipe.options, *OPTIONS),
+        changeable=(*recipe.changeable, *NAMES),
+        plan=lambda job: _plan(job, recipe.plan(job)),
+    )
+
+
+def _plan(job: Job, plan: Plan) -> Plan:
     """Return a plan whose sync uses the commands, and record what is wrong with new ones."""
     try:
         check_command_options(job.answers)
@@ -134,7 +145,7 @@ def _failure_of(done: HostChanged) -> str:
 
 def _checked_nodes(job: Job, service: Service, view: StatusView) -> list[str]:
     """Return those of the job's nodes on which the software runs."""
-    if service.kind == "address":
+    if service.kind == ADDRESS_KIND:
         return [] if is_disabled(view, service.resources[0]) else list(job.nodes)
     running = serving_nodes(view, service.resources[-1:] if service.is_warm else service.resources)
     return [node for node in job.nodes if node in running]
@@ -163,7 +174,7 @@ def try_new_check(job: Job, service: Service) -> None:
         )
 
 
-def examine_commands(job: Job, service: Service, view: StatusView) -> None:
+def examine_commands(job: Job, service: Service, plan: Plan, view: StatusView) -> None:
     """Run the test and the check on the job's only node, and record their failures."""
     if not has_command(service, *names.COMMANDS):
         return
@@ -171,7 +182,9 @@ def examine_commands(job: Job, service: Service, view: StatusView) -> None:
     _check_programs(job, *_HOOKS)
     if test := _find_program(job, names.TEST_COMMAND):
         done = job.hosts.query(node, test)
-        if how := names.failure_text(done.status, "", has_timed_out=done.has_timed_out):
+        how = names.failure_text(done.status, "", has_timed_out=done.has_timed_out)
+        excuses = () if node in serving_nodes(view, service.resources) else plan.synced.excuses
+        if how and not is_excused(done.err, excuses):
             lines = done.err.strip().splitlines()[-EVIDENCE_LINES_MAX:]
             message = "\n  ".join((f"the test command fails on {node} ({how})", *lines))
             job.error("test-failed", message, f"Correct the configuration on {node}.")

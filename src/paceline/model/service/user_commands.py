@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from paceline.model.secrecy.masking import masked_output
+from paceline.model.service.services import ADDRESS_KIND
 from paceline.model.text.safe_output import safe_output
 
 CHECK_COMMAND, TEST_COMMAND = "check-command", "test-command"
@@ -16,7 +17,7 @@ ON_ACTIVE, ON_STANDBY = "on-active", "on-standby"
 COMMANDS = (CHECK_COMMAND, TEST_COMMAND, ON_ACTIVE, ON_STANDBY)
 CHECK_USER, CHECK_INTERVAL, CHECK_TIMEOUT = "check-user", "check-interval", "check-timeout"
 HOOK_TIMEOUT = "hook-timeout"
-KINDS = ("address", "unit", "web")
+KINDS = (ADDRESS_KIND, "unit", "web")
 """The kind of another package may have options of these names, with its own meaning."""
 LEVEL_MIN = 7
 """The feature level from which all members know the kinds and options that came after 0.5.0."""

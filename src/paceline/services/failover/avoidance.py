@@ -97,8 +97,7 @@ def _has_obstacle(evidence: Evidence, node: str, *, is_drained: bool) -> bool:
     """Say whether a node lacks its own address, or its cold server is not ready."""
     if node in evidence.observations and not evidence.observations[node].address:
         return True
-    is_cold = not (evidence.watched.is_warm or evidence.watched.is_checked_everywhere)
-    return is_drained and node in evidence.standing.not_ready and is_cold
+    return is_drained and node in evidence.standing.not_ready and not evidence.watched.is_warm
 
 
 def _next_phase(memory: Memory, evidence: Evidence, node: str, now_ms: int) -> Phase:

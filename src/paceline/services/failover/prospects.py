@@ -89,12 +89,7 @@ def _has_network(evidence: Evidence, finding: Finding, node: str, now_ms: int) -
 
 
 def _proven_checks(evidence: Evidence) -> list[str]:
-    watched = evidence.watched
-    keys = (
-        each.key
-        for each in watched.checks
-        if (watched.is_checked_everywhere if each.command else watched.is_warm)
-    )
+    keys = (each.key for each in evidence.watched.checks if evidence.watched.is_warm)
     return [key for key in keys if evidence.has_ever_passed(key)]
 
 
@@ -113,7 +108,7 @@ def _ask_warm(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> P
     order = list(Prospect)
     gained = (each for key, each in found.items() if key in (finding.failing or checks))
     kept = (each for key, each in found.items() if key not in (finding.failing or checks))
-    return max((min(gained, key=order.index, default=Prospect.READY), *kept), key=order.index)
+    return max((min(gained, key=order.index), *kept), key=order.index)
 
 
 def _ask_check(

@@ -17,6 +17,7 @@ from paceline.commands.service.recipe import (
     address_resources,
     endpoint,
 )
+from paceline.commands.service.user_commands import with_commands
 from paceline.model.service.services import ADDRESS_KIND
 
 
@@ -32,7 +33,7 @@ def plan(job: Job) -> Plan:
     return stateless.with_stateless(job, planned, may_offer=True)
 
 
-RECIPE = Recipe(
+_RECIPE = Recipe(
     kind=ADDRESS_KIND,
     help="Move virtual IPs together, for software that runs outside the cluster.",
     options=(
@@ -48,3 +49,4 @@ RECIPE = Recipe(
     plan=plan,
     changeable=("address", "more-addresses", "port", "nodes", "stateless"),
 )
+RECIPE = with_commands(_RECIPE)

@@ -23,13 +23,16 @@ from paceline.commands.service.recipe import (
     OwnFile,
     Plan,
     Recipe,
+    SyncedFiles,
     address_resources,
     endpoint,
 )
-from paceline.commands.service.setups import read_setup, read_unit
+from paceline.commands.service.setups import mount_points, read_setup, read_unit
+from paceline.commands.service.user_commands import with_commands
 from paceline.model.errors import refusal
 from paceline.model.service.readiness import Setup
-from paceline.ports.host_calls import InspectHost
+from paceline.model.service.user_commands import CHECK_COMMAND, TEST_COMMAND
+from paceline.ports.host_calls import InspectHost, RunProgram
 from paceline.services.records import read_services
 
 _CLUSTER_UNITS = re.compile(
@@ -94,11 +97,28 @@ def plan(job: Job) -> Plan:
         ports=(int(port),) if port else (),
         units=(*triggers, unit),
         files=files,
+        synced=_with_reload(job, unit) if answers[TEST_COMMAND] else SyncedFiles(),
         prepare=partial(disks.prepare_disk, job, disk) if disk else None,
         examine=partial(_examine, job, unit),
-        notes=() if address and port else (no_check,),
+        notes=() if (address and port) or answers[CHECK_COMMAND] else (no_check,),
     )
     return warm.with_standby(job, timers.with_timers(job, planned), server=f"{job.name}-unit")
+
+
+def _with_reload(job: Job, unit: str) -> SyncedFiles:
+    """A sync never restarts the unit: the cluster would take that for a failure."""
+    shown = job.query(job.nodes[0], "systemctl", "show", "--property=CanReload", unit)
+    can_reload = shown.out.strip() == "CanReload=yes"
+    if not can_reload and job.request.has(TEST_COMMAND):
+        restart = f"{job.request.program} service restart {job.name}"
+        message = f"{unit} cannot reload its configuration. After a sync, run: {restart}"
+        job.request.findings.warn("not-reloaded", message)
+    return SyncedFiles(
+        excuses=tuple(mount_points(job)),
+        reload=RunProgram(argv=("systemctl", "reload", unit)) if can_reload else None,
+        is_running=RunProgram(argv=("systemctl", "is-active", unit)),
+        server=f"{job.name}-unit",
+    )
 
 
 def _socket_files(job: Job, sockets: Sequence[str]) -> tuple[OwnFile, ...]:
@@ -145,7 +165,7 @@ def after_remove(job: Job) -> Sequence[str]:
     )
 
 
-RECIPE = Recipe(
+_RECIPE = Recipe(
     kind="unit",
     help="Run a systemd unit, optionally with a virtual IP and a file system.",
     options=(
@@ -169,3 +189,4 @@ RECIPE = Recipe(
     default_name=default_name,
     after_remove=after_remove,
 )
+RECIPE = with_commands(_RECIPE)

@@ -19,7 +19,7 @@ from paceline.display.services import serving_nodes
 from paceline.display.status.view import view_of
 from paceline.model.errors import refusal
 from paceline.model.service.file_state import Generation
-from paceline.model.service.services import Service
+from paceline.model.service.services import ADDRESS_KIND, Service
 from paceline.model.snapshot import Snapshot
 from paceline.ports.file_calls import Activation
 from paceline.services.checks.configured import read_all_checks
@@ -52,6 +52,8 @@ def open_site(job: Job, service: Service, node: str) -> Site:
             test=files.test,
             excuses=files.excuses if each not in active else (),
             reload=files.reload if each in running or files.is_running else None,
+            own_test=files.own_test,
+            check=files.check if each in running or service.kind == ADDRESS_KIND else None,
             is_running=files.is_running,
             workers=files.workers,
             content=files.content,

@@ -15,7 +15,7 @@ import { setting } from "./setting.js";
 /** @import { Child } from "../core/dom.js" */
 /** @import { Level } from "../core/records.js" */
 /** @import { Period, State, Window } from "./chart.js" */
-/** @typedef {{name: string, url: string, host: string, is_strict: boolean, becomes_strict: boolean, interval_ms: number, timeout_ms: number}} Check */
+/** @typedef {{name: string, url: string, host: string, is_strict: boolean, becomes_strict: boolean, command: object | null, interval_ms: number, timeout_ms: number}} Check */
 /**
  * @typedef {object} Service See commands/service/availability.py.
  * @property {string} name
@@ -188,7 +188,9 @@ function openOne(place, name, words, tabs) {
     const shape = [service.kind, service.state, !service.check, service.is_in_maintenance];
     show(actions, shape, () => serviceButtons(service));
     show(facts, report.until_ms, () => factsOf(service));
-    show(check, [service.check?.url], () => checkSetting(service));
+    // A check command is one of the service's options, so this form adds a URL beside it.
+    const withUrl = service.check?.command ? { ...service, check: null } : service;
+    show(check, [service.check?.url], () => checkSetting(withUrl));
     return [warnings(notes), availabilityOf(service, report)];
   }
   return async () => {

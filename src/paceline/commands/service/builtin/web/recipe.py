@@ -60,6 +60,7 @@ from paceline.commands.service.setups import (
     read_unit,
 )
 from paceline.commands.service.unit_settings import UnitSettings, read_settings
+from paceline.commands.service.user_commands import with_commands
 from paceline.model.service.readiness import Setup
 from paceline.model.service.services import Service
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
@@ -303,7 +304,7 @@ def _advise_second(job: Job, service: Service, resource: str) -> str:
     )
 
 
-RECIPE = Recipe(
+_RECIPE = Recipe(
     kind="web",
     help="Run Apache, nginx or haproxy with a virtual IP.",
     options=(
@@ -343,3 +344,4 @@ RECIPE = Recipe(
     advise_second=_advise_second,
     after_remove=after_remove,
 )
+RECIPE = with_commands(_RECIPE)
