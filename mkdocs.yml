@@ -117,6 +117,7 @@ nav:
           - reference/foresee.md
       - Services:
           - reference/services.md
+          - reference/service-commands.md
           - reference/service-files.md
           - reference/postgresql.md
       - Configuration:

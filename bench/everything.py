@@ -96,6 +96,7 @@ PARTS = (
     _part("scheduler", 6, "--limit 30", "--quick"),
     _part("remote_nodes", 1, "", "10"),
     _part("patroni", 25, "--pairs 3", "--pairs 1", packages="--alternatives"),
+    _part("resolver", 4, "--pairs 3", "--pairs 1", packages="--alternatives"),
     _part("keepalived", 16, "--pairs 6", "--pairs 1", packages="--alternatives"),
     _part(
         "scale",
@@ -109,6 +110,7 @@ PARTS = (
     _part("simulation", 1, "--runs 1 1000 3000", "--runs 1 10"),
     _part("foresee", 1),
     _part("history", 1, "", "4"),
+    _part("idle_commands", 3, "--pairs 1", "--pairs 1", packages="--alternatives"),
     _part("idle_services", 8, "", "2 --seconds 1"),
     _part("file_sync", 6, "", "100 --runs 1"),
     _part("monitoring", 1, "", "--seconds 1"),

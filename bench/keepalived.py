@@ -55,13 +55,14 @@ class Keepalived:
 
     has_fencing = False
 
-    def __init__(self, *settings: str) -> None:
-        """Keep further lines for the VRRP instance."""
+    def __init__(self, *settings: str, before: str = "") -> None:
+        """Keep further lines for the VRRP instance, and the text that comes before it."""
+        self._before = before
         self._settings = "\n    ".join(settings)
 
     def set_up(self, lab: Lab) -> None:
         """Configure and start it on all nodes."""
-        text = _CONFIGURATION.format(
+        text = self._before + _CONFIGURATION.format(
             device=PUBLIC.device, settings=self._settings, address=VIRTUAL_IP
         )
         for node in lab.nodes:

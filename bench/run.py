@@ -7,7 +7,9 @@
     ./dev bench web_service              the README's cluster, beside keepalived
     ./dev bench web_service outages      the same after a pulled cable, a dead port or a boot
     ./dev bench idle_services            the processor time of 1 to 30 services
+    ./dev bench idle_commands            the processor time of ten check commands
     ./dev bench file_sync                `service sync` beside rsync, and the cost of watching
+    ./dev bench resolver                 a DNS resolver with a check script, beside keepalived
     ./dev bench keepalived               a virtual IP, beside keepalived
     ./dev bench patroni                  PostgreSQL, beside Patroni with etcd
     ./dev bench machines                 fail-overs on machines with kernels of their own
@@ -59,8 +61,10 @@ PAIRS_DEFAULT = 5
 PROGRAMS = (
     "web_service",
     "idle_services",
+    "idle_commands",
     "file_sync",
     "keepalived",
+    "resolver",
     "patroni",
     "machines",
     "scale",

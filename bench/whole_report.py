@@ -65,11 +65,13 @@ def _sections(folder: Path) -> dict[str, str]:
     import false_alarms
     import file_sync
     import foresee
+    import idle_commands
     import idle_services
     import keepalived
     import monitoring
     import patroni
     import remote_nodes
+    import resolver
     import results
     import ring
     import scale
@@ -85,9 +87,9 @@ def _sections(folder: Path) -> dict[str, str]:
     import scheduler
 
     parts = (
-        keepalived, patroni, false_alarms, machines, scale, ring, scheduler, remote_nodes,
+        keepalived, resolver, patroni, false_alarms, machines, scale, ring, scheduler, remote_nodes,
         small_files, simulation, batch, foresee, cli, web, history, monitoring, idle_services,
-        file_sync, soak, agreement,
+        idle_commands, file_sync, soak, agreement,
     )  # fmt: skip
     failover = results.report(results.read_all(folder / "results"))
     first = {"web_service": web_service.section(), "failover": failover}

@@ -193,11 +193,12 @@ missing_pacemaker() {
     missing_bmcs
 }
 
-# What `./dev bench keepalived` and `patroni` need.
+# What `./dev bench keepalived`, `resolver` and `patroni` need.
 missing_alternatives() {
     missing_compiler
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || say postgresql - "the database that fails over"
     [ -d $alternatives ] || say alternatives - "keepalived, Patroni and etcd, unpacked in $alternatives"
+    [ ! -d $alternatives ] || [ -d $alternatives-dns ] || say alternatives - "Unbound and dig, unpacked in $alternatives-dns"
     missing_bmcs
 }
 
@@ -279,7 +280,10 @@ unpack_remoted() (
         for package in "$@"; do dpkg-deb -x "$package"_*.deb $unpacked || return; done
 )
 
-unpack_alternatives() { unpack_aside $alternatives keepalived patroni python3-etcd etcd-server; }
+unpack_alternatives() {
+    [ -d $alternatives ] || unpack_aside $alternatives keepalived patroni python3-etcd etcd-server || return
+    [ -d $alternatives-dns ] || unpack_aside $alternatives-dns unbound bind9-dnsutils
+}
 
 unpack_wordpress() {
     unpack_aside $wordpress wordpress wordpress-theme-twentytwentythree apache2 libapache2-mod-php certbot pebble

@@ -83,6 +83,9 @@ class MemorySystem:
             },
             sites=tuple("" if each.outcome.passes else each.text for each in answers),
             answers=answers,
+            commands=tuple(
+                "" if argv[0] in self.programs else "not installed" for _, argv in request.commands
+            ),
             handshakes=tuple(self.connect(*each) for each in request.connections),
             listeners=self.listeners if request.with_network else (),
         )

@@ -32,6 +32,8 @@ class Layout:
     is_warm: bool = True
     networks: int = 1
     checks: int = 1
+    has_command: bool = False
+    """A check command asks the node's own server for the first page."""
     wrong_checks: tuple[str, ...] = ()
     """The checks of these pages name a site that the server does not have, so they never pass."""
     needs_address: bool = False
@@ -160,6 +162,7 @@ def _service_meta(layout: Layout) -> Iterable[str]:
     yield from ("resource-stickiness=100", *_RETRY)
     answers = {"address": f"{ADDRESSES[0]}/24", "warm": "yes" if layout.is_warm else ""}
     answers["needs"] = DATABASE if layout.has_database and layout.names_database else ""
+    answers["check-command"] = "check-site" if layout.has_command else ""
     resources = (SERVICE, CLONE) if layout.is_warm else (SERVICE,)
     yield from record_of(Service(name=SERVICE, kind="web", resources=resources, answers=answers))
     if layout.failover_after:

@@ -37,6 +37,7 @@ def _error(status: int) -> Answer:
 
 
 _UNREACHABLE = Answer(outcome=Outcome.UNREACHABLE, text="the connection timed out")
+_COMMAND_FAILED = Answer(outcome=Outcome.ERROR, text="exit status 1")
 _FORBIDDEN = Answer(outcome=Outcome.MISSING, text="HTTP status 403")
 _ANSWERS = {
     Response.PAGE: Answer(outcome=Outcome.SERVED),
@@ -101,6 +102,9 @@ class Replies:
     def _try(self, target: Target) -> tuple[Answer, int | None]:
         """Return the answer and how long it takes; None if it only comes from the timeout."""
         site, asker = self._site, self._node
+        if target.command:
+            answer, wait_ms = self._serve(asker, target)
+            return (answer if answer.outcome.passes else _COMMAND_FAILED), wait_ms
         if site.has(asker, Kind.DNS) and not target.via:
             return Answer(outcome=Outcome.CHECKER, text="the name does not resolve"), 0
         node = self._owners[target.via] if target.via else site.holders[0]
