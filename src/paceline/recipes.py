@@ -2,6 +2,7 @@
 
 from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.parts import Clone, Colocation, Operation, Order, Resource
+from paceline.commands.service.prefer import PREFER_OPTIONS
 from paceline.commands.service.recipe import (
     ADDRESS,
     MORE_ADDRESSES,
@@ -24,6 +25,7 @@ from paceline.ports.host_calls import InspectHost, RunProgram
 __all__ = [
     "ADDRESS",
     "MORE_ADDRESSES",
+    "PREFER_OPTIONS",
     "STANDBY_OPTIONS",
     "Check",
     "Clone",

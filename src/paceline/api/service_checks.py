@@ -34,6 +34,7 @@ from paceline.model.errors import UnreachableError
 from paceline.model.resource_tree import virtual_ips
 from paceline.model.service.decision import AVOID_PREFIX
 from paceline.model.service.observation import Answer
+from paceline.model.service.preference import FAILBACK_PREFIX
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
 from paceline.ports.daemon import Daemon
@@ -61,7 +62,7 @@ CARRIER_S = 0.25
 PAUSE_S_MIN, PAUSE_FACTOR = 0.1, 10
 """After a look at the state, wait ten times as long as it took: a large cluster is slow to read."""
 WATCH_MS, PUBLISH_MS_MAX = 30_000, 5_000
-_SIGNS = (CHECK.encode(), AVOID_PREFIX.encode())
+_SIGNS = (CHECK.encode(), AVOID_PREFIX.encode(), FAILBACK_PREFIX.encode())
 
 
 def start_service_checks(environment: Mapping[str, str]) -> None:

@@ -17,6 +17,7 @@ from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.why_node import why_node, why_node_without_cluster
 from paceline.display.dates import date_text
 from paceline.display.decisions import rule_lines
+from paceline.display.failback import failback_text
 from paceline.display.reasons.collectives import group_text, without_siblings_nodes
 from paceline.display.reasons.explanation import why_text
 from paceline.display.reasons.fencing import last_tries
@@ -44,6 +45,7 @@ from paceline.problems.known import Known
 from paceline.replica.member.presumed import with_presumed_rows
 from paceline.scheduler.explain.explanation import explain_all, score_tables
 from paceline.services.failover.rule import find_failover_rules
+from paceline.services.preference import read_preferences
 
 DIAGNOSIS = "/var/log/paceline/diagnosis"
 
@@ -108,6 +110,9 @@ def why(request: Request, ports: Ports) -> Outcome:
     for main, rule in find_failover_rules(known.snapshot.configuration).items():
         if Subject(Kind.RESOURCE, main) in subjects:
             blocks.append("\n".join(rule_lines(known.snapshot, main, rule)))
+    for main in read_preferences(known.snapshot.configuration):
+        if Subject(Kind.RESOURCE, main) in subjects:
+            blocks.append(f"{main} has a preferred node. {failback_text(known.snapshot, main)}")
     blocks += ("\n".join(problem_lines(each, subjects)) for each in problems)
     return Outcome(text=with_program("\n\n".join(filter(None, blocks)), request.program))
 

@@ -217,6 +217,7 @@ class Observer:
                 yield self._request(check, AT_SERVICE, ""), max(ROUTINE_MS, pause_ms)
             for place, host in self._other_places(evidence, is_alarm=is_alarm):
                 is_needed = is_alarm or standing.marks.get(place) in FAILED_MARKS
+                is_needed |= watched.preference is not None and place == watched.preference.node
                 is_routine = not is_needed or (is_holder and place == self._node)
                 own_ms = max(ROUTINE_MS, pause_ms) if is_routine else pause_ms
                 yield self._request(check, place, host), own_ms
@@ -235,7 +236,7 @@ class Observer:
     def _other_places(self, evidence: Evidence, *, is_alarm: bool) -> list[tuple[str, str]]:
         """Return the nodes whose server is asked at their own address, each with that address."""
         holder, database = evidence.holder, evidence.standing.database
-        if not self._watched.may_move:
+        if not (self._watched.may_move or self._watched.preference):
             return []
         if database and is_alarm and holder != self._node and holder in database.hosts:
             return [(holder, database.hosts[holder])]

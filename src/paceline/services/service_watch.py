@@ -23,6 +23,7 @@ from paceline.model.service.observation import (
 )
 from paceline.services.checks.reporter import Reporter
 from paceline.services.checks.results import choose_checkers, verdict_of
+from paceline.services.failback import LOOK_MS, Failback
 from paceline.services.failover.decide import Verdict, decide, recall
 from paceline.services.failover.diagnosis import address_of, diagnose_check, diagnose_server
 from paceline.services.failover.evidence import Evidence
@@ -51,6 +52,8 @@ class Wanted:
     dead_addresses: set[str]
     silent: list[str]
     """The nodes whose result and decision are outdated, and are to be removed."""
+    failback: str | None
+    """This node's `FailbackState`."""
 
 
 class ServiceWatch:
@@ -72,6 +75,9 @@ class ServiceWatch:
         self._verdict: Verdict | None = None
         self._decision: Decision | None = None
         """The last one by any node. It is no longer published once that node is lost."""
+        self._failback: Failback | None = None
+        if watched.preference and watched.preference.node == self._node:
+            self._failback = Failback(watched.preference.after_ms)
 
     def follow(self, survey: Survey, now_ms: int) -> None:
         """Take a new state of the cluster."""
@@ -119,6 +125,9 @@ class ServiceWatch:
         )
         self.observer.plan(evidence, attention, now_ms)
         self.ask_ms, self.look_ms = now_ms, now_ms + self._tick_ms(now_ms)
+        failback = self._failback and self._failback.follow(evidence, self._survey, now_ms)
+        if failback:
+            self.look_ms = min(self.look_ms, now_ms + LOOK_MS)
         observation = self._choose_observation(evidence, condition, now_ms)
         values = {
             OBSERVATION_PREFIX: msgspec.json.encode(observation).decode(),
@@ -128,6 +137,7 @@ class ServiceWatch:
         return Wanted(
             attributes={prefix + self.watched.resource: each for prefix, each in values.items()},
             marks=marks,
+            failback=str(failback) if failback else None,
             silent=sorted(self._inbox.silent) if self._verdict else [],
             dead_addresses=self._find_dead_addresses(evidence),
         )

@@ -8,12 +8,14 @@ from ipaddress import ip_address
 
 from paceline.cib.parse.attributes import score_or
 from paceline.model.configuration import Configuration
+from paceline.model.failures import Failures as CountedFailures
 from paceline.model.identifiers import base_name
 from paceline.model.resource_tree import primitives_in, virtual_ips, with_inner
 from paceline.model.service.check_result import CheckResult, runs_checks
 from paceline.model.service.check_settings import ServiceCheck, parse_target
 from paceline.model.service.decision import AVOID_PREFIX, Decision, find_decision
 from paceline.model.service.observation import OBSERVATION_PREFIX
+from paceline.model.service.preference import Preference
 from paceline.model.service.server_answer import find_call_id
 from paceline.model.serving import CHANGING_TASKS, serving_in
 from paceline.model.snapshot import Snapshot
@@ -25,6 +27,7 @@ from paceline.services.failover.handover import Failures
 from paceline.services.failover.rule import find_failover_rules
 from paceline.services.maintenance import find_resuming
 from paceline.services.needs import Need, read_needs
+from paceline.services.preference import read_preferences
 from paceline.services.readiness import find_avoided, find_obstacles
 from paceline.services.records import is_timer, read_services
 
@@ -47,6 +50,7 @@ class Watched:
     """The `parts` that run timers."""
     server: str = ""
     """The primitive of a warm server."""
+    preference: Preference | None = None
 
     @property
     def failover_after_ms(self) -> int:
@@ -55,14 +59,15 @@ class Watched:
 
 
 def read_watched(configuration: Configuration) -> list[Watched]:
-    """Return the resources with a check that runs, or with the rule that lets marks move them."""
+    """Return the resources with a check that runs, the failover rule or a preferred node."""
     checked = {each.check.resource: each for each in read_checked(configuration)}
     rules = find_failover_rules(configuration)
+    preferences = read_preferences(configuration)
     by_name = read_services(configuration)
     services = {each.resources[0]: each for each in by_name.values()}
     resources = {str(each.id): each for each in with_inner(configuration.resources)}
     found = []
-    for name in sorted(resources.keys() & {*checked, *rules}):
+    for name in sorted(resources.keys() & {*checked, *rules, *preferences}):
         service, checks = services.get(name), checked[name].checks if name in checked else ()
         members = service.resources if service else (name,)
         own = _keep_addresses(*virtual_ips(resources[each] for each in members).values())
@@ -83,6 +88,7 @@ def read_watched(configuration: Configuration) -> list[Watched]:
             needs=read_needs(configuration, by_name, service.name) if service else (),
             timers=tuple(each.id for each in parts if is_timer(each)),
             server=servers[-1].id if servers else "",
+            preference=preferences.get(name),
         )
         found.append(watched)
     return found
@@ -192,6 +198,11 @@ class Survey:
             return None
         rows = (row for each in self._members if each.name == self.node for row in each.history)
         return find_call_id(rows, server)
+
+    def has_own_failure(self, watched: Watched) -> bool:
+        """Say whether the cluster counts a failure of any part on this node."""
+        counted = CountedFailures(resources=watched.parts)
+        return any(map(counted.include_attribute, self.attributes.get(self.node, ())))
 
     def why_down(self, need: Need) -> str:
         """Return a clause that says how a needed service is down; "" if it is up."""

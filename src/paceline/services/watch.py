@@ -13,6 +13,7 @@ from paceline.model.resource_tree import virtual_ips
 from paceline.model.service.check_result import RESULT_PREFIX
 from paceline.model.service.decision import AVOID_PREFIX, DECISION_PREFIX
 from paceline.model.service.observation import OBSERVATION_PREFIX, Passes
+from paceline.model.service.preference import FAILBACK_PREFIX
 from paceline.model.service.server_answer import ANSWER_PREFIX
 from paceline.model.snapshot import Snapshot
 from paceline.services.observer import Interfaces
@@ -32,7 +33,7 @@ from paceline.services.warm_server import OWN_SERVER, WarmServer
 RESEND_MS = 2_000
 """A change that the cluster's state does not show by then is sent again."""
 EARLIER_PASSES_MAX = 200
-_PREFIXES = (OBSERVATION_PREFIX, RESULT_PREFIX, DECISION_PREFIX, AVOID_PREFIX)
+_PREFIXES = (OBSERVATION_PREFIX, RESULT_PREFIX, DECISION_PREFIX, AVOID_PREFIX, FAILBACK_PREFIX)
 
 
 class NodeWatch:
@@ -147,6 +148,8 @@ class NodeWatch:
         for node, mark in wanted.marks.items():
             values = {AVOID_PREFIX + name: str(mark) or None}
             yield from self._publish(survey, node, values, now_ms, is_private=False)
+        values = {FAILBACK_PREFIX + name: wanted.failback}
+        yield from self._publish(survey, survey.node, values, now_ms, is_private=False)
         for node in wanted.silent:
             values = dict.fromkeys((RESULT_PREFIX + name, DECISION_PREFIX + name))
             yield from self._publish(survey, node, values, now_ms, is_private=True)

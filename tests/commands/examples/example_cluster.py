@@ -78,6 +78,7 @@ NOT_INSTALLED = {
     "apache2": "",
     "controld": "",
     "redis-server": "",
+    "unbound": "",
     "memcached": "",
     "haproxy": "",
     "booth-site": '<parameter name="config"/>',

@@ -1,4 +1,4 @@
-"""A Debian host in memory on which Apache, NFS and Redis have just been installed."""
+"""A Debian host in memory on which Apache, NFS, Redis and Unbound have just been installed."""
 
 from tests.commands.system_in_memory import MemorySystem
 
@@ -24,7 +24,7 @@ def install(system: MemorySystem, address: str) -> None:
     system.write("/etc/apache2/apache2.conf", "Include ports.conf\n")
     system.write("/etc/apache2/ports.conf", "Listen 80\n<IfModule ssl_module>\n\tListen 443\n")
     system.write("/etc/apache2/conf-enabled/charset.conf", "")
-    system.units |= dict.fromkeys(("apache2", "nfs-server", "redis-server"), RUNNING)
+    system.units |= dict.fromkeys(("apache2", "nfs-server", "redis-server", "unbound"), RUNNING)
     system.listeners = (
         Listener(address="*", port=80, program="apache2"),
         Listener(address="*", port=2049),

@@ -30,11 +30,11 @@ LOOKS = ("apache2ctl", "nginx", "haproxy", "httpd", "blkid", "blockdev", "find",
 
 
 class Cluster(ExampleCluster):
-    def __init__(self, folder: Path) -> None:
-        super().__init__(folder, NODES, ("property set stonith-enabled=false --force",))
-        self.corosync.members = self.corosync.expected = len(NODES)
-        self.corosync.is_two_node = True
-        for name in NODES:
+    def __init__(self, folder: Path, nodes: tuple[str, ...] = NODES) -> None:
+        super().__init__(folder, nodes, ("property set stonith-enabled=false --force",))
+        self.corosync.members = self.corosync.expected = len(nodes)
+        self.corosync.is_two_node = len(nodes) == 2
+        for name in nodes:
             install(self.system(name), self.network.nodes[name].addresses[0])
 
     def system(self, name: str) -> MemorySystem:

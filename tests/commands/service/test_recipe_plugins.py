@@ -216,3 +216,17 @@ RECIPE = recipe(ADDRESS, plan=warm)
     install(folder, code)
     cluster.run("paceline service add own --address 192.168.222.70/24")
     assert "resource restart server-clone node2" in cluster.run("paceline service restart own")
+
+
+def test_recipe_gets_a_stateless_standby_and_a_preferred_node(cluster, folder) -> None:
+    code = """
+def plan(job):
+    server = Resource(id="own-daemon", agent="ocf:heartbeat:Dummy", group=job.name)
+    cold = Plan(parts=(*address_resources(job, group=job.name), server))
+    return with_standby(job, cold, server=server.id)
+RECIPE = recipe(ADDRESS, *STANDBY_OPTIONS, *PREFER_OPTIONS, plan=plan)
+"""
+    install(folder, code)
+    cluster.run("paceline service add own --address 192.168.222.70/24 --prefer node2")
+    cluster.run("paceline service update own --stateless")
+    assert "its successor is node1" in cluster.run("paceline service list")

@@ -25,6 +25,7 @@ from paceline.model.identifiers import NodeName, ResourceId, base_name
 from paceline.model.service.check_result import RESULT_PREFIX
 from paceline.model.service.decision import AVOID_PREFIX, DECISION_PREFIX, Decision
 from paceline.model.service.observation import OBSERVATION_PREFIX
+from paceline.model.service.preference import FAILBACK_PREFIX
 from paceline.model.service.readiness import READINESS_PREFIX
 from paceline.model.service.server_answer import ANSWER_PREFIX
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, TicketStatus
@@ -98,7 +99,7 @@ class StatusView:
             if attribute.startswith(prefix):
                 resource = attribute.removeprefix(prefix)
                 return resource in self._denied_checks or self._is_denied(resource)
-        for prefix in (READINESS_PREFIX, AVOID_PREFIX, ANSWER_PREFIX):
+        for prefix in (READINESS_PREFIX, AVOID_PREFIX, ANSWER_PREFIX, FAILBACK_PREFIX):
             if attribute.startswith(prefix):
                 return self._is_denied(attribute.removeprefix(prefix))
         if resource := resource_of(attribute):

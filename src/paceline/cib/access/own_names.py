@@ -39,6 +39,7 @@ from paceline.model.service.check_settings import parse_host_name, parse_target
 from paceline.model.service.databases import REPORT_PREFIX
 from paceline.model.service.decision import AVOID_PREFIX, DECISION_PREFIX, Decision
 from paceline.model.service.observation import OBSERVATION_PREFIX, Observation
+from paceline.model.service.preference import FAILBACK_PREFIX
 from paceline.model.service.readiness import READINESS_PREFIX, Readiness
 from paceline.model.stateless import STATELESS
 from paceline.model.values.stored_json import parse_stored
@@ -236,6 +237,12 @@ FEATURES = (
         effect="moves a service whose failover by the check is on",
         need=Need.ITS_RESOURCE,
         names=(OwnName(Place.NODE, f"{AVOID_PREFIX}*", WORD),),
+    ),
+    Feature(
+        write="change the node attribute `paceline-failback-NAME`",
+        effect="moves a service to its preferred node",
+        need=Need.ITS_RESOURCE,
+        names=(OwnName(Place.NODE, f"{FAILBACK_PREFIX}*", WORD),),
     ),
     Feature(
         write="`pcs monitoring allow`, `deny` and `token`, or the properties that they set",

@@ -329,6 +329,7 @@ def _refuse_if_it_stops(request: Request, ports: Ports, resource_id: str) -> Non
 
 def _refuse_if_it_returns(request: Request, ports: Ports, resource_id: str, node: str) -> None:
     """End the request where the resource would come back at once: two outages for nothing."""
+    from paceline.commands.request.preferred_node import check_stays_away
     from paceline.commands.resource.move_return import foresee_return  # brings the scheduler
     from paceline.display.decisions import explain_marks
 
@@ -336,6 +337,7 @@ def _refuse_if_it_returns(request: Request, ports: Ports, resource_id: str, node
     after = _moved(request, ports, snapshot, resource_id, node)
     if after is None:
         return
+    check_stays_away(request, ports, resource_id, node)
     now = cluster_of(snapshot, ports.now_ms())
     element = find_resource(parse_cib(snapshot.document), resource_id)
     constrained = with_configuration(now, after)

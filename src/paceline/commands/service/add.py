@@ -5,6 +5,7 @@ from dataclasses import replace
 from functools import lru_cache, partial
 
 from paceline.cib.names import check_id_form
+from paceline.cib.options.service_meta import CheckMeta
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id, parse_cib
 from paceline.commands.peers.members import cluster_names
@@ -24,14 +25,15 @@ from paceline.commands.service.kinds import (
     refused_options,
     why_unavailable,
 )
-from paceline.commands.service.lookup import make_job
+from paceline.commands.service.lookup import make_job, read_configured
 from paceline.commands.service.needs import check_needs, check_needs_run, order_changes
 from paceline.commands.service.parts import render
 from paceline.commands.service.plugins import Kinds
+from paceline.commands.service.prefer import check_preference, preference_changes
 from paceline.commands.service.preflight import check_nodes
 from paceline.commands.service.preparing import disable_units, prepare_nodes
 from paceline.commands.service.preview import describe_result
-from paceline.commands.service.recipe import Job, Plan, Recipe, addresses_in
+from paceline.commands.service.recipe import Check, Job, Plan, Recipe, addresses_in
 from paceline.commands.service.settings import (
     bans,
     correct_check,
@@ -57,6 +59,7 @@ from paceline.commands.service.verify import examine_standbys
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
 from paceline.model.service.services import Service
+from paceline.services.checks.configured import make_check, read_checks
 from paceline.services.records import check_unambiguous, present_answers, read_services
 
 
@@ -67,9 +70,10 @@ def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
     job = _make_job(recipe, request, ports)
     if not job.is_configured:
         check_needs(job)
+        check_preference(recipe, job)
         check_needs_run(request, ports, job.answers[NEEDS.name].split(","), job.name)
         job = with_interfaces(job, addresses_in(job.answers))
-    plan = recipe.plan(job)
+    plan = _with_given_check(job, recipe.plan(job))
     found: Found = {}
     if job.is_configured:
         request.findings.stop_if_errors()
@@ -146,6 +150,25 @@ def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
         )
 
 
+def _with_given_check(job: Job, plan: Plan) -> Plan:
+    """Return the plan with the URL of `--check` in place of the recipe's."""
+    if (url := job.request.value("check")) is None:
+        return plan
+    main = plan.resources[0]
+    if fault := make_check(main, CheckMeta(url=url)).fault:
+        raise refusal("invalid-check", f"invalid check: {fault}")
+    present = read_checks(read_configured(job)).get(main)
+    if job.is_configured and (present is None or present.url != url):
+        raise refusal(
+            "service-exists",
+            f"service '{job.name}' already exists, without this check",
+            advice=f"  To change it: {job.request.program} service update {job.name} --check URL",
+        )
+    planned = plan.check or Check("")
+    check = Check(url, planned.host if url.startswith("http") else "", timeout=planned.timeout)
+    return replace(plan, check=check, find_check=None)
+
+
 def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
     check_nodes(job, plan)
     job.request.findings.stop_if_errors()
@@ -155,6 +178,7 @@ def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
         *bans(job, plan),
         *group_settings(job, plan),
         *failover(job, plan),
+        *preference_changes(recipe, job, plan),
         record(recipe, job, plan, planned_check(plan)),
     )
     result = job.steps.check_configure(commands)
@@ -209,6 +233,7 @@ def _command(recipe: Recipe) -> Command:
         arguments="[<name>]",
         options=(
             *map(declaration, (*options, *refused)),
+            "check=<url>",
             "take-over[=yes|no]",
             "open-ports[=yes|no]",
             "wait",
@@ -216,7 +241,8 @@ def _command(recipe: Recipe) -> Command:
         ),
         unlisted_options=tuple(each.name for each in refused),
         help=recipe.help,
-        details=" ".join(described) + " --take-over: Stop and disable units that run outside the "
+        details=" ".join(described) + " --check: URL of the end-to-end check, in place of the "
+        "one that is chosen for you. --take-over: Stop and disable units that run outside the "
         "cluster, without asking. --open-ports: Open the service's port in firewalld or ufw, "
         "without asking. All nodes are checked before anything is changed. The command "
         "waits until the service runs, and can be repeated after an interruption.",

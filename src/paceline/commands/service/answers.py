@@ -70,7 +70,7 @@ def read_answers(
             answers[name] = "yes"
         elif option.type is OptionType.SWITCH and request.has(name):
             answers[name] = "yes" * ask_yes_no(request, name, "", default=False)
-        elif option.type in _LISTS and request.value(name) == NONE:
+        elif (option.type in _LISTS or option.can_be_none) and request.value(name) == NONE:
             answers[name] = ""
         elif request.has(name) or (option.is_required and name not in saved):
             answers[name] = ask_value(

@@ -10,6 +10,7 @@ from paceline.cib.tree import Element, parse_cib
 from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
+from paceline.commands.request.preferred_node import check_stays_away
 from paceline.commands.request.restarting import temporary_stop
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps, step_failure
@@ -181,6 +182,7 @@ def move(request: Request, ports: Ports) -> Outcome:
     if is_disabled(view, main):
         advice = f"  To start it: {request.program} service start {service.name}"
         raise refusal("service-not-running", f"'{service.name}' is stopped", advice=advice)
+    check_stays_away(request, ports, main, "".join(target))
     check_needs_run(request, ports, () if service.is_warm else service.needs, service.name)
     if service.is_warm:
         standbys = {*serving_nodes(view, service.resources[-1:])} - {*serving_nodes(view, (main,))}

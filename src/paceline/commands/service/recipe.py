@@ -75,6 +75,8 @@ class Option:
     """A terminal and a form ask for it, and propose this value. A script gets `default`."""
     implied_by: tuple[str, ...] = ()
     """The options with which a terminal does not ask."""
+    can_be_none: bool = False
+    """The value `none` removes it, as it empties a list."""
 
 
 ADDRESS = Option(

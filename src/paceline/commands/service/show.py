@@ -23,6 +23,7 @@ from paceline.commands.service.lookup import make_job, unknown_service
 from paceline.display.checks import caveat_text, check_state, check_text
 from paceline.display.dates import length_text
 from paceline.display.decisions import decision_text
+from paceline.display.failback import failback_text
 from paceline.display.paragraphs import columns
 from paceline.display.service_files import file_lines, files_record
 from paceline.display.services import is_disabled, serving_nodes
@@ -45,6 +46,7 @@ from paceline.model.values.json import Json
 from paceline.services.checks.configured import read_all_checks
 from paceline.services.checks.results import results_of, verdict_of
 from paceline.services.maintenance import is_in_maintenance
+from paceline.services.preference import read_preferences
 from paceline.services.records import present_answers, read_services
 from paceline.services.survey import find_down_needs
 
@@ -63,6 +65,8 @@ class Shown:
     decision: Decision | None
     lacking: tuple[str, ...] = ()
     """A sentence for each service that it needs and that is down."""
+    failback: str = ""
+    """What it waits for, while it runs on another node than its preferred one."""
     is_in_maintenance: bool = False
     failover: Failover | None = None
     takeover: Takeover | None = None
@@ -92,7 +96,7 @@ class Shown:
         valid = [each for each in self.checks if not each.fault]
         is_said = self.lacking and self.decision and self.decision.needs
         decided = "It stays where it is." if is_said else decision_text(self.decision)
-        texts = *self.lacking, decided, caveat_text(valid, verdict_of(self.results))
+        texts = *self.lacking, decided, self.failback, caveat_text(valid, verdict_of(self.results))
         return [each for each in texts if each]
 
 
@@ -126,12 +130,15 @@ def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict
     for name in (checks.keys() | (set(more) - parts)) - taken:
         services[name] = Service(name=name, kind="", resources=(name,), answers={})
     found, configured = {}, list(with_inner(configuration.resources))
+    preferences = read_preferences(configuration)
     for name, service in sorted(services.items()):
         main, nodes = service.resources[0], serving_nodes(view, service.resources)
         own = (each for each in configured if each.id in service.resources)
         check = next((each for each in checks.get(main, ()) if not each.fault), None)
         lacking = find_down_needs(cluster, main) if service.needs else {}
+        is_away = nodes and main in preferences and preferences[main].node not in nodes
         found[name] = Shown(
+            failback=failback_text(cluster, main) if is_away else "",
             lacking=tuple(f"It needs {need.name}, which {why}." for need, why in lacking.items()),
             service=replace(service, answers=present_answers(configuration, service)),
             state="running" if nodes else "disabled" if is_disabled(view, main) else "down",

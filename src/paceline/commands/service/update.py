@@ -53,6 +53,7 @@ from paceline.commands.service.lookup import (
 from paceline.commands.service.needs import check_needs, check_needs_run, order_changes
 from paceline.commands.service.parts import Words
 from paceline.commands.service.plugins import Kinds
+from paceline.commands.service.prefer import check_preference, preference_changes
 from paceline.commands.service.preflight import check_nodes, check_unused_ports
 from paceline.commands.service.preparing import prepare_nodes
 from paceline.commands.service.preview import describe_result
@@ -98,6 +99,7 @@ def update(request: Request, ports: Ports) -> Outcome:
     answers = read_answers(request, all_options(recipe), cluster_names(ports), before.answers)
     job = make_job(request, ports, service.name, answers, is_configured=True)
     _check_needs(job, service)
+    check_preference(recipe, job)
     had = {each.partition("/")[0] for each in addresses_in(before.answers)}
     job = with_interfaces(job, [x for x in addresses_in(answers) if x.partition("/")[0] not in had])
     recorded = make_job(request, ports, service.name, service.answers, is_configured=True)
@@ -114,6 +116,7 @@ def update(request: Request, ports: Ports) -> Outcome:
         *order_changes(job, plan, service, adjusting),
         *(bans(job, plan) if request.has("nodes") or plan.resources != service.resources else ()),
         *(failover(job, plan) if not had or (plan.check and not old.check) else ()),
+        *preference_changes(recipe, job, plan),
         record(recipe, job, plan, _change_checks(job, plan, old, before, recorded)),
     )
     result = job.steps.check_configure(commands)
@@ -313,7 +316,8 @@ def _command(recipes: Iterable[Recipe]) -> Command:
         help="Change the addresses, port, nodes, check or other options of a service.",
         details="All that depends on the change follows in the same step, such as the checks and "
         "the address that a database's standbys connect to. --more-addresses replaces the list of "
-        "further addresses, and --needs and --timer replace theirs; 'none' empties a list. "
+        "further addresses, and --needs and --timer replace theirs; 'none' empties a list, "
+        "and ends --prefer. "
         "Before --port, change the server's own "
         "configuration on all nodes; --force goes on if the port is not found there, or if the "
         "URL of --check fails now. "

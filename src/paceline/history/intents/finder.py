@@ -20,6 +20,7 @@ from paceline.history.intents.updates import (
     is_needs_order,
     only_nodes,
 )
+from paceline.model.service.preference import preference_ids
 from paceline.model.temporary_change import Purpose, parse_temporary_id
 from paceline.model.values.booleans import is_true
 
@@ -61,6 +62,7 @@ def _tell_whole(found: Comparison, verb: str, service: ConfiguredService) -> Non
         is_inner = named <= own
         is_limit = is_ban(thing, facts) or bool(only_nodes(facts))
         is_usual = len(named) > 1 or is_limit or is_failover_rule(thing, facts)
+        is_usual |= thing.name in preference_ids(service.main.name)
         if is_needs_order(thing, facts, own) or (is_inner and (is_usual or verb == "remove")):
             things.append(thing)
     what = " ".join(filter(None, ("the", record.kind, "service", record.name)))

@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from urllib.parse import urlsplit
 
 from paceline.cib.diff.compare import Facts, Thing
+from paceline.cib.features.stickiness import STICKINESS
 from paceline.cib.options.service_meta import (
     EXCLUDED_FILES,
     FAILOVER_CHOSEN,
@@ -22,11 +23,21 @@ from paceline.cib.options.service_meta import (
 from paceline.history.intents.comparison import Comparison, ConfiguredService, Setting, resource
 from paceline.model.config_change import Intent
 from paceline.model.secrecy.secret_word import SECRET_WORD
+from paceline.model.service.preference import PREFER, PREFER_AFTER, preference_ids
 from paceline.model.service.services import NEEDS, WARM
 from paceline.model.stateless import STATELESS
 from paceline.model.values.booleans import is_true
 
-_PUBLIC_OPTIONS = ("address", "more-addresses", "port", "nodes", "mode", "max-lag", "rejoin")
+_PUBLIC_OPTIONS = (
+    "address",
+    "more-addresses",
+    "port",
+    "nodes",
+    "mode",
+    "max-lag",
+    "rejoin",
+    PREFER_AFTER,
+)
 """Their values are shown. An option of another package's kind may be a password."""
 _PARAMETERS = {"mode": "synchronous"}
 """The agents' parameters that are not named after their options."""
@@ -85,6 +96,7 @@ class Update:
         self._warm()
         self._stateless()
         self._nodes()
+        self._preference()
         self._needs()
         self._options()
         self._members()
@@ -180,6 +192,14 @@ class Update:
                 self._tell("nodes", "keep", f"{self._name} off {node}", settings)
             elif not self._found.is_removed(Thing("node", node)):
                 self._tell("nodes", "let", f"{self._name} run on {node}", settings)
+
+    def _preference(self) -> None:
+        things = [Thing("location constraint", each) for each in preference_ids(self._main.name)]
+        was, now = self._found.values(things[0], "node")
+        if was != now and (was, now) == self._answers(PREFER):
+            changed = [(x, path) for x in things for path in self._found.changed.get(x, ())]
+            settings = [*self._found.whole(things), *changed, (self._main, f"meta {STICKINESS}")]
+            self._tell(PREFER, "make", f"{self._name} prefer {now or 'no node'}", settings)
 
     def _needs_orders(self) -> list[Setting]:
         return self._found.whole(

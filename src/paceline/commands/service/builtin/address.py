@@ -5,6 +5,7 @@ from functools import partial
 
 from paceline.commands.service import stateless
 from paceline.commands.service.own_answers import examine_answers
+from paceline.commands.service.prefer import PREFER_OPTIONS
 from paceline.commands.service.recipe import (
     ADDRESS,
     MORE_ADDRESSES,
@@ -17,11 +18,14 @@ from paceline.commands.service.recipe import (
     address_resources,
     endpoint,
 )
+from paceline.commands.service.releases import check_upgraded
 from paceline.model.service.services import ADDRESS_KIND
 
 
 def plan(job: Job) -> Plan:
     """Plan a group of the virtual IPs."""
+    if not job.is_configured:
+        check_upgraded(job, "the kind 'address'")
     port = job.answers["port"]
     planned = Plan(
         parts=address_resources(job, group=job.name),
@@ -44,7 +48,16 @@ RECIPE = Recipe(
             type=OptionType.PORT,
         ),
         replace(stateless.OPTION, help=stateless.HELP),
+        *PREFER_OPTIONS,
     ),
     plan=plan,
-    changeable=("address", "more-addresses", "port", "nodes", "stateless"),
+    changeable=(
+        "address",
+        "more-addresses",
+        "port",
+        "nodes",
+        "prefer",
+        "prefer-after",
+        "stateless",
+    ),
 )

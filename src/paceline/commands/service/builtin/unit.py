@@ -12,6 +12,7 @@ from paceline.commands.service.builtin import timers
 from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.parts import Resource
+from paceline.commands.service.prefer import PREFER_OPTIONS
 from paceline.commands.service.recipe import (
     ADDRESS,
     MORE_ADDRESSES,
@@ -26,6 +27,7 @@ from paceline.commands.service.recipe import (
     address_resources,
     endpoint,
 )
+from paceline.commands.service.releases import check_upgraded
 from paceline.commands.service.setups import read_setup, read_unit
 from paceline.model.errors import refusal
 from paceline.model.service.readiness import Setup
@@ -58,6 +60,9 @@ def plan(job: Job) -> Plan:
         raise refusal(
             "invalid-answer", f"--unit: {unit} must run on every node, outside the cluster"
         )
+    for option in warm.STANDBY_OPTIONS:
+        if job.request.has(option.name) and answers[option.name]:
+            check_upgraded(job, f"--{option.name} for a unit")
     hosts = job.inspect(InspectHost(units=(unit,)))
     for node, host in hosts.items():
         if own_name := host.units[unit].name:
@@ -158,12 +163,23 @@ RECIPE = Recipe(
             name="port", help="TCP port of the unit, for the end-to-end check", type=OptionType.PORT
         ),
         *warm.STANDBY_OPTIONS,
+        *PREFER_OPTIONS,
         *disks.OPTIONS,
         disks.DIRECTORY,
         timers.OPTION,
     ),
     plan=plan,
-    changeable=("address", "more-addresses", "port", "nodes", "warm", "stateless", "timer"),
+    changeable=(
+        "address",
+        "more-addresses",
+        "port",
+        "nodes",
+        "prefer",
+        "prefer-after",
+        "warm",
+        "stateless",
+        "timer",
+    ),
     hint_codes=(timers.HINT,),
     fixed_options=disks.fixed_options,
     default_name=default_name,

@@ -11,7 +11,7 @@ import { field } from "../edit/fields.js";
 import { commandForm, optionsOf, readOnly } from "./form.js";
 
 /** @import { Values } from "../edit/values.js" */
-/** @typedef {{name: string, label: string, help: string, type: string, is_required: boolean, is_advanced: boolean, default: string, proposed: string, choices: string[]}} Option */
+/** @typedef {{name: string, label: string, help: string, type: string, is_required: boolean, is_advanced: boolean, can_be_none: boolean, default: string, proposed: string, choices: string[]}} Option */
 /** @typedef {{kind: string, help: string, options: Option[], changeable: string[]}} Recipe See commands/service/recipe.py. */
 /** @typedef {{kind: string, problem: string}} Unusable */
 
@@ -138,7 +138,8 @@ function changeForm({ options, changeable }, { name, options: present }) {
   const shown = options.filter((each) => changeable.includes(each.name));
   const members = live.overview?.columns.filter((each) => each.kind === "member") ?? [];
   /** What an emptied field means. */
-  const emptied = (/** @type {Option} */ { name, type }) => {
+  const emptied = (/** @type {Option} */ { name, type, can_be_none }) => {
+    if (can_be_none) return "none";
     if (name === "nodes") return members.map((each) => each.name).join(",");
     return type === "switch" ? "no" : ["addresses", "names"].includes(type) ? "none" : "";
   };

@@ -37,6 +37,7 @@ from paceline.commands.service.builtin.web.synced import synced_files
 from paceline.commands.service.builtin.web.warm_obstacles import find_warm_obstacle
 from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.parts import Resource
+from paceline.commands.service.prefer import PREFER_OPTIONS
 from paceline.commands.service.preflight import refuse_if_managed
 from paceline.commands.service.recipe import (
     ADDRESS,
@@ -322,6 +323,7 @@ RECIPE = Recipe(
             type=OptionType.PORT,
         ),
         *warm.STANDBY_OPTIONS,
+        *PREFER_OPTIONS,
         *disks.OPTIONS,
         replace(disks.DIRECTORY, help="Mount point of the disk, such as the folder for uploads"),
         timers.OPTION,
@@ -335,7 +337,17 @@ RECIPE = Recipe(
         ),
     ),
     plan=plan,
-    changeable=("address", "more-addresses", "port", "nodes", "warm", "stateless", "timer"),
+    changeable=(
+        "address",
+        "more-addresses",
+        "port",
+        "nodes",
+        "prefer",
+        "prefer-after",
+        "warm",
+        "stateless",
+        "timer",
+    ),
     fixed_options=disks.fixed_options,
     refusals_elsewhere={stateless.OPTION: stateless.refusal_for_kind},
     # The first two rest only on the text of a configuration.

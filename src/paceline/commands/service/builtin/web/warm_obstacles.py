@@ -13,6 +13,8 @@ from paceline.commands.service.setups import mount_points
 from paceline.model.resource_tree import virtual_ips
 from paceline.ports.host_calls import InspectHost
 
+_SETTINGS = "/etc/sysctl.d/90-nonlocal-bind.conf"
+
 
 def find_warm_obstacle(
     job: Job, texts: Mapping[str, str], listens: Mapping[str, Sequence[Listen]]
@@ -33,8 +35,8 @@ def find_warm_obstacle(
                 return (
                     f"the server on {node} listens on the virtual IP itself ({socket.address}, "
                     f"port {socket.port}), which only one node has",
-                    f"To allow that, run on each node: echo {setting}=1 "
-                    ">>/etc/sysctl.d/90-nonlocal-bind.conf; sysctl --system",
+                    f"To allow that, run on each node: echo {setting}=1 >>{_SETTINGS}; "
+                    f"sysctl -p {_SETTINGS}",
                 )
     return ()
 

@@ -1,0 +1,65 @@
+"""The kind `address` moves addresses, and leaves the software alone."""
+
+import pytest
+from tests.commands.service.pairs import ADDRESS, DNS, Pair
+from tests.commands.service.test_add import WEB, mistakes
+
+from paceline.ports.host_calls import Listener
+from paceline.replica import Replica
+
+
+@pytest.fixture
+def pair(tmp_path):
+    return Pair(tmp_path)
+
+
+def test_addresses_of_two_interfaces_and_versions_move_together(pair):
+    line = f"{ADDRESS} --more-addresses 10.0.0.2/24,fd00::2/64 --stateless"
+    said = pair.run(line)
+    assert "ip=10.0.0.2 cidr_netmask=24 nic=eth1" in said
+    assert "ip=fd00::2 cidr_netmask=64 nic=eth0" in said
+    assert "vip can fail over to node2" in pair.run("paceline service list")
+    assert not pair.changes() and not mistakes(pair)
+    assert "+ " not in pair.run(line)
+    assert "running on node2" in pair.run("paceline service move vip")
+    assert "no server to restart" in pair.refused("paceline service restart vip")
+
+
+def test_it_is_updated_and_comes_back_from_an_export(pair):
+    pair.system("node1").listeners = (Listener(address="*", port=443, program="docker-proxy"),)
+    pair.run(f"{ADDRESS} --port 443")
+    update = "paceline service update vip"
+    pair.run(f"{update} --stateless --port 8443 --more-addresses 10.0.0.2/24 --prefer node1")
+    before = pair.shown("vip")
+    assert before["check"]["url"] == "tcp://192.168.222.30:8443"
+    assert before["stateless"]["successor"] == "node2"
+    assert "has no such option" in pair.refused(f"{update} --warm")
+    pair.run("paceline cluster export > saved.yaml")
+    pair.run("paceline service remove vip")
+    pair.run("paceline cluster apply saved.yaml --yes")
+    assert pair.shown("vip")["options"] == before["options"]
+    assert "It returns to node1" in pair.run("paceline why vip")
+    pair.run(f"{update} --stateless=no")
+    assert pair.shown("vip")["stateless"] is None
+
+
+def test_standby_must_answer_only_if_the_active_node_does_at_its_own_address(pair):
+    assert "invalid check" in pair.refused(f"{ADDRESS} --check ftp://192.168.222.30/")
+    pair.run(f"{ADDRESS} --check https://192.168.222.30:6443/livez")
+    assert "without this check" in pair.refused(f"{ADDRESS} --check tcp://192.168.222.30:1")
+    dead = [each.addresses[0].replace("/24", ":") for each in pair.systems]
+    for system in pair.systems:
+        system.answer_site = lambda url, _name: "refused" * any(each in url for each in dead)
+    assert "node2: ready" in pair.run("paceline service verify vip")
+    del dead[0]
+    assert "on node2 does not answer" in pair.refused("paceline service move vip")
+
+
+def test_mixed_cluster_refuses_the_new_options(pair, monkeypatch):
+    usual = Replica.internals
+    monkeypatch.setattr(Replica, "internals", lambda self: usual(self) | {"feature-level": "6"})
+    for line in (ADDRESS, f"{DNS} --warm", f"{DNS} --stateless", f"{WEB} --prefer node1"):
+        assert "upgrade status" in pair.refused(line)
+    pair.run(DNS)
+    for option in ("--warm", "--prefer node1"):
+        assert "upgrade status" in pair.refused(f"paceline service update dns {option}")

@@ -1,0 +1,45 @@
+"""A web server with several ports, or one that is bound to a virtual IP."""
+
+import pytest
+from tests.commands.service.pairs import Pair
+from tests.commands.service.test_add import WEB
+
+from paceline.ports.host_calls import Listener
+
+
+@pytest.fixture
+def pair(tmp_path):
+    return Pair(tmp_path)
+
+
+HAPROXY = f"{WEB} --server haproxy"
+TWO_PORTS = "listen stats\n mode http\n bind :1936\nfrontend api\n bind :7443\n default_backend b\n"
+
+
+def test_script_is_told_the_choice_and_a_terminal_is_asked(pair):
+    pair.install_haproxy(TWO_PORTS)
+    said = " ".join(pair.run(f"{HAPROXY} --dry-run").split())
+    assert "Port that clients use (7443, 1936)" in said or "port 7443 was chosen" in said
+    pair.files.write("answers", "1936\nn\ny\ny\n")
+    pair.run(f"{HAPROXY} < answers")
+    assert pair.shown("web")["options"]["port"] == "1936"
+
+
+@pytest.mark.parametrize(("address", "version"), [("192.168.222.30", 4), ("[fd00:0::2]", 6)])
+def test_any_port_at_any_virtual_ip_needs_nonlocal_bind(pair, address, version):
+    pair.install_haproxy(f"frontend a\n bind *:80\nfrontend b\n bind {address}:7443\n")
+    line = f"{HAPROXY} --port 80 --more-addresses fd00::2/64 --stateless"
+    assert f"net.ipv{version}.ip_nonlocal_bind=1" in pair.refused(line)
+    pair.allow_nonlocal_bind(version)
+    pair.run(line)
+
+
+def test_server_that_listens_only_on_the_virtual_ip_is_ready(pair):
+    pair.install_haproxy("frontend a\n bind 192.168.222.30:80 transparent\n")
+    pair.run(f"{HAPROXY} --stateless")
+    for system in pair.systems:
+        system.answer_site = lambda _url, _name: "refused"
+        system.listeners = (Listener(address="192.168.222.30", port=80, program="haproxy"),)
+    assert "node2: ready" in pair.run("paceline service verify web")
+    pair.system("node2").listeners = ()
+    assert "on node2 does not answer" in pair.run("paceline service verify web", 1)
