@@ -67,6 +67,9 @@ nav:
       - Running services:
           - guide/services.md
           - guide/site-files.md
+          - guide/dns-resolver.md
+          - guide/nat-gateway.md
+          - guide/haproxy.md
           - guide/postgresql.md
           - guide/wordpress.md
           - guide/own-service-kinds.md
@@ -77,6 +80,7 @@ nav:
       - Setting up a cluster:
           - guide/install.md
           - guide/init.md
+          - guide/ansible.md
           - guide/fencing.md
           - guide/two-nodes-and-quorum.md
       - Operation:

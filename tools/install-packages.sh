@@ -120,6 +120,9 @@ missing_large() {
     have corosync-qnetd || say corosync-qnetd corosync-qnetd "an arbiter for two nodes"
     have corosync-qdevice || say corosync-qdevice corosync-qdevice "the nodes' end of it"
     have redis-server || say redis-server redis "a replicated store as a resource"
+    have unbound || say unbound unbound "the guide's resolver"
+    have host || say bind9-host bind-utils "its check and its client"
+    have haproxy || say haproxy haproxy "the guide's load balancer"
 }
 
 # What `./dev machines` and `./dev test --machines` need. Only Debian and Ubuntu have the kernel.
@@ -329,6 +332,7 @@ services() {
             nfs-kernel-server) say nfs-server nfs-blkmap nfs-client.target rpcbind rpcbind.socket ;;
             mariadb-server) say mariadb mariadb.socket ;;
             haproxy) say haproxy ;;
+            unbound) say unbound unbound-resolvconf ;;
             nginx-light) say nginx ;;
             redis-server | postgresql) say "$package" ;;
         esac

@@ -5,13 +5,13 @@ The tests are one story, in their order.
 
 import json
 import re
-import subprocess
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
+from ansible_runs import ANSIBLE, play, way_in
 from real_things import PCS_CODE, need_programs
 from tests.harness.labs import CheckedSystemdNode
 from tests.harness.waiting import wait_until
@@ -20,10 +20,7 @@ from paceline.lab.systemd_node import SystemdNode
 
 pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.in_order]
 
-ANSIBLE = "/usr/bin/ansible-playbook"
 PLAYBOOKS = Path(__file__).with_name("playbooks")
-PLAY_SECONDS_MAX = 900
-PATH = "/usr/local/sbin:/usr/sbin:/usr/bin"
 INSTALL = f"""
 set -e
 cp -a /lib/systemd/system /run/units
@@ -46,18 +43,7 @@ class Site:
 
     def play(self, name: str) -> list[int]:
         """Run a playbook; return how many tasks changed something, node by node."""
-        done = subprocess.run(
-            [ANSIBLE, "-i", self.folder / "hosts.json", PLAYBOOKS / name],
-            env={"PATH": PATH, "HOME": str(self.folder), "LC_ALL": "C.UTF-8"},
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            timeout=PLAY_SECONDS_MAX,
-            check=False,
-        )
-        print(done.stdout, done.stderr)
-        assert done.returncode == 0
-        return [int(count) for count in re.findall(r" changed=(\d+)", done.stdout)]
+        return play(self.folder, PLAYBOOKS / name)
 
 
 @pytest.fixture(scope="module")
@@ -73,7 +59,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         for node in (one, two):
             run(node, INSTALL)
         run(two, "pcs qdevice setup model net --start")
-        hosts = {node.name: _way_in(node, folder) for node in (one, two)}
+        hosts = {node.name: way_in(node, folder) for node in (one, two)}
         (folder / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts}}))
         yield Site((one, two), folder)
 
@@ -81,20 +67,6 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
 @pytest.fixture
 def node(site: Site) -> SystemdNode:
     return site.nodes[0]
-
-
-def _way_in(node: SystemdNode, folder: Path) -> dict[str, str | bool]:
-    """Return a host of the inventory: in ssh's place stands what runs its last word in the node."""
-    enter = folder / f"enter-{node.name}"
-    enter.write_text(f'#!/bin/bash\nexec {" ".join(node.entering)} sh -c "${{!#}}"\n')
-    enter.chmod(0o755)
-    return {
-        "ansible_ssh_executable": str(enter),
-        "ansible_ssh_transfer_method": "piped",
-        "ansible_pipelining": True,
-        "ansible_remote_tmp": "/run/ansible",
-        "ansible_python_interpreter": "/usr/bin/python3",
-    }
 
 
 def run(node: SystemdNode, line: str) -> str:
