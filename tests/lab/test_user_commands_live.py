@@ -70,7 +70,7 @@ def test_commands_follow_the_address_through_faults():
 
         # The next daemon ends the hook that was left hanging, and repeats it.
         orphan = one.shell("pgrep -o -x hook").check().out.strip()
-        one.shell("kill -KILL $(pgrep -o -x paceline-daemon)").check()
+        one.shell("kill -KILL $(pgrep -o -f bin/paceline-daemon)").check()
         wait_until(lambda: not one.shell(f"kill -0 {orphan}").is_ok, "the end of the old hook")
         one.shell("rm /run/slow /run/broken").check()
         wait_for_hooks(one, "standby")
