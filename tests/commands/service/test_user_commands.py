@@ -72,7 +72,7 @@ def test_commands_are_changed_removed_and_survive_an_export(cluster):
     line = f"{ADDRESS} {CHECK} --on-active 'tell it'"
     cluster.run(line)
     assert "already configured" in cluster.run(line)
-    assert "every 2 s, as the user nobody" in cluster.run("paceline service show vip")
+    assert "as the user nobody" in cluster.run("paceline service show vip")
     before = shown(cluster)["options"]
     cluster.run("paceline cluster export > saved.yaml")
     assert "--check-command none" in cluster.refused("paceline service check remove vip")

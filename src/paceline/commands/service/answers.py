@@ -29,7 +29,7 @@ NEEDS = Option(
     help="Services that must run before it starts, such as its database, separated by commas",
     type=OptionType.NAMES,
 )
-_LISTS = (OptionType.ADDRESSES, OptionType.NAMES, OptionType.COMMAND)
+_LISTS = (OptionType.ADDRESSES, OptionType.NAMES)
 """`none` empties them."""
 
 

@@ -86,7 +86,7 @@ def with_commands(recipe: Recipe) -> Recipe:
     """Return a recipe with the options. Its kind must be one of `KINDS`."""
     return replace(
         recipe,
-        options=(*recipe.options, *OPTIONS),
+        options=(*recipe.options, *(replace(each, can_be_none=True) for each in OPTIONS)),
         changeable=(*recipe.changeable, *NAMES),
         plan=lambda job: _plan(job, recipe.plan(job)),
     )

@@ -141,7 +141,7 @@ function changeForm({ options, changeable }, { name, options: present }) {
   const emptied = (/** @type {Option} */ { name, type, can_be_none }) => {
     if (can_be_none) return "none";
     if (name === "nodes") return members.map((each) => each.name).join(",");
-    return type === "switch" ? "no" : ["addresses", "names", "command"].includes(type) ? "none" : "";
+    return type === "switch" ? "no" : ["addresses", "names"].includes(type) ? "none" : "";
   };
   return commandForm({
     label: "Change the service",
