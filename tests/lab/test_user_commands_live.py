@@ -77,6 +77,7 @@ def test_commands_follow_the_address_through_faults():
 
         # A takeover, a boot and a shutdown.
         wait_for_text(one, "paceline service show vip", "its successor is worker1")
+        wait_for_text(one, "paceline service show vip", "it can fail over to worker1")
         lab.crash(two.name)
         wait_for_hooks(one, "standby active")
         lab.boot(two.name)
