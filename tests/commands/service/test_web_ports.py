@@ -18,8 +18,8 @@ TWO_PORTS = "listen stats\n mode http\n bind :1936\nfrontend api\n bind :7443\n 
 
 def test_script_is_told_the_choice_and_a_terminal_is_asked(pair):
     pair.install_haproxy(TWO_PORTS)
-    said = " ".join(pair.run(f"{HAPROXY} --dry-run").split())
-    assert "Port that clients use (7443, 1936)" in said or "port 7443 was chosen" in said
+    said = " ".join(pair.run(f"{HAPROXY} --dry-run", is_terminal=False).split())
+    assert "port 7443 was chosen" in said and "also listens on 1936" in said
     pair.files.write("answers", "1936\nn\ny\ny\n")
     pair.run(f"{HAPROXY} < answers")
     assert pair.shown("web")["options"]["port"] == "1936"
