@@ -55,7 +55,7 @@ FAULTS = {
     "lost the network": lambda still: still.unplug("node2"),
     "not been examined": lambda still: change_status(still, readiness=()),
     "server is not running": lambda still: change_node(still, "node2", history=()),
-    "for 10": lambda still: change_node(still, "node1", has_joined=False),
+    "for 10": lambda still: change_node(still, "node1", is_online=False),
 }
 
 
@@ -70,6 +70,19 @@ def test_wait_begins_again_after_each_fault(still, text):
     plug_in(still)
     assert not moves(still.wait(9))
     assert moves(still.wait(8))
+
+
+def test_cold_service_waits_for_its_needs_but_not_for_its_check_command(tmp_path):
+    cluster = Cluster(tmp_path)
+    for name in ("node1", "node2"):
+        cluster.system(name).programs.add("ask")
+    cluster.run(f"{WEB} --check-command ask")
+    cluster.run("paceline service add unit db --unit redis-server")
+    cluster.run("paceline service update web --needs db --prefer node2 --prefer-after 5s")
+    assert moves(StillCluster(cluster_of(cluster.replicas.pcs.read(), 0)).wait(8))
+    cluster.run("paceline service stop db")
+    still = StillCluster(cluster_of(cluster.replicas.pcs.read(), 0)).wait(8)
+    assert still.attributes["node2"][STATE] == "needs-down"
 
 
 def test_time_in_which_the_node_stood_still_does_not_count(still):

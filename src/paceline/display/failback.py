@@ -12,6 +12,7 @@ _STATES: dict[str, str] = {
     FailbackState.UNEXAMINED: "The node has not been examined yet.",
     FailbackState.AVOIDED: "The node is marked, is not ready, or has lost the network.",
     FailbackState.FAILED: "A failure there has to expire first, or be cleaned up.",
+    FailbackState.NEEDS_DOWN: "It also waits for the services that it needs.",
     FailbackState.NO_SERVER: "Its server is not running there.",
     FailbackState.CHECK_FAILS: "Its check does not pass there.",
 }

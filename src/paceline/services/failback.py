@@ -70,13 +70,15 @@ def _find_fault(evidence: Evidence, survey: Survey) -> FailbackState | None:
     watched, standing, node = evidence.watched, evidence.standing, survey.node
     if survey.has_own_failure(watched):
         return FailbackState.FAILED
+    if standing.down_needs:
+        return FailbackState.NEEDS_DOWN
     if standing.marks.get(node) or node in standing.not_ready or evidence.lost_addresses(node):
         return FailbackState.AVOIDED
     if watched.server and survey.find_own_call(watched.server) is None:
         return FailbackState.NO_SERVER
     if node not in standing.routes:
         return FailbackState.UNEXAMINED
-    for check in watched.checks:
+    for check in watched.checks if watched.is_warm else ():
         # Some servers answer only at the virtual IP, so the active node sets the standard.
         own, active = (evidence.find_sighting(x, check.key, x) for x in (node, evidence.holder))
         if active and active.has_passed and not (own and own.outcome.passes):

@@ -27,6 +27,7 @@ class FailbackState(StrEnum):
     UNEXAMINED = "unexamined"
     AVOIDED = "avoided"
     FAILED = "failed"
+    NEEDS_DOWN = "needs-down"
     NO_SERVER = "no-server"
     CHECK_FAILS = "check-fails"
 

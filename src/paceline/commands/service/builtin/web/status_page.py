@@ -27,7 +27,7 @@ def status_page(layout: Layout, port: int, listens: Sequence[Listen]) -> str:
         )
     # Apache refuses a Listen that overlaps another.
     is_heard = not listens or any(
-        socket.port == port and is_reached_at(socket, STATUS_HOST) for socket, _ in listens
+        socket.port == port and is_reached_at(socket, STATUS_HOST) for socket, *_ in listens
     )
     return (
         f"{_HEADER}{'' if is_heard else f'Listen {place}{chr(10)}'}"
