@@ -282,3 +282,17 @@ def test_kind_of_another_package_gets_a_form(lab: Lab, browser: Browser, tmp_pat
         browser.sees("#view", "memcached is not installed on worker2")
     finally:
         run(lab, "umount /usr/local/lib")
+
+
+def test_address_is_added_and_loses_its_preference_by_forms(lab: Lab, browser: Browser) -> None:
+    browser.go("#add-service/address")
+    browser.fill("[name=address]", "192.168.222.29/24")
+    browser.choose("[name=prefer]", "worker2")
+    browser.click("button", "Add the service")
+    assert "Service 'address' is running on worker2" in confirm(browser, "address-ip")
+    browser.go("#add-service/address?change=address")
+    browser.choose("[name=prefer]", "")
+    browser.click("button", "Change the service")
+    confirm(browser, "constraint delete location-address-failback")
+    assert "--prefer" not in run(lab, "paceline service show address")
+    run(lab, "paceline service remove address")

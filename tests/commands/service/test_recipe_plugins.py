@@ -136,7 +136,7 @@ def test_faulty_recipe_costs_only_its_kind(
     install(folder, code)
     assert reason in cluster.run("paceline service kinds")
     assert reason in cluster.refused("paceline service add own --size 3")
-    assert list(kinds(cluster)) == ["web", "unit", "nfs", "postgresql", "cache"]
+    assert list(kinds(cluster)) == ["web", "unit", "address", "nfs", "postgresql", "cache"]
 
 
 def test_taken_and_invalid_kinds_are_ignored(cluster: Cluster, folder: Path) -> None:
@@ -145,7 +145,7 @@ def test_taken_and_invalid_kinds_are_ignored(cluster: Cluster, folder: Path) -> 
     said = cluster.run("paceline service kinds")
     assert "Paceline has this kind itself" in said and "the name of a kind must have" in said
     assert "package other 1" in said and "package paceline-cache 1.0" in said
-    assert list(kinds(cluster)) == ["web", "unit", "nfs", "postgresql"]
+    assert list(kinds(cluster)) == ["web", "unit", "address", "nfs", "postgresql"]
     assert "Service 'web' is running" in cluster.run(WEB)
 
 
