@@ -3,8 +3,12 @@
 import pytest
 from tests.commands.service.pairs import Pair
 from tests.commands.service.test_add import WEB
+from tests.services.still_cluster import StillCluster
 
+from paceline.commands.request.snapshots import cluster_of
+from paceline.model.service.observation import Outcome
 from paceline.ports.host_calls import Listener
+from paceline.services.observer import Interfaces
 
 
 @pytest.fixture
@@ -43,3 +47,23 @@ def test_server_that_listens_only_on_the_virtual_ip_is_ready(pair):
     assert "node2: ready" in pair.run("paceline service verify web")
     pair.system("node2").listeners = ()
     assert "on node2 does not answer" in pair.run("paceline service verify web", 1)
+
+
+def test_failing_command_moves_a_bound_server_without_waiting_for_the_other_check(pair):
+    pair.install_haproxy("frontend a\n bind 192.168.222.30:80 transparent\n")
+    for system in pair.systems:
+        system.programs.add("ask")
+    pair.run(f"{HAPROXY} --stateless --check-command ask")
+    still, failing = StillCluster(cluster_of(pair.replicas.pcs.read(), 0)), []
+    for system, watch in zip(pair.systems, still.watches.values(), strict=True):
+        watch.follow_interfaces(Interfaces(addresses=system.addresses), 0)
+
+    def answer(node, question):
+        if question.target.command:
+            return Outcome.ERROR if node in failing else Outcome.SERVED
+        return Outcome.REFUSED if question.place else Outcome.SERVED
+
+    still.answer = answer
+    still.wait(5)
+    failing.append("node1")
+    assert still.seconds_until_marked() <= 4

@@ -108,6 +108,9 @@ def _ask_warm(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> P
     order = list(Prospect)
     gained = (each for key, each in found.items() if key in (finding.failing or checks))
     kept = (each for key, each in found.items() if key not in (finding.failing or checks))
+    if (command := evidence.watched.command) and command.key in finding.failing:
+        # The command speaks for a server that can be asked only at the virtual IP.
+        kept = (each for each in kept if each is not Prospect.READY)
     return max((min(gained, key=order.index), *kept), key=order.index)
 
 
