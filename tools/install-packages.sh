@@ -124,6 +124,9 @@ missing_large() {
     have corosync-qnetd || say corosync-qnetd corosync-qnetd "an arbiter for two nodes"
     have corosync-qdevice || say corosync-qdevice corosync-qdevice "the nodes' end of it"
     have redis-server || say redis-server redis "a replicated store as a resource"
+    have unbound || say unbound unbound "the guide's resolver"
+    have host || say bind9-host bind-utils "its check and its client"
+    have haproxy || say haproxy haproxy "the guide's load balancer"
 }
 
 # What `./dev machines` and `./dev test --machines` need. Only Debian and Ubuntu have the kernel.
@@ -198,11 +201,12 @@ missing_pacemaker() {
     missing_bmcs
 }
 
-# What `./dev bench keepalived` and `patroni` need.
+# What `./dev bench keepalived`, `resolver` and `patroni` need.
 missing_alternatives() {
     missing_compiler
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || say postgresql - "the database that fails over"
     [ -d $alternatives ] || say alternatives - "keepalived, Patroni and etcd, unpacked in $alternatives"
+    [ ! -d $alternatives ] || [ -d $alternatives-dns ] || say alternatives - "Unbound and dig, unpacked in $alternatives-dns"
     missing_bmcs
 }
 
@@ -284,7 +288,10 @@ unpack_remoted() (
         for package in "$@"; do dpkg-deb -x "$package"_*.deb $unpacked || return; done
 )
 
-unpack_alternatives() { unpack_aside $alternatives keepalived patroni python3-etcd etcd-server; }
+unpack_alternatives() {
+    [ -d $alternatives ] || unpack_aside $alternatives keepalived patroni python3-etcd etcd-server || return
+    [ -d $alternatives-dns ] || unpack_aside $alternatives-dns unbound bind9-dnsutils
+}
 
 unpack_wordpress() {
     unpack_aside $wordpress wordpress wordpress-theme-twentytwentythree apache2 libapache2-mod-php certbot pebble
@@ -334,6 +341,7 @@ services() {
             nfs-kernel-server) say nfs-server nfs-blkmap nfs-client.target rpcbind rpcbind.socket ;;
             mariadb-server) say mariadb mariadb.socket ;;
             haproxy) say haproxy ;;
+            unbound) say unbound unbound-resolvconf ;;
             nginx-light) say nginx ;;
             redis-server | postgresql) say "$package" ;;
         esac

@@ -2,6 +2,7 @@
 
 from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.parts import Clone, Colocation, Operation, Order, Resource
+from paceline.commands.service.prefer import PREFER_OPTIONS
 from paceline.commands.service.recipe import (
     ADDRESS,
     MORE_ADDRESSES,
@@ -18,11 +19,14 @@ from paceline.commands.service.recipe import (
     endpoint,
     report_missing,
 )
+from paceline.commands.service.warm import STANDBY_OPTIONS, with_standby
 from paceline.ports.host_calls import InspectHost, RunProgram
 
 __all__ = [
     "ADDRESS",
     "MORE_ADDRESSES",
+    "PREFER_OPTIONS",
+    "STANDBY_OPTIONS",
     "Check",
     "Clone",
     "Colocation",
@@ -43,4 +47,5 @@ __all__ = [
     "endpoint",
     "remove_files",
     "report_missing",
+    "with_standby",
 ]

@@ -8,12 +8,14 @@ from ipaddress import ip_address
 
 from paceline.cib.parse.attributes import score_or
 from paceline.model.configuration import Configuration
+from paceline.model.failures import Failures as CountedFailures
 from paceline.model.identifiers import base_name
 from paceline.model.resource_tree import primitives_in, virtual_ips, with_inner
 from paceline.model.service.check_result import CheckResult, runs_checks
-from paceline.model.service.check_settings import ServiceCheck, parse_target
+from paceline.model.service.check_settings import ServiceCheck
 from paceline.model.service.decision import AVOID_PREFIX, Decision, find_decision
 from paceline.model.service.observation import OBSERVATION_PREFIX
+from paceline.model.service.preference import Preference
 from paceline.model.service.server_answer import find_call_id
 from paceline.model.serving import CHANGING_TASKS, serving_in
 from paceline.model.snapshot import Snapshot
@@ -25,6 +27,7 @@ from paceline.services.failover.handover import Failures
 from paceline.services.failover.rule import find_failover_rules
 from paceline.services.maintenance import find_resuming
 from paceline.services.needs import Need, read_needs
+from paceline.services.preference import read_preferences
 from paceline.services.readiness import find_avoided, find_obstacles
 from paceline.services.records import is_timer, read_services
 
@@ -47,6 +50,19 @@ class Watched:
     """The `parts` that run timers."""
     server: str = ""
     """The primitive of a warm server."""
+    preference: Preference | None = None
+    nodes: tuple[str, ...] = ()
+    """The nodes that may run it; none stands for all."""
+
+    @property
+    def requests(self) -> list[ServiceCheck]:
+        """The checks that ask through the network."""
+        return [each for each in self.checks if not each.command]
+
+    @property
+    def command(self) -> ServiceCheck | None:
+        """The check that runs the administrator's command."""
+        return next((each for each in self.checks if each.command), None)
 
     @property
     def failover_after_ms(self) -> int:
@@ -55,14 +71,15 @@ class Watched:
 
 
 def read_watched(configuration: Configuration) -> list[Watched]:
-    """Return the resources with a check that runs, or with the rule that lets marks move them."""
+    """Return the resources with a check that runs, the failover rule or a preferred node."""
     checked = {each.check.resource: each for each in read_checked(configuration)}
     rules = find_failover_rules(configuration)
+    preferences = read_preferences(configuration)
     by_name = read_services(configuration)
     services = {each.resources[0]: each for each in by_name.values()}
     resources = {str(each.id): each for each in with_inner(configuration.resources)}
     found = []
-    for name in sorted(resources.keys() & {*checked, *rules}):
+    for name in sorted(resources.keys() & {*checked, *rules, *preferences}):
         service, checks = services.get(name), checked[name].checks if name in checked else ()
         members = service.resources if service else (name,)
         own = _keep_addresses(*virtual_ips(resources[each] for each in members).values())
@@ -73,16 +90,18 @@ def read_watched(configuration: Configuration) -> list[Watched]:
             resource=name,
             parts=tuple(each.id for each in parts),
             checks=checks,
-            addresses=own or _keep_addresses(*(parse_target(each.url).host for each in checks)),
+            addresses=own or _keep_addresses(*(each.target.host for each in checks)),
             has_own_addresses=bool(own),
             is_promotable=(
                 checked[name].is_promotable if checks else bool(database_in(configuration, name))
             ),
-            is_warm=bool(service and service.is_warm),
+            is_warm=bool(service and service.moves_only_addresses),
             may_move=name in rules,
             needs=read_needs(configuration, by_name, service.name) if service else (),
             timers=tuple(each.id for each in parts if is_timer(each)),
             server=servers[-1].id if servers else "",
+            nodes=service.nodes if service else (),
+            preference=preferences.get(name),
         )
         found.append(watched)
     return found
@@ -120,6 +139,8 @@ class Standing:
     failures: Mapping[str, Failures] = field(default_factory=dict)
     down_needs: tuple[str, ...] = ()
     """The services that it needs and that are down."""
+    running: frozenset[str] = frozenset()
+    """The nodes on which its software runs, and so its check command."""
 
     @property
     def holder(self) -> str:
@@ -166,6 +187,7 @@ class Survey:
             },
             holders=frozenset[str]().union(*places),
             is_up=all(places),
+            running=self._find_running(watched, places),
             is_changing=bool(pending),
             stopping=frozenset(node for node, task in pending if task in ("stop", "demote")),
             not_ready={
@@ -186,12 +208,23 @@ class Survey:
             failures={each.name: _read_failures(each, database) for each in self._members},
         )
 
+    def _find_running(self, watched: Watched, places: list[set[str]]) -> frozenset[str]:
+        if watched.server:
+            return frozenset(self._serving.get((watched.server, False), ()))
+        nodes = frozenset(watched.nodes or self.attributes)
+        return nodes if watched.is_warm else nodes.intersection(*places)
+
     def find_own_call(self, server: str) -> int | None:
         """Return the call that has started or found a server here; None unless it runs."""
         if self.node not in self._serving.get((server, False), ()):
             return None
         rows = (row for each in self._members if each.name == self.node for row in each.history)
         return find_call_id(rows, server)
+
+    def has_own_failure(self, watched: Watched) -> bool:
+        """Say whether the cluster counts a failure of any part on this node."""
+        counted = CountedFailures(resources=watched.parts)
+        return any(map(counted.include_attribute, self.attributes.get(self.node, ())))
 
     def why_down(self, need: Need) -> str:
         """Return a clause that says how a needed service is down; "" if it is up."""

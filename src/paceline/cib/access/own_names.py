@@ -38,6 +38,7 @@ from paceline.model.service.check_settings import parse_host_name, parse_target
 from paceline.model.service.databases import REPORT_PREFIX
 from paceline.model.service.decision import AVOID_PREFIX, DECISION_PREFIX, Decision
 from paceline.model.service.observation import OBSERVATION_PREFIX, Observation
+from paceline.model.service.preference import FAILBACK_PREFIX
 from paceline.model.service.readiness import READINESS_PREFIX, Readiness
 from paceline.model.stateless import STATELESS
 from paceline.model.values.stored_json import parse_stored
@@ -102,8 +103,8 @@ def _names_of_check(name: str) -> tuple[OwnName, ...]:
 FEATURES = (
     Feature(
         write="change the meta attributes `paceline-service*`",
-        effect="decides what root's `service`, `init --add` and `cluster node replace` run, ban "
-        "and delete",
+        effect="sets the commands that all nodes run for a service, and decides what root's "
+        "`service`, `init --add` and `cluster node replace` run, ban and delete",
         need=Need.EVERYTHING,
         names=(
             OwnName(Place.META, service_meta.SERVICE, WORD),
@@ -235,6 +236,12 @@ FEATURES = (
         effect="moves a service whose failover by the check is on",
         need=Need.ITS_RESOURCE,
         names=(OwnName(Place.NODE, f"{AVOID_PREFIX}*", WORD),),
+    ),
+    Feature(
+        write="change the node attribute `paceline-failback-NAME`",
+        effect="moves a service to its preferred node",
+        need=Need.ITS_RESOURCE,
+        names=(OwnName(Place.NODE, f"{FAILBACK_PREFIX}*", WORD),),
     ),
     Feature(
         write="`pcs monitoring allow`, `deny` and `token`, or the properties that they set",

@@ -10,6 +10,7 @@ from paceline.cib.tree import Element, parse_cib
 from paceline.commands.peers.failovers import read_failovers
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
+from paceline.commands.request.preferred_node import check_stays_away
 from paceline.commands.request.restarting import temporary_stop
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps, step_failure
@@ -27,7 +28,7 @@ from paceline.foresight.failover import YES
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.model.service.readiness import SERVER_SILENT, Obstacle
-from paceline.model.service.services import Service
+from paceline.model.service.services import ADDRESS_KIND, Service
 from paceline.model.temporary_change import Purpose
 from paceline.services.checks.configured import read_checks
 from paceline.services.failover.marks import BONUS, Mark
@@ -75,6 +76,13 @@ def restart(request: Request, ports: Ports) -> Outcome:
     A service without either is held there by a temporary constraint.
     """
     service = find_service(request, ports)
+    if service.kind == ADDRESS_KIND:
+        raise refusal(
+            "no-server",
+            f"service '{service.name}' has only addresses, so there is no server to restart",
+            advice="  Restart its software yourself. To move the clients away first: "
+            f"{request.program} service move {service.name}",
+        )
     check_no_maintenance(request, ports, service)
     check_needs_run(request, ports, service.needs, service.name)
     if (recipe := find_recipe(service.kind)) and recipe.restart:
@@ -174,9 +182,15 @@ def move(request: Request, ports: Ports) -> Outcome:
     if is_disabled(view, main):
         advice = f"  To start it: {request.program} service start {service.name}"
         raise refusal("service-not-running", f"'{service.name}' is stopped", advice=advice)
+    check_stays_away(request, ports, main, "".join(target))
     check_needs_run(request, ports, () if service.is_warm else service.needs, service.name)
     if service.is_warm:
         standbys = {*serving_nodes(view, service.resources[-1:])} - {*serving_nodes(view, (main,))}
+        _check_answers(request, ports, service, target or sorted(standbys))
+    elif service.kind == ADDRESS_KIND:
+        standbys = {*find_job(request, ports, service.name)[0].nodes} - {
+            *serving_nodes(view, (main,))
+        }
         _check_answers(request, ports, service, target or sorted(standbys))
     elif Mark.NOT_READY in read_marks(ports, main).values():
         Steps(request, ports).read("service", "verify", service.name)  # It may be repaired by now.

@@ -54,6 +54,8 @@ class OptionType(StrEnum):
     NODE = "node"
     DURATION = "duration"
     """The recipe checks it, together with its range."""
+    COMMAND = "command"
+    """A program with its arguments. The recipe checks it."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -76,6 +78,8 @@ class Option:
     """A terminal and a form ask for it, and propose this value. A script gets `default`."""
     implied_by: tuple[str, ...] = ()
     """The options with which a terminal does not ask."""
+    can_be_none: bool = False
+    """The value `none` removes it, as it empties a list."""
 
 
 ADDRESS = Option(
@@ -198,6 +202,10 @@ class SyncedFiles:
     """A sync of only these paths is a renewal, which its source uses whatever the others do."""
     is_off: bool = False
     """Another tool deploys the files, so they are neither compared nor synced."""
+    own_test: RunProgram | None = None
+    """The administrator's test command, which runs before `test`."""
+    check: RunProgram | None = None
+    """The administrator's check command. If it passed before a change, it must pass after it."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -244,6 +252,10 @@ class Plan:
     prepare: Callable[[], None] | None = None
     finish: Callable[[], None] | None = None
     adjust: Callable[[], Sequence[Words]] | None = None
+    switch: Callable[[], Sequence[Words]] = tuple
+    """Returns the commands that make a configured service warm or stateless, or end that."""
+    cold_parts: tuple[Part, ...] = ()
+    """If there is `switch`: the parts without what it changes."""
     check_result: Callable[[bytes], None] = lambda _document: None
     """May refuse the CIB that `add` or `update` is about to submit."""
     examine: Callable[[str], Setup | None] | None = None
@@ -264,6 +276,16 @@ class Plan:
         if self.move.is_warm and (len(tops) < 2 or tops[-1] not in clones):
             raise ValueError("a warm service needs its addresses first, and a clone last")
         object.__setattr__(self, "resources", self.resources or tops)
+
+    @property
+    def has_server(self) -> bool:
+        """Whether the cluster runs more than addresses. If not, `ports` need not be free."""
+        return any(each.agent != ADDRESS_AGENT for each in resources_in(self.parts).values())
+
+    @property
+    def has_disk(self) -> bool:
+        """Whether the cluster mounts a file system for the service."""
+        return any(each.agent.endswith(":Filesystem") for each in resources_in(self.parts).values())
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

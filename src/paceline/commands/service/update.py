@@ -54,6 +54,7 @@ from paceline.commands.service.lookup import (
 from paceline.commands.service.needs import check_needs, check_needs_run, order_changes
 from paceline.commands.service.parts import Words
 from paceline.commands.service.plugins import Kinds
+from paceline.commands.service.prefer import check_preference, preference_changes
 from paceline.commands.service.preflight import check_nodes, check_unused_ports
 from paceline.commands.service.preparing import prepare_nodes
 from paceline.commands.service.preview import describe_result
@@ -71,6 +72,7 @@ from paceline.commands.service.settings import bans, correct_check, failover, pl
 from paceline.commands.service.state import wait_for_check, wait_until_running, wait_until_settled
 from paceline.commands.service.sync.configured import forget_generation
 from paceline.commands.service.take_over import Found, agree_on_units, taking_over
+from paceline.commands.service.user_commands import try_new_check
 from paceline.commands.service.verify import examine_standbys
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.model.errors import InvalidRequestError, refusal
@@ -100,6 +102,7 @@ def update(request: Request, ports: Ports) -> Outcome:
     answers = read_answers(request, all_options(recipe), cluster_names(ports), before.answers)
     job = make_job(request, ports, service.name, answers, is_configured=True)
     _check_needs(job, service)
+    check_preference(recipe, job)
     whole, job = job, without_absent(job, _changed_options(request))
     had = {each.partition("/")[0] for each in addresses_in(before.answers)}
     job = with_interfaces(job, [x for x in addresses_in(answers) if x.partition("/")[0] not in had])
@@ -111,13 +114,15 @@ def update(request: Request, ports: Ports) -> Outcome:
         plan = replace(plan, resources=service.resources)
     is_port_new = answers.get("port", "") != before.answers["port"]
     added = _check_changes(job, plan, before, is_port_new=is_port_new)
-    adjusting = plan.adjust() if plan.adjust else ()
+    try_new_check(job, service)
+    adjusting = (*(plan.adjust() if plan.adjust else ()), *plan.switch())
     commands = (
         *adjusting,
         *_resource_changes(job, old, plan),
         *order_changes(job, plan, service, adjusting),
         *(bans(whole, plan) if request.has("nodes") or plan.resources != service.resources else ()),
         *(failover(job, plan) if not had or (plan.check and not old.check) else ()),
+        *preference_changes(recipe, job, plan),
         record(recipe, job, plan, _change_checks(job, plan, old, before, recorded)),
     )
     result = job.steps.check_configure(commands)
@@ -142,6 +147,13 @@ def _find_recipe(request: Request, service: Service) -> Recipe:
     recipe = get_recipe(service.kind)
     check_options(recipe, request)
     for name in _changed_options(request):
+        if all(each.name != name for each in all_options(recipe)):
+            raise refusal(
+                "not-changeable",
+                f"--{name} of service '{service.name}' cannot be changed: the kind "
+                f"'{recipe.kind}' has no such option",
+                advice=f"  To see its options: {request.program} service add {recipe.kind} --help",
+            )
         if name not in changeable_of(recipe) or name in recipe.fixed_options(service.answers):
             raise refusal(
                 "not-changeable",
@@ -183,7 +195,8 @@ def _check_changes(job: Job, plan: Plan, before: Job, *, is_port_new: bool) -> l
 
 
 def _resource_changes(job: Job, old: Plan, new: Plan) -> Iterator[Words]:
-    if new.adjust is None and not has_same_structure(old.parts, new.parts):
+    is_same = has_same_structure(old.cold_parts or old.parts, new.cold_parts or new.parts)
+    if new.adjust is None and not is_same:
         raise refusal(
             "not-changeable",
             f"this change of service '{job.name}' needs other agents, operations, groups, clones "
@@ -201,7 +214,9 @@ def _change_checks(job: Job, plan: Plan, old: Plan, before: Job, recorded: Job) 
     changes = {
         check_attributes(each.name).url: url
         for each in checks
-        if not each.fault and (url := _carry_along(each, job, plan, before, recorded)) != each.url
+        if each.url
+        and not each.fault
+        and (url := _carry_along(each, job, plan, before, recorded)) != each.url
     }
     first = next((each for each in checks if not each.name), None)
     if (given := job.request.value("check")) is not None:
@@ -279,7 +294,7 @@ def _finish(job: Job, plan: Plan, *, is_port_new: bool) -> Iterator[str]:
     running = wait_until_running(job, plan.resources, advice=_advice(job))
     if plan.adjust and plan.finish:
         plan.finish()
-    if is_port_new:
+    if is_port_new and plan.has_server:
         nodes = serving_nodes(view_of_snapshot(ports.cib.read(), ports.now_ms()), plan.resources)
         hosts = job.on(*nodes).inspect(InspectHost(with_network=True))
         if not any(each.port in plan.ports for host in hosts.values() for each in host.listeners):
@@ -311,7 +326,8 @@ def _command(recipes: Iterable[Recipe]) -> Command:
         help="Change the addresses, port, nodes, check or other options of a service.",
         details="All that depends on the change follows in the same step, such as the checks and "
         "the address that a database's standbys connect to. --more-addresses replaces the list of "
-        "further addresses, and --needs and --timer replace theirs; 'none' empties a list. "
+        "further addresses, and --needs and --timer replace theirs; 'none' empties a list, "
+        "and ends --prefer. "
         "Before --port, change the server's own "
         "configuration on all nodes; --force goes on if the port is not found there, or if the "
         "URL of --check fails now. "

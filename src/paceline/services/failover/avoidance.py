@@ -48,6 +48,8 @@ def _mark_of(memory: Memory, evidence: Evidence, node: str, now_ms: int) -> str:
     is_unproved = any(x.carrier_changed_ms is not None and x.streak is None for x in links)
     if (lost or is_unproved) and evidence.standing.marks[node] in NETWORK_MARKS:
         return Mark.CUT_OFF  # A switch may forward nothing for a while after the carrier is back.
+    if evidence.fails_command(node):
+        return Mark.CHECK_FAILS
     if has_failed(memory, node):
         is_over = memory.stay.served_ms(now_ms) >= RECOVERY_MS
         was_over = evidence.standing.marks[node] == Mark.FAILED_EARLIER

@@ -28,6 +28,8 @@ def assess(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> Pros
         return Prospect.NO_NETWORK
     if evidence.is_older_release(node) and evidence.standing.marks[node] == Mark.FAILED:
         return Prospect.FAILS
+    if evidence.fails_command(node):
+        return Prospect.DOUBTFUL if _is_dead(finding) else Prospect.FAILS
     prospect = _ask_warm(evidence, finding, node, now_ms)
     obstacles = set(evidence.standing.not_ready.get(node, ()))
     if prospect is Prospect.ANSWERS and obstacles - {SERVER_SILENT}:  # Its answer is newer.
@@ -91,18 +93,24 @@ def _proven_checks(evidence: Evidence) -> list[str]:
     return [key for key in keys if evidence.has_ever_passed(key)]
 
 
+def _is_dead(finding: Finding) -> bool:
+    """No node can be worse than one without a carrier, so no answer is waited for."""
+    return finding.condition is Condition.NO_CARRIER and not finding.is_partial
+
+
 def _ask_warm(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> Prospect:
     """A standby is better if it passes a check that fails now, and no other check would suffer."""
     checks, seen = _proven_checks(evidence), evidence.observations.get(node)
-    # No node can be worse than one without a carrier, so no answer is waited for.
-    is_dead = finding.condition is Condition.NO_CARRIER and not finding.is_partial
-    can_be_asked = checks and seen and seen.address
-    if is_dead or not can_be_asked or finding.streak is None:
+    can_be_asked = checks and seen and (seen.address or not evidence.watched.requests)
+    if _is_dead(finding) or not can_be_asked or finding.streak is None:
         return Prospect.READY
     found = {x: _ask_check(evidence, finding, finding.streak, node, x, now_ms) for x in checks}
     order = list(Prospect)
     gained = (each for key, each in found.items() if key in (finding.failing or checks))
     kept = (each for key, each in found.items() if key not in (finding.failing or checks))
+    if (command := evidence.watched.command) and command.key in finding.failing:
+        # The command speaks for a server that can be asked only at the virtual IP.
+        kept = (each for each in kept if each is not Prospect.READY)
     return max((min(gained, key=order.index), *kept), key=order.index)
 
 

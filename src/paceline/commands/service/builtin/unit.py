@@ -6,9 +6,13 @@ from dataclasses import replace
 from functools import partial
 from shlex import quote
 
+from paceline.commands.service import warm
 from paceline.commands.service.builtin import disk as disks
 from paceline.commands.service.builtin import timers
+from paceline.commands.service.cleanup import remove_files
+from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.parts import Resource
+from paceline.commands.service.prefer import PREFER_OPTIONS
 from paceline.commands.service.recipe import (
     ADDRESS,
     MORE_ADDRESSES,
@@ -17,20 +21,34 @@ from paceline.commands.service.recipe import (
     Job,
     Option,
     OptionType,
+    OwnFile,
     Plan,
     Recipe,
+    SyncedFiles,
     address_resources,
     endpoint,
 )
-from paceline.commands.service.setups import read_setup, read_unit
+from paceline.commands.service.releases import check_upgraded
+from paceline.commands.service.setups import mount_points, read_setup, read_unit
+from paceline.commands.service.user_commands import with_commands
 from paceline.model.errors import refusal
 from paceline.model.service.readiness import Setup
-from paceline.ports.host_calls import InspectHost
+from paceline.model.service.user_commands import CHECK_COMMAND, TEST_COMMAND
+from paceline.ports.host_calls import InspectHost, RunProgram
+from paceline.services.records import read_services
 
 _CLUSTER_UNITS = re.compile(
     r"(paceline.*|pacemaker.*|corosync.*|sbd|dbus|systemd-.*|sshd?)(\.\w+)?"
 )
 """Units without which a node does not work or cannot be reached. They must run on every node."""
+_WITH_SOCKETS = """\
+# Written by 'paceline service add unit'. The unit's sockets start and stop with it.
+[Unit]
+Wants={sockets}
+After={sockets}
+PropagatesStopTo={sockets}
+"""
+"""For a warm unit: a clone of several resources could not be stateless."""
 
 
 def plan(job: Job) -> Plan:
@@ -45,6 +63,9 @@ def plan(job: Job) -> Plan:
         raise refusal(
             "invalid-answer", f"--unit: {unit} must run on every node, outside the cluster"
         )
+    for option in warm.STANDBY_OPTIONS:
+        if job.request.has(option.name) and answers[option.name]:
+            check_upgraded(job, f"--{option.name} for a unit")
     hosts = job.inspect(InspectHost(units=(unit,)))
     for node, host in hosts.items():
         if own_name := host.units[unit].name:
@@ -60,7 +81,8 @@ def plan(job: Job) -> Plan:
     disk = disks.check_optional_disk(job)
     triggers = sorted({each for host in hosts.values() for each in host.units[unit].triggers})
     # The unit may need its sockets. Timers and paths only start it, which the cluster does now.
-    sockets = (each for each in triggers if each.endswith(".socket"))
+    sockets = [each for each in triggers if each.endswith(".socket")]
+    files = _socket_files(job, sockets) if sockets else ()
     no_check = (
         "There is no end-to-end check without --address and --port. To add one: "
         f"{job.request.program} service check add {job.name} URL"
@@ -69,17 +91,57 @@ def plan(job: Job) -> Plan:
         parts=(
             *(disks.disk_parts(job, disk) if disk else ()),
             *address_resources(job, group=job.name),
-            *(_member(job, f"socket{n}", each) for n, each in enumerate(sockets, start=1)),
+            *(
+                _member(job, f"socket{n}", each)
+                for n, each in enumerate(sockets, start=1)
+                if not files
+            ),
             _member(job, "unit", unit),
         ),
         check=Check(endpoint(job, "tcp", port)) if address and port else None,
         ports=(int(port),) if port else (),
         units=(*triggers, unit),
+        files=files,
+        synced=_with_reload(job, unit) if answers[TEST_COMMAND] else SyncedFiles(),
         prepare=partial(disks.prepare_disk, job, disk) if disk else None,
         examine=partial(_examine, job, unit),
-        notes=() if address and port else (no_check,),
+        notes=() if (address and port) or answers[CHECK_COMMAND] else (no_check,),
     )
-    return timers.with_timers(job, planned)
+    return warm.with_standby(job, timers.with_timers(job, planned), server=f"{job.name}-unit")
+
+
+def _with_reload(job: Job, unit: str) -> SyncedFiles:
+    """A sync never restarts the unit: the cluster would take that for a failure."""
+    shown = job.query(job.nodes[0], "systemctl", "show", "--property=CanReload", unit)
+    can_reload = shown.out.strip() == "CanReload=yes"
+    if not can_reload and job.request.has(TEST_COMMAND):
+        restart = f"{job.request.program} service restart {job.name}"
+        message = f"{unit} cannot reload its configuration. After a sync, run: {restart}"
+        job.request.findings.warn("not-reloaded", message)
+    return SyncedFiles(
+        excuses=tuple(mount_points(job)),
+        reload=RunProgram(argv=("systemctl", "reload", unit)) if can_reload else None,
+        is_running=RunProgram(argv=("systemctl", "is-active", unit)),
+        server=f"{job.name}-unit",
+    )
+
+
+def _socket_files(job: Job, sockets: Sequence[str]) -> tuple[OwnFile, ...]:
+    """Return the drop-ins of a warm unit. Raises InvalidRequestError."""
+    service, is_warm = read_services(read_configured(job)).get(job.name), warm.is_asked_for(job)
+    if service is not None and service.is_warm != is_warm:
+        raise refusal(
+            "not-changeable",
+            f"--warm of service '{job.name}' cannot be changed, because its unit has {sockets[0]}",
+            advice="  Remove the service, which keeps its data, and add it again.",
+        )
+    text = _WITH_SOCKETS.format(sockets=" ".join(sockets))
+    return tuple(OwnFile(node, _drop_in(job), text) for node in job.nodes if is_warm)
+
+
+def _drop_in(job: Job) -> str:
+    unit = job.answers["unit"].removesuffix(".service")
+    return f"/etc/systemd/system/{unit}.service.d/00-paceline-sockets.conf"
 
 
 def _member(job: Job, suffix: str, unit: str) -> Resource:
@@ -98,7 +160,9 @@ def default_name(answers: Mapping[str, str]) -> str:
 
 
 def after_remove(job: Job) -> Sequence[str]:
-    """Say what was kept."""
+    """Remove the drop-in, and say what was kept."""
+    if warm.is_asked_for(job):
+        remove_files(job, (_drop_in(job),))
     return (
         f"The unit {job.answers['unit']} was kept. It does not start at boot.",
         *disks.kept_data(job),
@@ -106,7 +170,7 @@ def after_remove(job: Job) -> Sequence[str]:
     )
 
 
-RECIPE = Recipe(
+_RECIPE = Recipe(
     kind="unit",
     help="Run a systemd unit, optionally with a virtual IP and a file system.",
     options=(
@@ -118,14 +182,27 @@ RECIPE = Recipe(
         Option(
             name="port", help="TCP port of the unit, for the end-to-end check", type=OptionType.PORT
         ),
+        *warm.STANDBY_OPTIONS,
+        *PREFER_OPTIONS,
         *disks.OPTIONS,
         disks.DIRECTORY,
         timers.OPTION,
     ),
     plan=plan,
-    changeable=("address", "more-addresses", "port", "nodes", "timer"),
+    changeable=(
+        "address",
+        "more-addresses",
+        "port",
+        "nodes",
+        "prefer",
+        "prefer-after",
+        "warm",
+        "stateless",
+        "timer",
+    ),
     hint_codes=(timers.HINT,),
     fixed_options=disks.fixed_options,
     default_name=default_name,
     after_remove=after_remove,
 )
+RECIPE = with_commands(_RECIPE)
