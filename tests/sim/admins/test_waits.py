@@ -199,12 +199,12 @@ def test_no_node_is_idle_after_a_recheck_has_halted_a_plan() -> None:
     """The next plan waits for the notifications, so nothing is in flight for a moment."""
     with calm_cluster() as cluster:
         cluster.do(f"pcs resource create web {DUMMY} op stop timeout=10s clone notify=true")
-        cluster.change("pcs resource meta web-clone clone-max=1")
-        cluster.do("pcs property set cluster-recheck-interval=2s")
-        (old,) = cluster.nodes_of("web")
+        cluster.change("pcs resource meta web-clone clone-max=2")
+        cluster.do("pcs property set cluster-recheck-interval=7s")
+        old = cluster.nodes_of("web")[0]
         delay(cluster, "web", "stop", "linger")
         cluster.do(f"pcs resource ban web-clone {old}")
         cluster.wait(8)
         while not any(each.daemon.replica.is_idle() for each in cluster.world.machines):
             cluster.wait(0.001)
-        assert cluster.nodes_of("web") not in ([], [old])
+        assert len(set(cluster.nodes_of("web")) - {old}) == 2
