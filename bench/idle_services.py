@@ -49,9 +49,9 @@ def processor_s(site: Site) -> list[float]:
     return [int(each.read_text().partition("usage_usec")[2].split()[0]) / 1e6 for each in files]
 
 
-def add_services(site: Site, numbers: range, plan: str = PLAN) -> None:
+def add_services(site: Site, numbers: range) -> None:
     """Apply the commands of `service add` for all at once, which saves minutes."""
-    lines = site.run(NAMES[0], f"paceline {plan} --dry-run").splitlines()
+    lines = site.run(NAMES[0], f"paceline {PLAN} --dry-run").splitlines()
     commands = [
         line.removeprefix("+ pcs ").replace(EXAMPLE, str(100 + number))
         for number in numbers
@@ -62,19 +62,14 @@ def add_services(site: Site, numbers: range, plan: str = PLAN) -> None:
         site.run(NAMES[0], f"paceline config batch {shlex.join(commands)}")
 
 
-def wait_until_healthy(site: Site, count: int) -> None:
-    """Wait until all services pass their checks and can fail over."""
+def measure(site: Site, count: int, seconds: int) -> list[float]:
+    """Return the percentages, once all services pass their checks and can fail over."""
 
     def is_healthy() -> bool:
         listed = site.run(NAMES[0], "paceline service list")
         return listed.count(" passing") == listed.count("can fail over") == count
 
     wait_for("all services", is_healthy)
-
-
-def measure(site: Site, count: int, seconds: int) -> list[float]:
-    """Return the percentages, once all services are healthy."""
-    wait_until_healthy(site, count)
     time.sleep(SETTLING_S)
     before = processor_s(site)
     time.sleep(seconds)

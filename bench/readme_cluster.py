@@ -71,6 +71,14 @@ class Paceline:
 Product = Keepalived | Paceline
 
 
+def init_without_fencing(lab: Lab) -> None:
+    """Make a cluster for stateless services."""
+    set_password(lab)
+    lab.nodes[0].write_text("/root/password", PASSWORD)
+    line = _INIT.format(nodes=" ".join(lab.spec.node_names), fencing="none")
+    lab.nodes[0].shell(line, timeout_s=WAIT_S).check()
+
+
 def watch(lab: Lab, event: Callable[[], object], successor: Member | None = None) -> Probe:
     """Return what a client sees from before an event until `successor` has served it a while."""
     with lab.client.probe(PAGE, silence_ms=SILENCE_MS) as probe:

@@ -15,11 +15,10 @@ from pathlib import Path
 from alternatives import Comparison, Contender, lab_name
 from keepalived import Keepalived
 from origin import UNPACKED
-from readme_cluster import GATEWAY
+from readme_cluster import GATEWAY, init_without_fencing
 from scenarios import VIRTUAL_IP, Row
 
 from paceline.lab import Lab, Member
-from paceline.lab.cluster import PASSWORD, set_password
 from paceline.lab.members import member_python
 from paceline.lab.postgresql.database import WAIT_S, wait_for
 
@@ -63,12 +62,10 @@ _VRRP_SCRIPT = f"vrrp_script dns {{\n script {SCRIPT}\n interval {INTERVAL_S}\n 
 
 def set_up_paceline(lab: Lab) -> None:
     """Make the cluster and the service."""
-    set_password(lab)
-    lab.nodes[0].write_text("/root/password", PASSWORD)
+    init_without_fencing(lab)
     lab.nodes[0].shell(
-        f"paceline init {' '.join(lab.spec.node_names)} --password-file /root/password"
-        f" --fencing none && paceline service add address dns --address {VIRTUAL_IP}/24"
-        f" --stateless --check-command {SCRIPT} --check-interval {INTERVAL_S}s",
+        f"paceline service add address dns --address {VIRTUAL_IP}/24 --stateless"
+        f" --check-command {SCRIPT} --check-interval {INTERVAL_S}s",
         timeout_s=WAIT_S,
     ).check()
 

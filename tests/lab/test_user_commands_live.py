@@ -105,7 +105,7 @@ def check_rights(node):
         "pcs resource meta vip paceline-service-options=test-command=true",
         "cibadmin --replace -o resources -x /tmp/with.xml",
         "paceline cluster apply /tmp/with.yaml --yes",
-        "paceline config undo --yes",
+        "paceline config undo",
     ):
         done = node.shell(f"cd /tmp; setpriv --reuid=ann --regid=haclient --init-groups {line}")
         assert "has no permission" in done.err, (line, done)
