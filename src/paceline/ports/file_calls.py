@@ -10,6 +10,7 @@ from typing import Protocol
 from msgspec import Struct
 
 from paceline.model.service.file_state import FileState, Generation
+from paceline.model.service.file_tree import Harm, Step
 from paceline.ports.host_calls import RunProgram
 
 BATCH_BYTES_MAX = 4 << 20
@@ -20,6 +21,8 @@ OVERTAKEN = "sync-overtaken"
 """The code of a refusal because another sync was faster."""
 BROKEN_BEFORE = "invalid-before-sync"
 """The code of a refusal by a node whose configuration fails its test without the sync too."""
+PROTECTED = "files-protected"
+"""The code of a refusal because the user has not agreed to what the active node would lose."""
 
 
 class Declared(Struct, frozen=True, kw_only=True):
@@ -27,6 +30,20 @@ class Declared(Struct, frozen=True, kw_only=True):
 
     paths: tuple[str, ...] = ()
     excludes: tuple[str, ...] = ()
+    guessed: tuple[str, ...] = ()
+    """Those of `paths` that are left to the user if they seem to be part of something larger."""
+    used: tuple[str, ...] = ()
+    """Further paths, which are always left to the user."""
+
+
+class Examination(Struct, frozen=True, kw_only=True):
+    """How a node finds its web server's configuration, for `services.server_faults`."""
+
+    list_files: RunProgram
+    files: tuple[str, ...]
+    """Patterns for them, if that program names none."""
+    virtual_ips: tuple[str, ...] = ()
+    node: str = ""
 
 
 class Activation(Struct, frozen=True, kw_only=True):
@@ -50,6 +67,17 @@ class Activation(Struct, frozen=True, kw_only=True):
     """If this fails, there is nothing to reload."""
     workers: RunProgram | None = None
     """Prints process ids. A reload that adds none to them has failed."""
+    examination: Examination | None = None
+    """It counts as a part of the test. Release 0.5.0 ignores it."""
+
+
+class Usage(Struct, frozen=True, kw_only=True):
+    """How a service uses its files. Outside /etc, all that is not `configuration` is content."""
+
+    writers: tuple[str, ...] = ()
+    configuration: tuple[str, ...] = ()
+    content: tuple[str, ...] = ()
+    """These are content also below /etc or a path of the configuration."""
 
 
 class Shelf(StrEnum):
@@ -78,6 +106,18 @@ class Examine(Struct, frozen=True, kw_only=True, tag="examine"):
     is_periodic: bool = False
 
 
+class Preview(Struct, frozen=True, kw_only=True, tag="preview"):
+    """Name the paths that a new service would sync and leave out. Nothing is stored."""
+
+    declared: Declared
+
+
+class Reload(Struct, frozen=True, kw_only=True, tag="reload"):
+    """Test the files as they are, and reload the server."""
+
+    activation: Activation
+
+
 class Scan(Struct, frozen=True, kw_only=True, tag="scan"):
     """Read the files, for some seconds at most. Repeat it until the answer `is_complete`."""
 
@@ -97,6 +137,11 @@ class Propose(Struct, frozen=True, kw_only=True, tag="propose"):
     activation: Activation
     only: tuple[bytes, ...] = ()
     overwrites: bool = False
+    usage: Usage | None = None
+    """None from 0.5.0, whose command would not name the files that are skipped."""
+    is_active: bool = False
+    watches: bool = False
+    """Take a moment to see which files keep changing."""
 
 
 class Prepare(Struct, frozen=True, kw_only=True, tag="prepare"):
@@ -107,12 +152,47 @@ class Prepare(Struct, frozen=True, kw_only=True, tag="prepare"):
     only: tuple[bytes, ...] = ()
     overwrites: bool = False
     replaces_older: bool = False
+    """A user leads this sync, and can be asked. Otherwise harmful steps are postponed."""
+    without: tuple[bytes, ...] = ()
+    usage: Usage | None = None
+    is_active: bool = False
+
+
+class ListMounts(Struct, frozen=True, kw_only=True, tag="list-mounts"):
+    """Name the node's mount points that other nodes could have too."""
+
+
+class PlaceMarkers(Struct, frozen=True, kw_only=True, tag="place-markers"):
+    """Put a marker into the folders of the last scan that are in `mounts`."""
+
+    mounts: tuple[bytes, ...]
+
+
+class RemoveMarkers(Struct, frozen=True, kw_only=True, tag="remove-markers"):
+    """Remove the markers, and remember which folders they have shown to be shared."""
+
+    markers: tuple[bytes, ...]
+    shared: tuple[bytes, ...]
+    unshared: tuple[bytes, ...]
+    may_forget: bool
+    """A folder counts as unshared also if it was shared before."""
+
+
+class Assess(Struct, frozen=True, kw_only=True, tag="assess"):
+    """Say what harm the steps to another node's files would do, and which packages own them."""
+
+    usage: Usage
+    steps: tuple[Step, ...] = ()
+    packages: tuple[str, ...] = ()
+    """Further ones, whose versions are wanted too."""
 
 
 class FindNeeded(Struct, frozen=True, kw_only=True, tag="find-needed"):
     """Name the next contents that a plan needs and the node lacks."""
 
     plan: str
+    missing: tuple[str, ...] = ()
+    """Contents that no node has any more. The answer has a plan without them, if they can wait."""
 
 
 class Read(Struct, frozen=True, kw_only=True, tag="read"):
@@ -140,6 +220,10 @@ class Apply(Struct, frozen=True, kw_only=True, tag="apply"):
     activation: Activation
     is_for_all: bool = False
     """All nodes take part, so only a few files are kept for one that may fail yet."""
+    is_active: bool | None = None
+    """None from 0.5.0."""
+    has_consent: bool = False
+    """The user has agreed to the harm that the plan has named."""
 
 
 class Undo(Struct, frozen=True, kw_only=True, tag="undo"):
@@ -168,11 +252,15 @@ class Restore(Struct, frozen=True, kw_only=True, tag="restore"):
     activation: Activation
     only: tuple[bytes, ...] = ()
     is_dry_run: bool = False
+    usage: Usage = Usage()
+    is_active: bool | None = None
+    consent: str = ""
+    """The `harm_code` of a dry run to which the user has agreed."""
 
 
 FileRequest = (
     Examine | Scan | Recover | Propose | Prepare | FindNeeded | Read | Write | Apply | Undo | Adopt
-    | ListBackups | Restore
+    | ListBackups | Restore | Preview | Reload | ListMounts | PlaceMarkers | RemoveMarkers | Assess
 )  # fmt: skip
 
 
@@ -204,6 +292,15 @@ class Planned(Struct, frozen=True, kw_only=True):
     emptied: Names = Names()
     unmounted: Names = Names()
     needed_bytes: int = 0
+    harm: dict[Harm, Names] = {}
+    """The steps that need the user's consent. `harm_code` stands for all of them."""
+    harm_code: str = ""
+    withheld: Names = Names()
+    """Steps that are postponed because nobody can be asked for that consent."""
+    changing: Names = Names()
+    """Content that is skipped because it is being written."""
+    shared: Names = Names()
+    """Changes that are not made because their folder is shared."""
 
     @property
     def step_count(self) -> int:
@@ -239,6 +336,18 @@ class FilesHandled(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What has failed when the files were tried."""
     is_reloaded: bool = False
     backups: tuple[BackupListed, ...] = ()
+    has_protection: bool = False
+    """The node heeds `is_active` and knows markers, which 0.5.0 does not."""
+    mounts: tuple[bytes, ...] = ()
+    """The mount points that may be shared, and the folders that are known to be."""
+    missing_mounts: tuple[bytes, ...] = ()
+    markers: tuple[Piece, ...] = ()
+    has_learned: bool = False
+    """The markers have shown something new."""
+    without: tuple[bytes, ...] = ()
+    """For `Propose`, the paths of `planned.changing`."""
+    packages: dict[str, str] = {}
+    """Versions by name."""
 
     def __repr__(self) -> str:
         """Leave the contents out: they may be keys."""

@@ -15,6 +15,7 @@ from paceline.adapters.service_files import attributes
 from paceline.adapters.service_files.store import Store
 from paceline.commands.service.sync.syncing import carry_out
 from paceline.model.errors import InvalidRequestError
+from paceline.model.service.file_paths import why_forbidden
 from paceline.ports.file_calls import (
     BATCH_BYTES_MAX,
     Apply,
@@ -25,7 +26,6 @@ from paceline.ports.file_calls import (
     Write,
 )
 from paceline.ports.host_calls import HostInspected, InspectHost
-from paceline.services.files.scope import why_forbidden
 
 MAIN, PAGE = "etc/site/main", "srv/www/index"
 as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a file away")
@@ -237,7 +237,7 @@ def test_owner_goes_by_name(cluster: FolderCluster, monkeypatch: pytest.MonkeyPa
         attributes.pwd, "getpwuid", lambda x: ("app",) if x == users.get(here[-1]) else real(x)
     )
     monkeypatch.setattr(
-        attributes.pwd, "getpwnam", lambda x: (x, "", users[here[-1]] if x == "app" else 0)
+        attributes.pwd, "getpwnam", lambda x: (x, "", users[here[-1]] if x == "app" else 0, 0)
     )
     os.chown(cluster.nodes["a"].root / PAGE, 7001, -1)
     with pytest.raises(InvalidRequestError, match="c: the user 'app', which the files need"):
@@ -337,7 +337,7 @@ def test_many_copies_are_kept_only_for_a_node_that_is_away(
         len(os.listdir(source.state / "files/web/content"))
     )
     cluster.sync("a")
-    assert max(counts) == kept
+    assert max(counts) == kept + 1  # The configuration is always kept.
 
 
 def test_backups_are_bounded(cluster: FolderCluster, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -346,7 +346,7 @@ def test_backups_are_bounded(cluster: FolderCluster, monkeypatch: pytest.MonkeyP
         cluster.nodes["a"].write(PAGE, text)
         cluster.sync("a")
     kept = cluster.nodes["b"].state.glob("files/web/content/*")
-    assert sorted(each.read_text() for each in kept) == ["3", "4"]
+    assert sorted(each.read_text() for each in kept) == ["1", "3", "4"]  # "1" is the configuration.
 
 
 def test_contents_are_in_no_repr(cluster: FolderCluster) -> None:

@@ -21,6 +21,7 @@ from paceline.model.service.check_settings import PAGE_MISSING
 from paceline.model.service.readiness import Setup
 from paceline.model.service.services import Service
 from paceline.model.values.json import Json
+from paceline.ports.file_calls import Examination
 from paceline.ports.host_calls import (
     HostChange,
     HostChanged,
@@ -197,6 +198,14 @@ class SyncedFiles:
     """The administrator's test command, which runs before `test`."""
     check: RunProgram | None = None
     """The administrator's check command. If it passed before a change, it must pass after it."""
+    examination: Examination | None = None
+    guessed: tuple[str, ...] = ()
+    used: tuple[str, ...] = ()
+    """Both as in `ports.file_calls.Declared`."""
+    certificates: tuple[str, ...] = ()
+    """A sync of only these paths is a renewal, which its source uses whatever the others do."""
+    is_off: bool = False
+    """Another tool deploys the files, so they are neither compared nor synced."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

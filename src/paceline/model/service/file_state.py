@@ -38,6 +38,19 @@ class Difference(Struct, frozen=True, kw_only=True):
     written: tuple[Written, ...] = ()
     is_all_written: bool = False
     """Nothing else differs."""
+    harmless_to: tuple[str, ...] = ()
+    """Those of the two nodes that could take the other's changes unasked while they are active."""
+    packages: tuple[tuple[str, str, str], ...] = ()
+    """The packages that own some of the files and differ: name, version here, version there."""
+
+
+class LeftOut(Struct, frozen=True, kw_only=True):
+    """A path that the service uses, and that is neither synced nor excluded."""
+
+    path: str
+    why: str
+    addition: str = ""
+    """What to add so that it is synced; empty if nothing would help."""
 
 
 class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -51,6 +64,10 @@ class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """Why they cannot be read."""
     notes: tuple[str, ...] = ()
     """What is left out, and why."""
+    left_out: tuple[LeftOut, ...] = ()
+    """The first of the paths that the user has yet to add or exclude."""
+    certificates: tuple[str, ...] = ()
+    """The synced paths that a renewal changes."""
     generation: int = 0
     """The last that the node has applied."""
     current: int = 0
@@ -62,11 +79,15 @@ class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """How many files were changed here since the last sync."""
     conflicts: tuple[str, ...] = ()
     """The first of those that a sync has changed too."""
+    pending: int = 0
+    """How many synced files the node has not taken: they were protected, or kept changing."""
+    unmounted: tuple[str, ...] = ()
+    """The mount points of the last sync that are missing, and so seem to have changes."""
     writers: tuple[str, ...] = ()
     """The users that the server and its applications run as."""
     watched_since_ms: int = 0
     """When the node first looked at the files, which is when the service came to it."""
     shared: tuple[str, ...] = ()
-    """The mount points of network and cluster file systems on which the files lie."""
+    """The folders with some of the files that the node shares with others."""
     differences: tuple[Difference, ...] = ()
     """Of two nodes, the one whose name sorts last compares them."""

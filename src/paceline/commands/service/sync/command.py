@@ -13,24 +13,32 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.lookup import find_job
+from paceline.commands.service.sync.choosing import check_turned_on
 from paceline.commands.service.sync.configured import open_site
+from paceline.commands.service.sync.consent import get_consent
 from paceline.commands.service.sync.lines import name_lines, plan_lines
+from paceline.commands.service.sync.renewal import is_renewal, reload_source
 from paceline.commands.service.sync.syncing import Prepared, carry_out, catch_up, prepare
+from paceline.display.service_files import left_out_text, other_notes
 from paceline.display.services import is_worked_on
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
+from paceline.model.service.file_paths import parse_path
 from paceline.ports.file_calls import BROKEN_BEFORE
 from paceline.services.files.merge import Choice
 from paceline.services.maintenance import is_in_maintenance
 from paceline.services.records import read_services
 
-_NOT_FOR_CATCHING_UP = ("from", "overwrite", "force", "yes", "dry-run")
+_NOT_FOR_CATCHING_UP = ("from", "overwrite", "force", "yes", "confirm", "dry-run")
 
 
 def absolute_paths(request: Request, paths: Sequence[str]) -> tuple[bytes, ...]:
-    """Return paths that the user has typed as absolute ones."""
+    """Return paths that the user has typed as absolute ones. Raises InvalidRequestError."""
     whole = (posixpath.normpath(posixpath.join(request.cwd, each)) for each in paths)
-    return tuple(b"/" + each.lstrip("/").encode() for each in whole)
+    try:
+        return tuple(parse_path(each).encode() for each in whole)
+    except ValueError as error:
+        raise refusal("invalid-path", str(error)) from error
 
 
 def local_node(ports: Ports) -> str:
@@ -46,18 +54,26 @@ def sync(request: Request, ports: Ports) -> Outcome:
         raise UsageError()
     name, *paths = request.arguments
     source, is_dry_run = request.value("from") or local_node(ports), request.has("dry-run")
-    site = open_site(*find_job(request, ports, name), source)
+    choice = Choice(only=absolute_paths(request, paths), overwrites=request.has("overwrite"))
+    job, service = find_job(request, ports, name)
+    site = open_site(job, service, source)
+    if is_renewal(site, choice.only) and not is_dry_run:
+        reload_source(site, source, request.findings)
+    check_turned_on(job)
     if not site.declared.paths:
         advice = f"  To add some: {request.program} service files add {name} PATH"
         raise refusal("no-files", f"service '{name}' has no files to sync", advice=advice)
-    choice = Choice(only=absolute_paths(request, paths), overwrites=request.has("overwrite"))
     prepared = prepare(site, source, choice, is_dry_run=is_dry_run, is_forced=request.is_forced)
-    for note in prepared.notes:
+    if not paths and (left_out := left_out_text(name, prepared.left_out)):
+        request.findings.warn("files-left-out", left_out)
+    for note in other_notes(prepared.notes, prepared.left_out):
         request.findings.inform("file-left-out", note)
     for node, plan in prepared.plans.items():
         for line in plan_lines(node, plan.planned, is_whole=is_dry_run):
             request.progress(line)
     _check(request, name, prepared)
+    plans = {node: each.planned for node, each in prepared.plans.items()}
+    prepared = replace(prepared, has_consent=get_consent(request, plans))
     failures, text = prepared.failures, f"Nothing to sync: {source} has no new changes."
     if prepared.has_work and is_dry_run:
         text = DRY_RUN_NOTICE
@@ -137,12 +153,16 @@ def _catch_up(request: Request, ports: Ports) -> Outcome:
     node, lines = local_node(ports), []
     for name in request.arguments or _waiting_services(ports, node):
         try:
-            planned = catch_up(open_site(*find_job(request, ports, name), node), node)
+            job, service = find_job(request, ports, name)
+            check_turned_on(job)
+            planned = catch_up(open_site(job, service, node), node)
         except InvalidRequestError as error:
             for report in error.reports:
                 request.findings.keep(report)
             continue
-        lines.append(f"{node} has the last synced files of '{name}'.")
+        is_partial = planned and (planned.withheld.count or planned.changing.count)
+        rest = ", except those that were skipped" if is_partial else ""
+        lines.append(f"{node} has the last synced files of '{name}'{rest}.")
         if planned and planned.conflicts.count:
             names = "\n".join(name_lines("conflict", planned.conflicts))
             request.findings.warn("files-conflict", f"{node} keeps its own changes of:\n{names}")
@@ -171,13 +191,24 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
         arguments="<name> [<path>...]",
-        options=("dry-run", "from=<node>", "overwrite", "yes", "force", "catch-up"),
+        options=(
+            "dry-run",
+            "from=<node>",
+            "overwrite",
+            "yes",
+            "confirm=<code>",
+            "force",
+            "catch-up",
+        ),
         help="Copy a service's configuration, certificates and content to its other nodes.",
         details="It copies what has changed on this node, or on the node of --from, since the last "
         "sync; with paths, only those. Each node tests the configuration, reloads its server and "
         "runs the service's check, standbys first. If that fails, all go back to their old files. "
+        "If the paths have only certificates, their source reloads first, whatever follows. "
         "A file that was also changed on another node is a conflict, and nothing is copied. "
         "--overwrite discards the other nodes' changes; see 'service files restore'. "
+        "On the active node, it replaces or deletes the application's own files, or a large part "
+        "of a folder, only if you enter the code that it shows, or pass that with --confirm. "
         "--yes agrees to replace older files that were never synced. --force accepts a source that "
         "is empty, no longer mounted, or cannot catch up. --catch-up only fetches the last synced "
         "files to this node, which each node also does by itself.",

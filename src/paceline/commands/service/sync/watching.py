@@ -10,21 +10,25 @@ from paceline.cib.features.synced_files import read_generations
 from paceline.commands.request.contract import Ports
 from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.recipe import Job, SyncedFiles
+from paceline.commands.service.setups import PATHS_MAX
 from paceline.commands.service.sync.declared import declare
 from paceline.commands.service.sync.site import FileNodes
 from paceline.commands.service.sync.syncing import is_behind
 from paceline.commands.service.sync.transfer import read_listing
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.file_state import SYNC_INTERRUPTED, Difference, FileState
-from paceline.model.service.file_tree import Listing, unpack
+from paceline.model.service.file_tree import Listing, Scope, Step, unpack
 from paceline.model.service.readiness import Obstacle, Readiness
 from paceline.model.service.services import Service
-from paceline.ports.file_calls import Examine
-from paceline.services.files.comparison import Side, compare
+from paceline.ports.file_calls import Assess, Examine, Usage
+from paceline.services.files.comparison import NAMES_MAX, Side, compare, find_steps
+from paceline.services.files.scope import Coverage
 from paceline.services.readiness import find_result
 
 SCAN_MS_MAX = 30_000
 """A periodic examination that takes a minute loses all results of the node, for all services."""
+ASSESSED_MAX = 5_000
+"""So many differing files fit into one call. More never count as harmless."""
 
 
 class _Scanned(Struct):
@@ -35,7 +39,7 @@ def examine_files(
     job: Job, service: Service, files: SyncedFiles, node: str
 ) -> tuple[FileState | None, list[Obstacle]]:
     """Return the state of a node's files; None if there are none, or a sync is changing them."""
-    declared = declare(job, service, files)
+    declared = declare(job, service.resources[0], files)
     if not declared.paths:
         return None, []
     request = Examine(declared=declared, is_periodic=job.request.has("local"))
@@ -63,18 +67,23 @@ def examine_files(
     if (found := answers[node]).state is None:
         return None, []
     current = read_generations(read_configured(job).options).get(job.name)
+    is_excluded = Coverage(Scope(excludes=declared.excludes)).is_excluded
     state = replace(
         found.state,
         generation=found.generation.number if found.generation else 0,
         current=current.number if current else 0,
         writers=files.writers,
+        certificates=tuple(
+            x for x in files.certificates[:PATHS_MAX] if not is_excluded(x.encode())
+        ),
         is_behind=is_behind(found.generation, current),
         is_rejected=current is not None and found.rejected == current.digest,
     )
     obstacle = Obstacle(
         code=SYNC_INTERRUPTED,
         text=f"a sync was interrupted on {node}, which may have some old and some new files",
-        advice=f"It recovers by itself, unless its disk is full. To see why not, run on {node}",
+        advice=f"It recovers by itself, unless a disk is full, frozen or not mounted. "
+        f"To see why not, run on {node}",
         command=f"paceline service sync {job.name} --catch-up",
     )
     return state, [obstacle] * found.is_interrupted
@@ -113,6 +122,27 @@ def _compare(
             continue
         with suppress(InvalidRequestError, ValueError):  # The next examination tries again.
             ours, theirs = (unpack(read_listing(nodes, x), _Scanned) for x in (node, other.node))
-            yield compare(
-                Side(node, files, ours.listing), Side(other.node, other.files, theirs.listing)
-            )
+            sides = Side(node, files, ours.listing), Side(other.node, other.files, theirs.listing)
+            steps = find_steps(*sides)
+            yield _assess(nodes, node, compare(*sides, steps), steps, Usage(writers=files.writers))
+
+
+def _assess(
+    nodes: FileNodes, node: str, difference: Difference, steps: Sequence[Step], usage: Usage
+) -> Difference:
+    """Add what the advice depends on. A node with 0.5.0 does not answer, and is not harmless."""
+    if not steps:
+        return difference
+    forth = tuple(steps[:: (len(steps) - 1) // ASSESSED_MAX + 1])
+    ways = {node: forth, difference.node: tuple(Step(x.path, x.new, x.old) for x in forth)}
+    answers, _ = nodes.ask_each({x: Assess(usage=usage, steps=way) for x, way in ways.items()})
+    harmless = (x for x in sorted(answers) if not answers[x].planned.harm)
+    difference = replace(difference, harmless_to=tuple(harmless) * (len(forth) == len(steps)))
+    names = tuple(sorted({name for each in answers.values() for name in each.packages}))
+    if not names or len(answers) < len(ways):
+        return difference
+    here, there = (nodes.ask(x, Assess(usage=usage, packages=names)).packages for x in ways)
+    packages = [
+        (x, here.get(x, ""), there.get(x, "")) for x in names if here.get(x) != there.get(x)
+    ]
+    return replace(difference, packages=tuple(packages[:NAMES_MAX]))

@@ -22,6 +22,7 @@ from paceline.commands.service.builtin.web.files import (
     INVALID,
     ServerFiles,
     check_apache_files,
+    check_keys_and_addresses,
     read_files,
 )
 from paceline.commands.service.builtin.web.ports import choose_port, usual_ports
@@ -55,11 +56,11 @@ from paceline.commands.service.recipe import (
     report_missing,
 )
 from paceline.commands.service.setups import (
-    check_keys,
     read_pages,
     read_setup,
     read_unit,
 )
+from paceline.commands.service.sync.choosing import SYNC_FILES
 from paceline.commands.service.unit_settings import UnitSettings, read_settings
 from paceline.commands.service.user_commands import with_commands
 from paceline.model.service.readiness import Setup
@@ -149,10 +150,6 @@ def plan(job: Job) -> Plan:
         files=tuple(files),
         examine=examine,
         synced=synced_files(job, layout, configs[job.nodes[0]], is_unit=is_unit),
-        notes=(
-            "To copy this node's configuration, certificates and content to the others, now and "
-            f"after each change: {job.request.program} service sync {job.name}",
-        ),
     )
     planned, obstacle = timers.with_timers(job, planned), find_warm_obstacle(job, whole, listens)
     return warm.with_standby(job, planned, server=name, obstacle=obstacle, may_offer=True)
@@ -248,7 +245,7 @@ def _examine(
     text = files.text
     if layout.server == "apache":
         check_apache_files(job, node, files)
-    check_keys(job, node, servers.read_key_pairs(text))
+    check_keys_and_addresses(job, node, files)
     unit = read_unit(job, node, layout.unit) if job.answers["run-as"] == "unit" else {}
     if unit.get(_DROP_IN.format(layout.unit)) == _QUICK_STOP:  # Compare it as 0.4.0 names it.
         quick_stop, old = unit.pop(_DROP_IN.format(layout.unit)), _OLD_DROP_IN.format(layout.unit)
@@ -328,6 +325,7 @@ _RECIPE = Recipe(
         *disks.OPTIONS,
         replace(disks.DIRECTORY, help="Mount point of the disk, such as the folder for uploads"),
         timers.OPTION,
+        SYNC_FILES,
         Option(
             name="run-as",
             label="Run as",
@@ -348,6 +346,7 @@ _RECIPE = Recipe(
         "warm",
         "stateless",
         "timer",
+        "sync-files",
     ),
     fixed_options=disks.fixed_options,
     refusals_elsewhere={stateless.OPTION: stateless.refusal_for_kind},
