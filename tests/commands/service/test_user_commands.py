@@ -160,3 +160,14 @@ def test_sync_reloads_the_unit_and_is_taken_back_if_a_command_fails(cluster, tmp
     fail(cluster, "node2", failing, lambda: copy.read_text() == "broken")
     assert "last line" in cluster.run("paceline service sync vip", 1)
     assert copy.read_text() == "good"
+
+
+def test_periodic_examination_repeats_the_check_only_if_the_watch_has_seen_it_fail(cluster):
+    cluster.run(f"{ADDRESS} {CHECK}")
+    fail(cluster, "node1", "ask")
+    for condition, status in (("serving", 0), ("command-fails", 1)):
+        decision = {"resource": "vip", "node": "node1", "state": "staying", "reason": "no-trouble"}
+        text = json.dumps(decision | {"condition": condition})
+        cluster.run(f"attrd_updater -p -n paceline-decision-vip -U '{text}'")
+        cluster.run("paceline service verify --local", status)
+        cluster.run("paceline service verify", 1)

@@ -7,16 +7,18 @@ The API service runs the check (`services.observer`), and the daemon runs the ho
 from dataclasses import replace
 
 from paceline.cib.features.services import check_command_options
-from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe, addresses_in
 from paceline.commands.service.releases import check_upgraded
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.display.status.view import StatusView
 from paceline.model.errors import refusal
 from paceline.model.service import user_commands as names
+from paceline.model.service.decision import Condition, Reason, find_decision
 from paceline.model.service.readiness import SERVER_SILENT
 from paceline.model.service.services import ADDRESS_KIND, Service
 from paceline.ports.host_calls import HostChanged, InspectHost, RunProgram
+from paceline.services.failover.marks import marks_of
 from paceline.services.files.excuses import is_excused
 from paceline.services.user_commands import find_command, has_command
 
@@ -191,6 +193,23 @@ def examine_commands(job: Job, service: Service, plan: Plan, view: StatusView) -
     check = _find_program(job, names.CHECK_COMMAND)
     if check and not _checked_nodes(job, service, view):
         _check_programs(job, names.CHECK_COMMAND)
-    elif check and (failure := _failure_of(job.hosts.query(node, check))):
+    elif (
+        check
+        and not _is_seen_passing(job, service)
+        and (failure := _failure_of(job.hosts.query(node, check)))
+    ):
         advice = f"On {node}, read the log of the software that it checks."
         job.error(SERVER_SILENT, f"the check command fails on {node} ({failure})", advice)
+
+
+def _is_seen_passing(job: Job, service: Service) -> bool:
+    """Say whether a node's periodic examination can rely on the check that runs anyway."""
+    if not job.request.has("local") or job.request.arguments:
+        return False
+    status, main = status_of(job.ports.cib.read(), job.ports.now_ms()), service.resources[0]
+    decision = find_decision(status.decisions, main)
+    return (
+        decision is not None
+        and (decision.condition, decision.reason) == (Condition.SERVING, Reason.NO_TROUBLE)
+        and not marks_of(status.nodes, main).get(job.nodes[0])
+    )
