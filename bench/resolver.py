@@ -29,8 +29,8 @@ INTRODUCTION = f"""\
 
 Downtime in seconds for a client that sends a DNS query every 10 ms: the **median** and the range.
 Unbound runs on two nodes without a fence device. Both products run the same script every
-{INTERVAL_S} s, with `dig +time=1`, and have their defaults otherwise: one failure counts, and the
-timeout is the interval. Paceline has `service add address --stateless --check-command`.
+{INTERVAL_S} s, with `dig +time=1 +tries=1`, and have their defaults otherwise, so one failure
+counts. Paceline has `service add address --stateless --check-command`.
 
 Unbound *hangs* by SIGSTOP, halfway between two checks, which gives the mean of all moments.
 """
@@ -39,7 +39,7 @@ _UNPACKED = (
     f"env PATH={_FOLDER}/usr/sbin:{_FOLDER}/usr/bin"
     f" LD_LIBRARY_PATH={_FOLDER}/lib/{_TRIPLET}:{_FOLDER}/usr/lib/{_TRIPLET}"
 )
-_CHECK = f"#!/bin/sh\n: >/tmp/checked\nexec {_UNPACKED} dig +time=1 @127.0.0.1 {NAME}\n"
+_CHECK = f"#!/bin/sh\n: >/tmp/checked\nexec {_UNPACKED} dig +time=1 +tries=1 @127.0.0.1 {NAME}\n"
 _HANG = (
     "rm -f /tmp/checked; until [ -e /tmp/checked ]; do sleep 0.02; done;"
     f" sleep {INTERVAL_S / 2}; kill -STOP $(cat /run/unbound.pid)"
