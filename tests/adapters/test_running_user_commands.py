@@ -10,7 +10,7 @@ from tests.harness.waiting import wait_until
 
 from paceline.adapters.clock import SystemClock
 from paceline.adapters.executor.environment import AgentFolders
-from paceline.adapters.executor.hook_runner import HookRunner
+from paceline.adapters.host.hook_runner import HookRunner
 from paceline.adapters.host.system import LocalSystem
 from paceline.adapters.process.spawn import has_living_members
 from paceline.model.service.observation import Outcome

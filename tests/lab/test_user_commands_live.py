@@ -59,7 +59,6 @@ def test_commands_follow_the_address_through_faults():
         assert "nobody finds it broken" in one.shell("paceline service move vip").err
         one.shell("touch /run/broken /run/slow").check()
         wait_for_text(one, "paceline overview", "worker1 (exit status 1: nobody finds it broken)")
-        print(one.shell("paceline overview; paceline service show vip").out)
         assert has_address(one)
 
         # Neither a hook that hangs nor one that fails keeps the address from moving.
@@ -84,7 +83,6 @@ def test_commands_follow_the_address_through_faults():
         wait_until(lambda: two.shell(f"{GATEWAY} && pcs cluster start --wait").is_ok, "its start")
         wait_for_hooks(two, "standby")
         check_rights(one)
-        print(one.shell("paceline history").out)
         one.shell("pcs cluster stop --force").check()
         wait_for_hooks(one, "standby active standby")
         wait_for_hooks(two, "standby active")

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from ipaddress import ip_address
 
-from paceline.adapters.executor.hook_runner import HookRunner
+from paceline.adapters.host.hook_runner import HookRunner
 from paceline.adapters.interfaces import InterfaceWatch
 from paceline.cib.parse.document import read_configuration
 from paceline.model.errors import InvalidRequestError

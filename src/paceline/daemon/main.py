@@ -28,9 +28,9 @@ from paceline.adapters.corosync.ring_sampler import RingWatch
 from paceline.adapters.executor.address_repair import AddressRepair
 from paceline.adapters.executor.environment import AgentFolders
 from paceline.adapters.executor.executor import AgentExecutor
-from paceline.adapters.executor.hook_runner import HookRunner
 from paceline.adapters.history.messages import Limits
 from paceline.adapters.history.recorder import Recorder
+from paceline.adapters.host.hook_runner import HookRunner
 from paceline.adapters.host.node_files import LocalNodeFiles
 from paceline.adapters.host.own_build import full_version
 from paceline.adapters.host.reset import reset_machine
