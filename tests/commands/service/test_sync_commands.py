@@ -253,3 +253,12 @@ def test_files_of_an_upgraded_package_are_not_to_be_synced(cluster, version):
         assert "blog is 6.1 on node1, and 6.2 on node2" in said
         assert "upgrade blog" in said
         assert SYNC not in said
+
+
+def test_sync_without_quorum_says_that_the_files_are_in_use_and_how_to_finish(cluster):
+    cluster.run(SYNC)
+    cluster.lose("node2")
+    page(cluster, "node1").write_text("second")
+    said = cluster.run(SYNC, 1)
+    assert "keep the new files" in said and f"{SYNC} --from node1" in said
+    assert "nothing was changed" not in said

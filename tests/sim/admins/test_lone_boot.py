@@ -228,11 +228,11 @@ def test_survivor_waits_for_a_fencing_that_its_next_daemon_would_not_repeat():
         assert cluster.nodes_of("data") == ["node1"]
 
 
-def test_overview_says_that_an_interrupted_restart_is_not_undone_without_quorum():
+def test_overview_says_that_a_restart_with_data_is_not_undone_without_quorum():
     with web() as cluster:
-        restart = Line(argv=("pcs", "resource", "restart", "w-clone"))
+        restart = Line(argv=("pcs", "resource", "restart", "data"))
         cluster.world.operators.type(restart, cluster.machine("node2"))
-        while holders(cluster):
+        while cluster.nodes_of("data"):
             cluster.wait(0.02)
         boot_node2_alone(cluster)
         assert "cannot undo this until it has quorum" in said(cluster, "paceline overview")
@@ -256,3 +256,49 @@ def test_survivor_serves_while_its_shutdown_waits_for_the_fencing(lost):
         cluster.do(f"pcs stonith confirm {lost} --force", on=survivor)
         cluster.wait(20)
         assert (holders(cluster), cluster.machine(survivor).daemon) == ([], None)
+
+
+def begin_restart(cluster, what, on):
+    line = Line(argv=("pcs", "resource", "restart", *what.split()))
+    cluster.world.operators.type(line, cluster.machine(on))
+    while "node2" in cluster.nodes_of("w") and holders(cluster):
+        cluster.wait(0.005)
+
+
+@pytest.mark.parametrize(("what", "on"), [("w-clone node2", "node1"), ("v", "node2")])
+def test_lone_node_ends_the_restart_that_a_power_cut_has_interrupted(what, on):
+    with web() as cluster:
+        begin_restart(cluster, what, on)
+        boot_node2_alone(cluster)
+        cluster.wait(5)
+        assert serving(cluster) == ["node2"]
+        before = cluster.events("v1")
+        boot(cluster, "node1")
+        cluster.wait(30)
+        assert (cluster.events("v1"), notes(cluster, "copy-superseded")) == (before, [])
+
+
+def test_restart_ends_although_the_node_of_its_command_cannot_be_fenced():
+    with web() as cluster:
+        begin_restart(cluster, "w-clone node2", "node1")
+        cluster.unplug("node1")
+        cluster.wait(SERVED_S)
+        assert serving(cluster) == ["node2"]
+        boot(cluster, "node1")
+        cluster.wait(60)
+        assert notes(cluster, "copy-superseded") == []
+
+
+def test_end_of_a_restart_on_a_lone_node_does_not_outrank_an_acknowledged_change():
+    with web() as cluster:
+        begin_restart(cluster, "w-clone node2", "node2")
+        cluster.unplug("node2")
+        cluster.wait(SERVED_S)
+        cluster.do("pcs resource meta v note=acknowledged", on="node1")
+        cluster.unplug("node1")
+        boot(cluster, "node2")
+        cluster.wait(30)
+        assert serving(cluster) == ["node2"]
+        boot(cluster, "node1")
+        cluster.wait(30)
+        assert "note=acknowledged" in cluster.do("pcs resource config v", on="node2")
