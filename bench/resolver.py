@@ -15,11 +15,10 @@ from pathlib import Path
 from alternatives import Comparison, Contender, lab_name
 from keepalived import Keepalived
 from origin import UNPACKED
-from readme_cluster import GATEWAY
+from readme_cluster import GATEWAY, init_without_fencing
 from scenarios import VIRTUAL_IP, Row
 
 from paceline.lab import Lab, Member
-from paceline.lab.cluster import PASSWORD, set_password
 from paceline.lab.members import member_python
 from paceline.lab.postgresql.database import WAIT_S, wait_for
 
@@ -30,8 +29,8 @@ INTRODUCTION = f"""\
 
 Downtime in seconds for a client that sends a DNS query every 10 ms: the **median** and the range.
 Unbound runs on two nodes without a fence device. Both products run the same script every
-{INTERVAL_S} s, with `dig +time=1`, and have their defaults otherwise: one failure counts, and the
-timeout is the interval. Paceline has `service add address --stateless --check-command`.
+{INTERVAL_S} s, with `dig +time=1 +tries=1`, and have their defaults otherwise, so one failure
+counts. Paceline has `service add address --stateless --check-command`.
 
 Unbound *hangs* by SIGSTOP, halfway between two checks, which gives the mean of all moments.
 """
@@ -40,7 +39,7 @@ _UNPACKED = (
     f"env PATH={_FOLDER}/usr/sbin:{_FOLDER}/usr/bin"
     f" LD_LIBRARY_PATH={_FOLDER}/lib/{_TRIPLET}:{_FOLDER}/usr/lib/{_TRIPLET}"
 )
-_CHECK = f"#!/bin/sh\n: >/tmp/checked\nexec {_UNPACKED} dig +time=1 @127.0.0.1 {NAME}\n"
+_CHECK = f"#!/bin/sh\n: >/tmp/checked\nexec {_UNPACKED} dig +time=1 +tries=1 @127.0.0.1 {NAME}\n"
 _HANG = (
     "rm -f /tmp/checked; until [ -e /tmp/checked ]; do sleep 0.02; done;"
     f" sleep {INTERVAL_S / 2}; kill -STOP $(cat /run/unbound.pid)"
@@ -63,12 +62,10 @@ _VRRP_SCRIPT = f"vrrp_script dns {{\n script {SCRIPT}\n interval {INTERVAL_S}\n 
 
 def set_up_paceline(lab: Lab) -> None:
     """Make the cluster and the service."""
-    set_password(lab)
-    lab.nodes[0].write_text("/root/password", PASSWORD)
+    init_without_fencing(lab)
     lab.nodes[0].shell(
-        f"paceline init {' '.join(lab.spec.node_names)} --password-file /root/password"
-        f" --fencing none && paceline service add address dns --address {VIRTUAL_IP}/24"
-        f" --stateless --check-command {SCRIPT} --check-interval {INTERVAL_S}s",
+        f"paceline service add address dns --address {VIRTUAL_IP}/24 --stateless"
+        f" --check-command {SCRIPT} --check-interval {INTERVAL_S}s",
         timeout_s=WAIT_S,
     ).check()
 

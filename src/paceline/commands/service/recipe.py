@@ -194,6 +194,10 @@ class SyncedFiles:
     workers: RunProgram | None = None
     writers: tuple[str, ...] = ()
     """The users that the application runs as. Their new files on one node only are reported."""
+    own_test: RunProgram | None = None
+    """The administrator's test command, which runs before `test`."""
+    check: RunProgram | None = None
+    """The administrator's check command. If it passed before a change, it must pass after it."""
     examination: Examination | None = None
     guessed: tuple[str, ...] = ()
     used: tuple[str, ...] = ()
@@ -202,10 +206,6 @@ class SyncedFiles:
     """A sync of only these paths is a renewal, which its source uses whatever the others do."""
     is_off: bool = False
     """Another tool deploys the files, so they are neither compared nor synced."""
-    own_test: RunProgram | None = None
-    """The administrator's test command, which runs before `test`."""
-    check: RunProgram | None = None
-    """The administrator's check command. If it passed before a change, it must pass after it."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
