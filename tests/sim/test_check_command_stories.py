@@ -38,3 +38,13 @@ def test_cold_standby_is_tried_and_runs_no_command_before():
 
 def test_failure_that_is_shorter_than_the_set_delay_moves_nothing():
     assert path(play_unjudged("backend node1 0 8", failover_after="10s", **ALONE)) == ""
+
+
+@pytest.mark.parametrize("checks", [0, pytest.param(1, marks=pytest.mark.long)])
+def test_cold_server_gets_its_time_to_start(checks):
+    layout = {"is_warm": False, "start_ms": 40_000, "checks": checks, "has_command": True}
+    assert path(play("cable node1 0 6", **layout)) == "node2"
+
+
+def test_command_does_not_delay_the_move_of_a_frozen_cold_server():
+    assert play("frozen node1 0 25", is_warm=False, has_command=True).downtime_ms <= 15_000

@@ -77,8 +77,12 @@ def diagnose_server(evidence: Evidence) -> Finding:
     if not found:
         is_up = evidence.standing.is_up
         return Finding(condition=Condition.SERVING if is_up else Condition.UNCONFIRMED)
+    first, *others = sorted(found.values(), key=lambda each: _PRECEDENCE.index(each.condition))
+    if first.condition is Condition.COMMAND_FAILS and not evidence.watched.is_warm:
+        # No cold standby can pass the command, but a closed port justifies a move without that.
+        first = next((each for each in others if each.condition in TROUBLES), first)
     return replace(
-        min(found.values(), key=lambda each: _PRECEDENCE.index(each.condition)),
+        first,
         failing=frozenset(key for key, each in found.items() if each.condition in TROUBLES),
         is_partial=any(each.condition is Condition.SERVING for each in found.values()),
     )

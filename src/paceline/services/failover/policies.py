@@ -217,7 +217,7 @@ def _confirmation_ms(
             return ROUTE_MS
         case Condition.CUT_OFF:
             return DOUBT_MS if finding.is_partial else OUTAGE_MS
-        case Condition.REFUSING if is_starting:
+        case Condition.REFUSING | Condition.COMMAND_FAILS if is_starting:
             wait_ms = START_MS
         case Condition.REFUSING:
             wait_ms = 0 if _is_relapse(memory, finding) else OUTAGE_MS  # That is a crash loop.
