@@ -5,6 +5,7 @@ from dataclasses import replace
 from hypothesis import given
 from hypothesis import strategies as st
 
+from paceline.model.service.user_commands import UserCommand
 from paceline.services.hooks import Hook, Hooked, HookQueues
 
 ACTIVE, STANDBY = (Hook(option=each, command=None) for each in ("on-active", "on-standby"))
@@ -50,3 +51,21 @@ def test_last_hook_matches_the_addresses(steps, last):
     for step in steps:
         ran.append(queues.take("vip") if step is None else queues.follow(SERVICES, set(step)))
     assert [*filter(None, ran), *after(queues, last)][-1] == (ACTIVE if last else STANDBY)
+
+
+def test_other_node_that_gets_the_addresses_anyway_runs_both_hooks():
+    services = {"vip": replace(HOOKED, is_own=False)}
+    assert after(HookQueues({}), "", "ab", "", "", services=services) == [ACTIVE, STANDBY]
+
+
+def test_replaced_address_gets_its_own_standby_hook_when_it_is_gone():
+    command = UserCommand(argv=("tell",), timeout_ms=1, variables=(("PACELINE_ADDRESS", "c"),))
+    active, standby = (replace(each, command=command) for each in (ACTIVE, STANDBY))
+    services = {"vip": replace(HOOKED, addresses=("c",), on_active=active, on_standby=standby)}
+    queues = HookQueues({})
+    after(queues, "ab")
+    found = [after(queues, each, services=services) for each in ("ab", "a", "", "c")]
+    assert found == [[], [], [STANDBY], [active]]
+    queues = HookQueues({})
+    after(queues, "ab")
+    assert after(queues, "abc", services=services) == [active]

@@ -81,12 +81,18 @@ class HookQueues:
 
     def follow(self, configured: Mapping[str, Hooked | None], present: Collection[str]) -> None:
         """Take the services and this node's addresses, after each change of either."""
-        # The address of a service that is deleted, or taken off this node, goes a little later.
-        known = {name: replace(x, is_own=False) for name, x in self._hooked.items()} | {
-            **configured
-        }
         active = {name for name, last in self._last.items() if last.option == ON_ACTIVE}
-        self._hooked = {name: x for name, x in known.items() if x and (x.is_own or name in active)}
+        # The address of a service that is deleted, changed or taken off this node goes a little
+        # later. Its standby hook must wait for that, and name that address.
+        followed = {name: x for name, x in self._hooked.items() if name in active}
+        for name, new in configured.items():
+            if new is None:
+                followed.pop(name, None)
+            elif any(each in present for each in new.addresses):
+                followed[name] = new
+            elif new.is_own or name in active:
+                followed.setdefault(name, new)
+        self._hooked = followed
         self._last = {name: last for name, last in self._last.items() if name in self._hooked}
         for name, hooked in self._hooked.items():
             held = [each in present for each in hooked.addresses]
