@@ -98,3 +98,22 @@ def test_only_a_hook_that_succeeded_is_remembered_for_the_next_daemon(tmp_path):
         assert asyncio.run(runner.run("vip", hook)) == failure
         runner.close()
         assert HookRunner(folders, SystemClock(), 2).finished == ({} if failure else {"vip": hook})
+
+
+def test_script_that_others_could_create_or_that_a_shell_starts_is_refused(script):
+    assert check("sh", "-c", f"{script} now; true").outcome is Outcome.SERVED
+    assert check("sh", "-c", f"{script}$UNSET").outcome is Outcome.SERVED
+    script.parent.chmod(0o757)
+    for words in ((script.with_name("missing"),), ("-c", f"{script} now")):
+        assert "others than root can change" in check("sh", *words).text
+
+
+def test_interpreter_of_a_wrapped_script_is_checked(script):
+    (interpreter := script.with_name("interpreter")).write_text("#!/bin/sh\n")
+    interpreter.chmod(0o775)
+    script.write_text(f"#!{interpreter}\n")
+    assert f"can change {interpreter}" in check("timeout", "5", script).text
+
+
+def test_check_has_its_own_session_and_so_no_terminal_of_root():
+    assert check("sh", "-c", "set -- $(cat /proc/$$/stat); [ $6 = $$ ]").outcome is Outcome.SERVED

@@ -14,6 +14,7 @@ LINKS_MAX = 40
 """As in the kernel."""
 FIRST_LINE_BYTES = 256
 _INTERPRETER = re.compile(r"((ba|da|k|z)?sh|python|perl|ruby|php|node)[0-9.]*")
+_LEADING_PATH = re.compile(r"/[^\s;|&<>]*")
 
 
 def find_root_program(argv: Sequence[str], search_path: str) -> str:
@@ -32,15 +33,24 @@ def find_root_program(argv: Sequence[str], search_path: str) -> str:
 
 def _further_code(program: str, arguments: Sequence[str]) -> Iterator[str]:
     """Yield a script's interpreter, an interpreter's script, and programs among the arguments."""
-    with open(program, "rb", buffering=0) as file:
-        if found := re.match(rb"#![ \t]*([^\s\0]+)", file.read(FIRST_LINE_BYTES)):
-            yield os.fsdecode(found[1])
+    yield from _interpreter_of(program)
     before = program
     for word in (each for each in arguments if not each.startswith("-")):
         path, is_script = os.path.join("/", word), _INTERPRETER.fullmatch(os.path.basename(before))
         if os.path.isfile(path) and (is_script or os.access(path, os.X_OK)):
             yield path
+            yield from _interpreter_of(path)
+        elif is_script and (found := _LEADING_PATH.match(word)):
+            yield found[0]  # A script that could still be created, or the program in `sh -c`.
         before = word
+
+
+def _interpreter_of(program: str) -> Iterator[str]:
+    with open(program, "rb", buffering=0) as file:
+        found = re.match(rb"#![ \t]*([^\s\0]+)", file.read(FIRST_LINE_BYTES))
+    if found:
+        os.stat(interpreter := os.fsdecode(found[1]))  # Without it, the command cannot be started.
+        yield interpreter
 
 
 def _check_path(path: str) -> None:
@@ -48,6 +58,8 @@ def _check_path(path: str) -> None:
     place, names, links = "/", path.split("/"), 0
     while names:
         step = os.path.normpath(os.path.join(place, names.pop(0)))
+        if not os.path.lexists(step):
+            return  # Only root could create it here.
         found = os.lstat(step)
         if stat.S_ISLNK(found.st_mode):
             if (links := links + 1) > LINKS_MAX:

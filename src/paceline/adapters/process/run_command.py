@@ -11,6 +11,7 @@ import signal
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import TypedDict
 
 from paceline.adapters.process.requirements import find_unmet_requirement
 from paceline.adapters.process.sched_priority import loading_first, make_ordinary
@@ -56,6 +57,13 @@ class _Stream:
         return bool(chunk)
 
 
+class _Group(TypedDict, total=False):
+    """How `posix_spawn` gives a program its own process group. It takes only one of these."""
+
+    setpgroup: int
+    setsid: bool
+
+
 def run_bounded(
     argv: Sequence[str],
     env: Mapping[str, str],
@@ -73,7 +81,7 @@ def run_bounded(
     its words: they may hold secrets.
 
     A program that `is_probe` only answers a question. Its whole group is killed when it exits or
-    times out, and `out` has the end of both its outputs.
+    times out, and `out` has the end of both its outputs. It cannot reach the caller's terminal.
     """
     if len(stdin) >= CHUNK_BYTES:
         raise ValueError("the input is too large for a pipe")
@@ -82,6 +90,7 @@ def run_bounded(
     in_read, in_write = os.pipe2(os.O_CLOEXEC)
     out_read, out_write = os.pipe2(os.O_CLOEXEC)
     err_read, err_write = os.pipe2(os.O_CLOEXEC)
+    group: _Group = {"setsid": True} if is_probe else {"setpgroup": 0}
     ours = [in_read, out_read, out_write, err_read, err_write]
     try:
         os.write(in_write, stdin)
@@ -96,8 +105,8 @@ def run_bounded(
                     (os.POSIX_SPAWN_DUP2, out_write, 1),
                     (os.POSIX_SPAWN_DUP2, out_write if is_probe else err_write, 2),
                 ),
-                setpgroup=0,
                 setsigdef=(signal.SIGPIPE,) if is_probe else (),
+                **group,
                 **loading,
             )
             make_ordinary(pid)
