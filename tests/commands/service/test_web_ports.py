@@ -67,3 +67,9 @@ def test_failing_command_moves_a_bound_server_without_waiting_for_the_other_chec
     still.wait(5)
     failing.append("node1")
     assert still.seconds_until_marked() <= 4
+
+
+def test_port_80_comes_before_443_even_without_a_backend(pair):
+    pair.install_haproxy(TWO_PORTS.replace("1936", "80").replace("7443", "443"))
+    pair.run(HAPROXY)
+    assert pair.shown("web")["options"]["port"] == "80"

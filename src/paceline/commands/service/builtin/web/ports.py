@@ -60,10 +60,10 @@ def choose_port(
 def _choose_among(job: Job, layout: Layout, found: set[int], text: str) -> int:
     """Ask if there is a doubt. 80 and 443 count as one, because the check tries both."""
     usual = {HTTP_PORT, HTTPS_PORT}
-    proxied = {
+    likely = usual | {
         x for site in read_sites(layout.server, text) if site.has_backend for x in site.ports
     }
-    best, *others = sorted(found or usual, key=lambda x: (x not in usual, x not in proxied, x))
+    best, *others = sorted(found or usual, key=lambda x: (x not in usual, x not in likely, x))
     if job.is_configured or usual.issuperset(others):
         return best
     if job.request.is_terminal:
