@@ -48,3 +48,8 @@ def test_cold_server_gets_its_time_to_start(checks):
 
 def test_command_does_not_delay_the_move_of_a_frozen_cold_server():
     assert play("frozen node1 0 25", is_warm=False, has_command=True).downtime_ms <= 15_000
+
+
+def test_address_that_lands_on_a_failing_node_goes_on_to_one_that_passes():
+    result = play("backend node1 0 40, backend node2 10 14, standby node3 20 40", size=3, **ALONE)
+    assert path(result).endswith("node2")

@@ -108,8 +108,9 @@ class PlainPolicy:
             return None
         # The trouble has followed the service. It stays, unless the other node is seen to work.
         # An idle server also passes if the trouble is load. So that takes back the first move, and
-        # a later one only if the service has worked here.
-        if passes and (not search.rounds or memory.stay.has_served):
+        # a later one only if the service has worked here, or a check command says so.
+        is_told = finding.condition is Condition.COMMAND_FAILS
+        if passes and (not search.rounds or memory.stay.has_served or is_told):
             return None
         return Reason.BACKING_OFF if _is_paused(search, node, now_ms, is_guess=is_guess) else None
 
