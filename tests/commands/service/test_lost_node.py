@@ -163,3 +163,5 @@ def test_update_that_needs_nothing_of_the_lost_node_keeps_it_in_the_service(tmp_
     assert "ip=192.168.222.35" in configured and "tcp://192.168.222.35:80" in configured
     assert admin.running() == ["web-ip", "web-server"]
     assert admin.run("constraint config") == constraints
+    admin.run("service update web --prefer node2")
+    assert "The node is offline." in admin.run("service list")

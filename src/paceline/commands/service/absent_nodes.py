@@ -8,9 +8,10 @@ from paceline.commands.service.answers import NEEDS
 from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import ADDRESS, MORE_ADDRESSES, Job
 from paceline.model.errors import InvalidRequestError
+from paceline.model.service.preference import PREFER, PREFER_AFTER
 from paceline.ports.host_calls import InspectHost
 
-_ONLY_CONFIGURED = {ADDRESS.name, MORE_ADDRESSES.name, NEEDS.name}
+_ONLY_CONFIGURED = {ADDRESS.name, MORE_ADDRESSES.name, NEEDS.name, PREFER, PREFER_AFTER}
 """For a stateless service, these options change no file, unit or firewall of a node."""
 
 
