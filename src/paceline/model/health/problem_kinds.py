@@ -68,6 +68,7 @@ PROBLEM_KINDS = {
     "part-disabled": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "check-moved": ProblemKind(Alert.FAULT, InStatus.HINTED, is_reminder=True),
     "check-invalid": ProblemKind(Alert.SETTING, InStatus.HINTED),
+    "hook-failed": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "not-ready": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "readiness-hint": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "readiness-unknown": ProblemKind(Alert.NEVER, InStatus.HINTED),
