@@ -107,3 +107,8 @@ def test_failback_that_has_failed_is_not_repeated_soon(still):
     del still.wait(2).attributes["node2"]["fail-count-web-ip#start_0"]
     assert not moves(still.wait(115))
     assert moves(still.wait(10))
+
+
+def test_time_with_a_mark_does_not_count(still):
+    still.attributes["node2"]["paceline-avoid-web"] = "failed"
+    assert still.wait(13).attributes["node2"][STATE] == "avoided"
