@@ -277,3 +277,30 @@ def test_node_leaves_uncleanly_when_its_resources_do_not_stop_in_time():
     bus.tick(1)
     assert bus["worker2"].left == Leave(why="shutdown-escalation has expired")
     assert bus.logged("shutdown-escalated", "worker2")
+
+
+def test_recheck_gets_its_plan_if_the_last_one_ends_just_before_the_halt():
+    bus = Script(cluster_recheck_interval="0")
+    bus.answers["stop"] = None
+    bus.plan(action(1, "stop", "A", "worker1"), recheck_at_ms=WALL_MS + bus.now_ms + 60_000)
+    bus.is_scheduler_slow = True
+    bus.dropped = lambda *_: isinstance(bus.sent[-1][1], Halted)
+    bus.tick(60_000)
+    halt = bus.said(Halted)[-1]
+    bus.dropped = lambda *_: False
+    bus.end("worker1", "stop")
+    bus._send(bus["worker1"], encode_entry(halt))
+    bus.is_scheduler_slow = False
+    answer(bus)
+    assert bus.is_idle()
+
+
+def test_recheck_is_repeated_if_the_scheduler_fails():
+    bus = Script(cluster_recheck_interval="0")
+    bus.plan(recheck_at_ms=WALL_MS + bus.now_ms + 2000)
+    bus.is_scheduler_slow = True
+    bus.tick(2000)
+    bus.give("worker1", PlanComputed(token=bus["worker1"].computations[-1].token, plan=None))
+    before = asked(bus)
+    bus.tick(1000)
+    assert asked(bus) == before + 1

@@ -54,8 +54,9 @@ class Coordination:
         self._again = 0
 
     def is_wanted(self, plans: PlanApplier) -> bool:
-        """Say whether another plan is wanted."""
-        return plans.is_wanted or self.is_recheck_due
+        """Say whether another plan is wanted. Other members learn of a recheck only by its halt."""
+        is_halted = plans.run is not None and plans.run.is_halted.value
+        return plans.is_wanted or self.is_recheck_due or is_halted
 
     def plan_to_halt(self, plans: PlanApplier) -> int | None:
         """Return the number of the plan that must be halted first and was not asked to."""
@@ -85,6 +86,7 @@ class Coordination:
         wait_ms: int = min(RETRY_MS_MIN << min(self.failures, 10), RETRY_MS_MAX)
         self.failures += 1
         self.last_error = error
+        self.is_recheck_due = True  # If only time called for this plan, the log does not show it.
         self._retry_at_ms = now_ms + wait_ms
         return wait_ms
 

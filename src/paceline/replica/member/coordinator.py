@@ -84,9 +84,7 @@ class Coordinator:
         coordination = self._coordination
         run = self._log.plans.run
         is_asking = coordination.computing is not None or coordination.is_plan_sent
-        # A halted plan gets a successor. Only the coordinator knows of a recheck that calls for it.
-        is_over = run is None or (run.is_complete and not run.is_halted.value)
-        return not is_asking and not self.is_wanted and is_over
+        return not is_asking and not self.is_wanted and (run is None or run.is_complete)
 
     def view_changed(self, _: ViewClosed | ViewEstablished) -> None:
         """What was computed for another view is void, and so are its timers."""
