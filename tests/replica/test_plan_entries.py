@@ -5,7 +5,7 @@ from msgspec.structs import replace
 from replica_ledger import IDS, NOW_MS, Ledger, history_row, migration
 from replica_plans import action, fence
 
-from paceline.model.plan import ActionKind, Plan, PlannedAction
+from paceline.model.plan import AWAIT_ANSWER, ActionKind, Plan, PlannedAction
 from paceline.replica.log.apply_plans import REFUSALS_MAX
 from paceline.replica.log.entries import FailureCount, Halted, Planned, Reported, Results
 from paceline.replica.log.happenings import (
@@ -464,3 +464,14 @@ def test_carried_notification_calls_for_no_plan_while_other_work_is_held(level, 
     assert ledger.wants_plan == wants_plan
     ledger.finish("stop")
     assert ledger.wants_plan
+
+
+@pytest.mark.parametrize(("level", "does_end"), [(6, True), (7, False)])
+def test_wait_for_an_answer_does_not_count_against_the_batch_limit(level, does_end):
+    ledger = Ledger(level=level)
+    wait = PlannedAction(id=3, kind=ActionKind.PSEUDO, task=AWAIT_ANSWER)
+    ledger.plan(STOP, START, wait, head={"batch_limit": 1})
+    for task in ("stop", "start"):
+        assert len(ledger.flying()) == 1
+        ledger.finish(task)
+    assert bool(ledger.told(PlanEnded)) == does_end

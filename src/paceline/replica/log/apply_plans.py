@@ -273,7 +273,7 @@ class PlanApplier:
         match action.kind:
             case ActionKind.PSEUDO if action.task == AWAIT_ANSWER:
                 is_known = self._state.core.value.level >= WITH_AWAITED_ANSWERS
-                return () if is_known else run.finish_at_once(action)
+                return run.leave_open() if is_known else run.finish_at_once(action)
             case ActionKind.PSEUDO:
                 if action.task == remotes.GUEST_FENCED and action.node in self._state.remotes:
                     self._happened.extend(remotes.put_down(self._state, action.node))

@@ -121,6 +121,7 @@ class PlanRun:
         self._queue: list[tuple[int, int]] = []
         self._by_ref: Table[str, ActionId] = Table(undo)
         self._count: Cell[int] = Cell(undo, 0)
+        self._left_open: Cell[int] = Cell(undo, 0)
         self._held: Cell[int] = Cell(undo, 0)
         self._done: Cell[int] = Cell(undo, 0)
         self._closing: Cell[tuple[ActionId, ...]] = Cell(undo, ())
@@ -358,6 +359,11 @@ class PlanRun:
         self._count.value -= 1
         return self._make_eligible(self._finish(action.id))
 
+    def leave_open(self) -> tuple[Eligible, ...]:
+        """A point stays in flight, outside the batch limit; return what waited for its place."""
+        self._left_open.value += 1
+        return self._make_eligible([])
+
     @property
     def is_closing(self) -> bool:
         """Say whether it was halted, and something may still be told of what it has in flight."""
@@ -423,7 +429,7 @@ class PlanRun:
         return tuple(self._let_go())
 
     def _let_go(self) -> Iterator[Eligible]:
-        limit = self.head.batch_limit or BATCH_LIMIT_MAX
+        limit = (self.head.batch_limit or BATCH_LIMIT_MAX) + self._left_open.value
         aside: list[tuple[int, int]] = []
         while self._queue and (self._count.value < limit or self._queue[0][0] == UNLIMITED):
             key = self._pop()
