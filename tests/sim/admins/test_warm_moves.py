@@ -177,3 +177,16 @@ def test_move_to_a_node_without_its_api_service_says_so_at_once(monkeypatch):
         began_ms = cluster.world.clock.now_ms
         assert "systemctl start paceline-api" in cluster.run("pcs resource move v node1").err
         assert cluster.world.clock.now_ms - began_ms < 5_000
+
+
+@pytest.mark.parametrize("stateless", ["true", pytest.param("false", marks=pytest.mark.long)])
+def test_wait_for_the_answer_ends_when_the_active_node_is_lost(stateless):
+    with away_from_node1(stateless=stateless) as cluster:
+        answer(cluster, "node2")
+        cluster.change("pcs node unstandby node1")
+        cluster.do("pcs node standby node2")
+        cluster.wait(2)
+        assert holder(cluster) == ["node2"]
+        cluster.machine("node2").power_off("power cut")
+        cluster.wait(8 if stateless == "true" else 20)
+        assert holder(cluster) == ["node1"]
