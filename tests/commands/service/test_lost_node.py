@@ -163,14 +163,11 @@ def test_update_that_needs_nothing_of_the_lost_node_keeps_it_in_the_service(tmp_
     assert "ip=192.168.222.35" in configured and "tcp://192.168.222.35:80" in configured
     assert admin.running() == ["web-ip", "web-server"]
     assert admin.run("constraint config") == constraints
-<<<<<<< HEAD
     admin.run("service update web --prefer node2")
     assert "The node is offline." in admin.run("service list")
-=======
 
 
 def test_update_of_a_service_with_data_does_not_skip_the_lost_node(tmp_path):
     admin = pair(tmp_path, WEB)
     admin.unplug()
     assert "node2" in admin.refused("service update web --check tcp://192.168.222.30:80 --force")
->>>>>>> pair
