@@ -286,7 +286,7 @@ class _Service:
         )
         trial = self._trial(activation, (*merged.steps, *merged.changed))
         configuration = Regions(plan.configuration)
-        keeps = [each for each in merged.changed if each.path in configuration][:KEPT_FILES_MAX]
+        keeps = self._find_configuration_to_keep(plan)[:KEPT_FILES_MAX]
         content = [each for each in merged.changed if each.path not in configuration]
         keeps += content[: KEPT_FILES_FEW if request.is_for_all else KEPT_FILES_MAX]
         written = {each.path for each in merged.steps}
@@ -301,6 +301,14 @@ class _Service:
         done = planning.describe_steps(merged.steps, {})
         done = replace(done, id=request.plan, changing=planning.names_of(plan.changing))
         return FilesHandled(planned=done, failure=failure, is_reloaded=trial.is_reloaded)
+
+    def _find_configuration_to_keep(self, plan: planning.Plan) -> list[Step]:
+        """The store has what is unchanged, unless that was content, or was synced by 0.5.0."""
+        configuration = Regions(plan.configuration)
+        is_new = plan.configuration != plan.state.configuration
+        if is_new and (manifest := self._store.find_manifest(plan.digest)):
+            return [Step(path, None, x) for path, x in configuration.files_of(manifest.entries)]
+        return [each for each in plan.merge.changed if each.path in configuration]
 
     def _replace(
         self, steps: list[Step], trial: Trial, after: State, keeps: Sequence[Step] = ()
@@ -371,14 +379,9 @@ class _Service:
 
     def _prune(self, *, is_everywhere: bool) -> None:
         state = self._state()
-        entries, configuration = (
-            self._store.base(state).manifest.entries,
-            Regions(state.configuration),
-        )
-        tops = [x for x in configuration.tops if x in configuration] if is_everywhere else [b""]
-        found = (x for top in tops for x in ((top, entries.get(top)), *entries.below(top)))
-        kept = (x for path, x in found if not is_everywhere or path in configuration)
-        self._store.prune({each.content.hex() for each in kept if each})
+        entries, configuration = self._store.base(state).manifest.entries, state.configuration
+        kept = Regions(configuration).files_of(entries) if is_everywhere else entries.below(b"")
+        self._store.prune({each.content.hex() for _, each in kept})
 
     def _list_backups(self) -> FilesHandled:
         found = ((x, self._store.find_backup(x)) for x in self._store.backup_numbers())

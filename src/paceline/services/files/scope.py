@@ -2,10 +2,10 @@
 
 import fnmatch
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from itertools import takewhile
 
-from paceline.model.service.file_tree import Scope, parent_of, parents_of
+from paceline.model.service.file_tree import Entries, Entry, Scope, parent_of, parents_of
 
 TEMPORARY_PREFIX = ".paceline-sync-"
 """Of a new file that has not got its name yet."""
@@ -27,6 +27,12 @@ class Regions:
     def __contains__(self, path: bytes) -> bool:
         """Say whether a path is in one of the regions."""
         return path.startswith(self._beginnings) and self.tops.get(self.top_of(path), False)
+
+    def files_of(self, entries: Entries) -> Iterator[tuple[bytes, Entry]]:
+        """Yield the entries in the regions, each once."""
+        for top in self._beginnings:
+            found = ((top, entries.get(top)), *entries.below(top))
+            yield from ((path, x) for path, x in found if x and self.top_of(path) == top)
 
     def meeting(self, scope: Scope) -> list[bytes]:
         """Return the tops of the regions that have some of a service's files."""
