@@ -5,6 +5,7 @@ import shutil
 from dataclasses import replace
 
 import pytest
+from msgspec import structs
 from tests.commands.service.synced_nodes import ACTIVATION, WRITER, FolderCluster
 from tests.commands.service.test_sync import MAIN, PAGE, as_root, texts
 
@@ -240,3 +241,34 @@ def test_large_backup_outlasts_later_syncs_and_displaces_no_other(cluster, monke
     os.unlink(cluster.nodes["a"].root / PAGE)
     cluster.sync("a")
     assert store.backup_numbers() == [5, 4, 3, 1]
+
+
+@pytest.mark.parametrize(("own", "synced"), [(f"{DATA}-wal", DATA), (DATA, f"{DATA}-journal")])
+@pytest.mark.parametrize("was_away", [False, True])
+def test_standby_never_pairs_a_database_with_anothers_journal(cluster, own, synced, was_away):
+    a, b = cluster.nodes.values()
+    a.write(own, "from before the failover")
+    b.write(synced, "from after it")
+    before, a.is_up = (a.tree(), b.tree()), not was_away
+    cluster.sync("b")
+    a.boot()
+    cluster.catch_up("a")
+    for source in "ab":
+        plans = cluster.sync(source).plans.values()
+        assert (a.tree(), b.tree()) == before
+        assert any(f"/{DATA}" in each.planned.conflicts.first for each in plans)
+    cluster.sync("b", f"/{DATA}", overwrites=True)
+    assert a.tree() == b.tree() == before[1]
+
+
+def test_configuration_that_an_older_release_has_synced_is_kept_from_the_next_sync(cluster):
+    a, b = cluster.nodes.values()
+    store = Store(b.state, "web")
+    store.save("state", structs.replace(store.state(), configuration={}))
+    store.prune(())
+    b.write(PAGE, "new")
+    cluster.sync("b")
+    reinstall(a)
+    b.write(MAIN, "later")
+    cluster.catch_up("a")
+    assert a.tree()[MAIN] == f"old {MAIN}"

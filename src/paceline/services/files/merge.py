@@ -27,7 +27,7 @@ from paceline.model.service.file_tree import (
     parents_of,
 )
 from paceline.services.files.certbot import is_renewal_file
-from paceline.services.files.protection import with_journals
+from paceline.services.files.protection import main_file_of, with_journals
 from paceline.services.files.scope import Coverage, Regions
 
 ANCESTORS_MAX = 1000
@@ -64,10 +64,12 @@ class Choice(Struct, frozen=True, kw_only=True):
     """Files that are being written on the source. They stay as they are on all nodes."""
 
     def selects(self, path: bytes) -> bool:
-        """Say whether the sync is about this path."""
+        """Say whether the sync is about this path. A database's journals go with it."""
         if path in self.without:
             return False
-        return not self.only or any(is_within(path, each) for each in self.only)
+        if not self.only or any(is_within(path, each) for each in self.only):
+            return True
+        return main_file_of(path) in self.only
 
 
 class Verdict(Enum):
@@ -109,11 +111,24 @@ def decide(base: Entry | None, wanted: Entry | None, found: Entry | None) -> Ver
 def find_deviations(base: Base, listing: Listing) -> dict[bytes, Verdict]:
     """Return where a node differs from its generation. All but TAKE are changes of its own."""
     synced, covered = base.manifest.entries, Coverage(listing.scope)
-    return {
+    verdicts = {
         path: decide(base.held.get(path, synced.get(path)), synced.get(path), found)
         for path in sorted(differing(synced, listing.entries))
         if (found := listing.entries.get(path)) or path in covered
     }
+    taken = {path for path, verdict in verdicts.items() if verdict is Verdict.TAKE}
+    torn = _find_torn(taken, verdicts.keys() - taken, synced, listing.entries)
+    return verdicts | dict.fromkeys(torn, Verdict.CONFLICT)
+
+
+def _find_torn(taken: Collection[bytes], own: Collection[bytes], *sides: Entries) -> set[bytes]:
+    """Return the files of databases that would get some parts from another node, and keep some."""
+
+    def files(paths: Iterable[bytes]) -> set[bytes]:
+        return {x for x in paths if not any(is_folder(side.get(x)) for side in sides)}
+
+    mixed = files(with_journals(files(own), taken)) if taken else ()
+    return files(with_journals(mixed, (*mixed, *own)))
 
 
 def propose(base: Base, listing: Listing, choice: Choice, shared: Regions) -> Manifest:
@@ -219,6 +234,9 @@ def merge(
             steps[path] = step
         elif verdict is not Verdict.SAME:
             (result.kept if verdict is Verdict.KEEP else result.conflicts).append(path)
+    if torn := _find_torn(steps, (*result.kept, *result.conflicts), found, wanted.entries):
+        steps = {path: step for path, step in steps.items() if path not in torn}
+        result.kept, result.conflicts = [*{*result.kept} - torn], [*{*result.conflicts} | torn]
     _spare_folders(steps, result)
     result.held |= {path: old.get(path) for path in result.conflicts}
     result.steps = [steps[path] for path in sorted(steps)]
