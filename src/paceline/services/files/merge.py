@@ -26,7 +26,7 @@ from paceline.model.service.file_tree import (
     parent_of,
     parents_of,
 )
-from paceline.services.files.certbot import is_renewal_file
+from paceline.services.files.certbot import archive_of, is_renewal_file, is_renewed_later
 from paceline.services.files.protection import main_file_of, with_journals
 from paceline.services.files.scope import Coverage, Regions
 
@@ -142,6 +142,7 @@ def propose(base: Base, listing: Listing, choice: Choice, shared: Regions) -> Ma
         if verdict is Verdict.KEEP
         or choice.overwrites
         or (verdict is Verdict.CONFLICT and (path in shared or is_renewal_file(path)))
+        or (verdict is Verdict.CONFLICT and is_renewed_later(path, listing.entries, old.entries))
     }
     dropped = differing(old.entries, listing.entries) if scope != old.scope else ()
     entries = old.entries.changed({x: None for x in dropped if x not in covered})
@@ -216,7 +217,7 @@ def merge(
                 result.held[path] = old.get(path)
                 result.kept += () if seen.is_excluded(path) or is_folder(step.new) else (path,)
             continue
-        verdict = _decide_step(old.get(path), step, choice)
+        verdict = _decide_step(step, old, wanted.entries, found, choice)
         if verdict is not Verdict.SAME and path in shared:
             if path in changed:
                 result.held[path] = old.get(path)
@@ -272,9 +273,14 @@ def postpone(merged: Merge, paths: Collection[bytes]) -> Merge:
     )
 
 
-def _decide_step(base: Entry | None, step: Step, choice: Choice) -> Verdict:
-    verdict = decide(base, step.new, step.old)
-    if is_renewal_file(step.path) and verdict is Verdict.CONFLICT:
+def _decide_step(
+    step: Step, base: Entries, wanted: Entries, found: Entries, choice: Choice
+) -> Verdict:
+    verdict = decide(base.get(step.path), step.new, step.old)
+    if verdict is Verdict.CONFLICT and (
+        is_renewal_file(step.path)
+        or (archive_of(step.path) in base and is_renewed_later(step.path, wanted, found))
+    ):
         return Verdict.TAKE
     is_rewritten = is_renewal_file(step.path) and verdict is Verdict.KEEP and step.old and step.new
     return Verdict.SAME if is_rewritten and not choice.overwrites else verdict

@@ -18,6 +18,7 @@ from paceline.model.service.file_tree import (
     is_within,
     pack,
 )
+from paceline.services.files.certbot import archive_of
 from paceline.services.files.scope import Regions
 
 DELETED_MANY = 100
@@ -80,10 +81,13 @@ def find_harm(
 
 
 def _large_parts(steps: Sequence[Step], listing: Listing) -> Iterator[bytes]:
+    # At a renewal, certbot deletes all but the last few versions of that certificate.
+    renewed = {archive_of(each.path) for each in steps if not each.old} - {b""}
     losing = [
         x
         for x in steps
         if x.old and x.old.kind is Kind.FILE and (x.new is None or x.new.content != x.old.content)
+        if archive_of(x.path) not in renewed
     ]
     for root in listing.scope.roots:
         if not (lost := [each for each in losing if each.path.startswith(root + b"/")]):
