@@ -166,3 +166,35 @@ def test_pattern_that_would_match_nothing_is_refused(text):
 
 def test_file_name_cannot_reverse_a_line():
     assert path_text("a\u202eb".encode()) == r"a\u202eb"
+
+
+def test_invalid_words_that_are_stored_do_not_block_other_changes(tmp_path, monkeypatch):
+    cluster = cluster_with(tmp_path, "DocumentRoot /srv/www\n", "srv/www/index")
+    cluster.run(WEB)
+    meta = "paceline resource meta web paceline-service-files="
+    with monkeypatch.context() as older:
+        older.setattr("paceline.cib.features.synced_files.parse_added", str)
+        cluster.run(f"{meta}'/srv/*/a /srv/b,'")
+    cluster.run(SYNC)
+    cluster.run("paceline service files add web /srv/app")
+    cluster.run("paceline service files remove web /srv/b,")
+    assert "'/srv/*/c' has a wildcard" in cluster.run(f"{meta}'/srv/*/a /srv/*/c'", 1)
+
+
+def test_layouts_of_packages_leave_nothing_out(tmp_path):
+    rhel = """var/log/httpd/a var/lib/httpd/a run/httpd/a usr/lib64/httpd/modules/a var/www/html/a
+        etc/httpd/logs>../../var/log/httpd etc/httpd/state>../../var/lib/httpd
+        etc/httpd/run>/run/httpd etc/httpd/modules>../../usr/lib64/httpd/modules"""
+    debian = """usr/share/nginx/a.conf etc/nginx/modules-enabled/a.conf>/usr/share/nginx/a.conf
+        etc/nginx/sites-available/a etc/nginx/sites-enabled/a>/etc/nginx/sites-available/a
+        usr/lib/cgi-bin/a"""
+    wordpress = """etc/wordpress/htaccess usr/share/wordpress/.htaccess>/etc/wordpress/htaccess
+        usr/share/wordpress/wp-config.php usr/share/wordpress/wp-content/themes/a/b
+        var/lib/wordpress/wp-content/themes/a>/usr/share/wordpress/wp-content/themes/a"""
+    lay_out(tmp_path, f"{rhel} {debian} {wordpress}")
+    roots = ("/var/www/html", "/usr/share/wordpress", "/var/lib/wordpress/wp-content")
+    paths, tree = ("/etc/httpd", "/etc/nginx", *roots), Tree(tmp_path)
+    chosen = choose_roots(tree, Declared(paths=paths, guessed=roots, used=("/usr/lib/cgi-bin",)))
+    scanned, _ = scan(tree, Scope(roots=chosen.roots), Scanned(), reading_s_max=None)
+    assert len(chosen.roots) == len(paths)
+    assert find_left_out(tree, chosen, scanned.listing) == ()

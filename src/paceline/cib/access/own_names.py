@@ -64,6 +64,8 @@ class OwnName:
     name: str
     length_max: int
     parse: Callable[[str], object] = str
+    is_list: bool = False
+    """It has words as in a shell. An invalid one that is stored does not block the others."""
 
     def find_resource(self, name: str) -> str | None:
         """Return what `*` stands for in a name, or "" without a `*`; None if it does not match."""
@@ -119,8 +121,14 @@ FEATURES = (
         effect="decides which files root copies between the nodes",
         need=Need.EVERYTHING,
         names=(
-            OwnName(Place.META, service_meta.FILES, LINE, synced_files.parse_paths),
-            OwnName(Place.META, service_meta.EXCLUDED_FILES, LINE, synced_files.parse_excludes),
+            OwnName(Place.META, service_meta.FILES, LINE, synced_files.parse_paths, is_list=True),
+            OwnName(
+                Place.META,
+                service_meta.EXCLUDED_FILES,
+                LINE,
+                synced_files.parse_excludes,
+                is_list=True,
+            ),
             OwnName(Place.PROPERTY, SYNCED, RECORD, synced_files.parse_generations),
         ),
     ),

@@ -1,6 +1,8 @@
 """Find the values of Paceline's own names (`own_names`) in a cluster, and check them."""
 
+import shlex
 from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 
 from paceline.cib.access.own_names import FEATURES, PREFIX, Feature, OwnName, Place
@@ -92,14 +94,22 @@ def _invalid_values(configuration: Configuration) -> dict[object, str]:
     """Return a message for each invalid value, by a key that stays while the value does."""
     found: dict[object, str] = {text: text for text in find_ambiguous(configuration).values()}
     for each in own_values(configuration):
-        if reason := _why_invalid(each.declared, each.text):
-            found[each.label, each.text] = f"{each.label} is invalid: {reason}"
+        for text in _parts(each):
+            if reason := _why_invalid(each.declared, text):
+                found[each.label, text] = f"{each.label} is invalid: {reason}"
     for name, answers in find_with_commands(configuration).items():
         try:
             check_command_options(answers)
         except ValueError as error:
             found[name, str(error)] = f"service '{name}' has an invalid {error}"
     return found
+
+
+def _parts(value: OwnValue) -> list[str]:
+    if value.declared.is_list and len(value.text) <= value.declared.length_max:
+        with suppress(ValueError):
+            return [shlex.quote(word) for word in shlex.split(value.text)]
+    return [value.text]
 
 
 def find_invalid_attribute(values: Mapping[str, str | None]) -> str:
