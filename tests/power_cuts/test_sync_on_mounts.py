@@ -187,3 +187,13 @@ def test_frozen_document_root_does_not_hold_up_the_start(interrupted, disks, mon
         subprocess.run(["fsfreeze", "--unfreeze", disks[0].root], check=True)
     wait_until(lambda: not examine(interrupted, "b").is_interrupted, "its end")
     assert b.tree()[PAGE] == "old"
+
+
+def test_active_node_without_the_mount_of_its_root_empties_no_standby(cluster):
+    a, b = cluster.nodes.values()
+    b.write(PAGE, "hidden by the mount")
+    bind(b.write("var/data/one", "1").parent, b.root / "srv/www")
+    cluster.sync("b")
+    unmount(b.root / "srv/www")
+    assert cluster.sync("b").plans["b"].planned.unmounted.first == ("/srv/www",)
+    assert a.tree()["srv/www/one"] == "1"

@@ -36,7 +36,10 @@ def _undelivered(service: Service, own: Readiness, other: Readiness) -> Iterator
     """Before the first sync, each node may have the certificate that its package has made."""
     if not (own.setup and own.files and other.setup and other.files and other.files.current):
         return
-    if own.files.current != other.files.current or not find_file_difference(own, other):
+    if own.files.current != other.files.current:
+        return
+    # Nodes that cannot reach each other cannot compare their files either.
+    if not (own.files.is_behind or find_file_difference(own, other)):
         return
     synced, ends = other.files.certificates, dict(other.setup.certificates)
     sync = ("paceline", "service", "sync", service.name, *synced, "--from", other.node)

@@ -7,7 +7,11 @@ from tests.commands.service.test_add import NODES, WEB, Cluster
 from tests.commands.service.test_site_layouts import SYNC, VERIFY, cluster_with
 from tests.commands.service.test_verify import SITE, overview, titles
 
+from paceline.model.service.file_state import FileState
+from paceline.model.service.readiness import Readiness, Setup
+from paceline.model.service.services import Service
 from paceline.ports.host_calls import HostChanged
+from paceline.problems.unsynced_files import unsynced_problems
 from paceline.services.server_faults import find_server_faults
 
 HOOK = f"{SYNC} /etc/letsencrypt --yes"
@@ -109,3 +113,14 @@ def test_sync_and_verify_refuse_the_same_before_any_reload(cluster):
         assert error in cluster.run(HOOK, 1)
         assert error in cluster.run(VERIFY, 1)
     assert reloads(cluster) == 0
+
+
+def test_node_that_the_source_cannot_reach_is_reported_without_a_comparison():
+    def result(node: str, generation: int) -> Readiness:
+        files = FileState(current=2, is_behind=generation < 2, certificates=("/etc/letsencrypt",))
+        setup = Setup(certificates=((CERTIFICATE, FAR_MS + generation),))
+        return Readiness(resource="web", node=node, setup=setup, files=files)
+
+    service = Service(name="web", kind="web", resources=("web",), answers={})
+    (found,) = unsynced_problems(service, [result("node1", 2), result("node2", 1)])
+    assert (found.code, found.key) == ("certificate-not-delivered", "node2")
