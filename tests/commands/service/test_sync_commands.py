@@ -262,3 +262,14 @@ def test_sync_without_quorum_says_that_the_files_are_in_use_and_how_to_finish(cl
     said = cluster.run(SYNC, 1)
     assert "keep the new files" in said and f"{SYNC} --from node1" in said
     assert "nothing was changed" not in said
+
+
+def test_service_that_was_stopped_for_a_deployment_needs_no_code(cluster):
+    page(cluster, "node2").chmod(0o666)
+    line = f"{SYNC} --from node2 --yes"
+    cluster.run(line)
+    page(cluster, "node2").write_text("second")
+    assert "--confirm=" in cluster.run(line, 1)
+    cluster.run("paceline resource disable web --wait")
+    cluster.run(line)
+    assert page(cluster, "node1").read_text() == "second"

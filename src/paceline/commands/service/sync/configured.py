@@ -17,8 +17,8 @@ from paceline.commands.service.kinds import find_recipe, why_unavailable
 from paceline.commands.service.recipe import Job, SyncedFiles, address_of
 from paceline.commands.service.sync.declared import declare, usage_of
 from paceline.commands.service.sync.site import FileNodes, Site
-from paceline.display.services import serving_nodes
-from paceline.display.status.view import view_of
+from paceline.display.services import is_disabled, serving_nodes
+from paceline.display.status.view import StatusView, find_resources, primitives, view_of
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.service.file_state import Generation
 from paceline.model.service.services import ADDRESS_KIND, Service
@@ -72,8 +72,10 @@ def open_site(job: Job, service: Service, node: str) -> Site:
         online=activations,
         away=tuple(each for each in job.nodes if each not in online),
         usage=usage_of(files),
-        active=active or job.nodes,
-        find_active=lambda: _find_active(job, service),
+        active=_find_active(view, job, service),
+        find_active=lambda: _find_active(
+            view_of_snapshot(job.ports.cib.read(), job.ports.now_ms()), job, service
+        ),
         warn=job.request.findings.warn,
         current=current,
         record=lambda new: _record(job, current, new),
@@ -82,9 +84,13 @@ def open_site(job: Job, service: Service, node: str) -> Site:
     )
 
 
-def _find_active(job: Job, service: Service) -> Collection[str]:
-    """While the service is not up, parts of it may run on any node, or be about to."""
-    view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
+def _find_active(view: StatusView, job: Job, service: Service) -> Collection[str]:
+    """A service that is neither up nor stopped on purpose may run anywhere, or be about to."""
+    parts = primitives(tuple(find_resources(view.resources, service.resources[0])))
+    if is_disabled(view, service.resources[0]) and not any(
+        x.active or x.is_in_maintenance for x in parts
+    ):
+        return ()
     return serving_nodes(view, service.resources[:1]) or job.nodes
 
 
