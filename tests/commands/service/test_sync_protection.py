@@ -272,3 +272,30 @@ def test_configuration_that_an_older_release_has_synced_is_kept_from_the_next_sy
     b.write(MAIN, "later")
     cluster.catch_up("a")
     assert a.tree()[MAIN] == f"old {MAIN}"
+
+
+def test_closed_database_of_the_application_gets_no_journal_unasked(cluster):
+    (cluster.nodes["a"].root / DATA).chmod(0o666)
+    cluster.sync("a")
+    cluster.nodes["a"].write(f"{DATA}-wal", "new")
+    assert harm(cluster) == {Harm.WRITTEN: 1}
+
+
+def test_database_is_skipped_with_a_journal_that_changes_in_the_transfer(cluster):
+    cluster.nodes["a"].write(DATA, "new")
+    before = cluster.nodes["b"].tree()
+    keep_writing(cluster, "a", f"{DATA}-wal")
+    assert not cluster.sync("a").failures
+    assert cluster.nodes["b"].tree() == before
+
+
+def test_active_node_does_not_catch_up_to_half_of_a_configuration(cluster):
+    a, b = cluster.nodes.values()
+    b.is_up, before = False, b.tree()
+    for path in (MAIN, "etc/site/other"):
+        a.write(path, "new")
+    cluster.sync("a")
+    b.boot()
+    with (b.root / MAIN).open("r+"):
+        cluster.catch_up("b")
+    assert b.tree() == before
