@@ -5,6 +5,7 @@ import shutil
 from dataclasses import replace
 
 import pytest
+from msgspec import structs
 from tests.commands.service.synced_nodes import ACTIVATION, WRITER, FolderCluster
 from tests.commands.service.test_sync import MAIN, PAGE, as_root, texts
 
@@ -240,3 +241,61 @@ def test_large_backup_outlasts_later_syncs_and_displaces_no_other(cluster, monke
     os.unlink(cluster.nodes["a"].root / PAGE)
     cluster.sync("a")
     assert store.backup_numbers() == [5, 4, 3, 1]
+
+
+@pytest.mark.parametrize(("own", "synced"), [(f"{DATA}-wal", DATA), (DATA, f"{DATA}-journal")])
+@pytest.mark.parametrize("was_away", [False, True])
+def test_standby_never_pairs_a_database_with_anothers_journal(cluster, own, synced, was_away):
+    a, b = cluster.nodes.values()
+    a.write(own, "from before the failover")
+    b.write(synced, "from after it")
+    before, a.is_up = (a.tree(), b.tree()), not was_away
+    cluster.sync("b")
+    a.boot()
+    cluster.catch_up("a")
+    for source in "ab":
+        plans = cluster.sync(source).plans.values()
+        assert (a.tree(), b.tree()) == before
+        assert any(f"/{DATA}" in each.planned.conflicts.first for each in plans)
+    cluster.sync("b", f"/{DATA}", overwrites=True)
+    assert a.tree() == b.tree() == before[1]
+
+
+def test_configuration_that_an_older_release_has_synced_is_kept_from_the_next_sync(cluster):
+    a, b = cluster.nodes.values()
+    store = Store(b.state, "web")
+    store.save("state", structs.replace(store.state(), configuration={}))
+    store.prune(())
+    b.write(PAGE, "new")
+    cluster.sync("b")
+    reinstall(a)
+    b.write(MAIN, "later")
+    cluster.catch_up("a")
+    assert a.tree()[MAIN] == f"old {MAIN}"
+
+
+def test_closed_database_of_the_application_gets_no_journal_unasked(cluster):
+    (cluster.nodes["a"].root / DATA).chmod(0o666)
+    cluster.sync("a")
+    cluster.nodes["a"].write(f"{DATA}-wal", "new")
+    assert harm(cluster) == {Harm.WRITTEN: 1}
+
+
+def test_database_is_skipped_with_a_journal_that_changes_in_the_transfer(cluster):
+    cluster.nodes["a"].write(DATA, "new")
+    before = cluster.nodes["b"].tree()
+    keep_writing(cluster, "a", f"{DATA}-wal")
+    assert not cluster.sync("a").failures
+    assert cluster.nodes["b"].tree() == before
+
+
+def test_active_node_does_not_catch_up_to_half_of_a_configuration(cluster):
+    a, b = cluster.nodes.values()
+    b.is_up, before = False, b.tree()
+    for path in (MAIN, "etc/site/other"):
+        a.write(path, "new")
+    cluster.sync("a")
+    b.boot()
+    with (b.root / MAIN).open("r+"):
+        cluster.catch_up("b")
+    assert b.tree() == before

@@ -26,8 +26,8 @@ from paceline.model.service.file_tree import (
     parent_of,
     parents_of,
 )
-from paceline.services.files.certbot import is_renewal_file
-from paceline.services.files.protection import with_journals
+from paceline.services.files.certbot import archive_of, is_renewal_file, is_renewed_later
+from paceline.services.files.protection import main_file_of, with_journals
 from paceline.services.files.scope import Coverage, Regions
 
 ANCESTORS_MAX = 1000
@@ -64,10 +64,12 @@ class Choice(Struct, frozen=True, kw_only=True):
     """Files that are being written on the source. They stay as they are on all nodes."""
 
     def selects(self, path: bytes) -> bool:
-        """Say whether the sync is about this path."""
+        """Say whether the sync is about this path. A database's journals go with it."""
         if path in self.without:
             return False
-        return not self.only or any(is_within(path, each) for each in self.only)
+        if not self.only or any(is_within(path, each) for each in self.only):
+            return True
+        return main_file_of(path) in self.only
 
 
 class Verdict(Enum):
@@ -109,11 +111,24 @@ def decide(base: Entry | None, wanted: Entry | None, found: Entry | None) -> Ver
 def find_deviations(base: Base, listing: Listing) -> dict[bytes, Verdict]:
     """Return where a node differs from its generation. All but TAKE are changes of its own."""
     synced, covered = base.manifest.entries, Coverage(listing.scope)
-    return {
+    verdicts = {
         path: decide(base.held.get(path, synced.get(path)), synced.get(path), found)
         for path in sorted(differing(synced, listing.entries))
         if (found := listing.entries.get(path)) or path in covered
     }
+    taken = {path for path, verdict in verdicts.items() if verdict is Verdict.TAKE}
+    torn = _find_torn(taken, verdicts.keys() - taken, synced, listing.entries)
+    return verdicts | dict.fromkeys(torn, Verdict.CONFLICT)
+
+
+def _find_torn(taken: Collection[bytes], own: Collection[bytes], *sides: Entries) -> set[bytes]:
+    """Return the files of databases that would get some parts from another node, and keep some."""
+
+    def files(paths: Iterable[bytes]) -> set[bytes]:
+        return {x for x in paths if not any(is_folder(side.get(x)) for side in sides)}
+
+    mixed = files(with_journals(files(own), taken)) if taken else ()
+    return files(with_journals(mixed, (*mixed, *own)))
 
 
 def propose(base: Base, listing: Listing, choice: Choice, shared: Regions) -> Manifest:
@@ -127,6 +142,7 @@ def propose(base: Base, listing: Listing, choice: Choice, shared: Regions) -> Ma
         if verdict is Verdict.KEEP
         or choice.overwrites
         or (verdict is Verdict.CONFLICT and (path in shared or is_renewal_file(path)))
+        or (verdict is Verdict.CONFLICT and is_renewed_later(path, listing.entries, old.entries))
     }
     dropped = differing(old.entries, listing.entries) if scope != old.scope else ()
     entries = old.entries.changed({x: None for x in dropped if x not in covered})
@@ -201,7 +217,7 @@ def merge(
                 result.held[path] = old.get(path)
                 result.kept += () if seen.is_excluded(path) or is_folder(step.new) else (path,)
             continue
-        verdict = _decide_step(old.get(path), step, choice)
+        verdict = _decide_step(step, old, wanted.entries, found, choice)
         if verdict is not Verdict.SAME and path in shared:
             if path in changed:
                 result.held[path] = old.get(path)
@@ -219,6 +235,9 @@ def merge(
             steps[path] = step
         elif verdict is not Verdict.SAME:
             (result.kept if verdict is Verdict.KEEP else result.conflicts).append(path)
+    if torn := _find_torn(steps, (*result.kept, *result.conflicts), found, wanted.entries):
+        steps = {path: step for path, step in steps.items() if path not in torn}
+        result.kept, result.conflicts = [*{*result.kept} - torn], [*{*result.conflicts} | torn]
     _spare_folders(steps, result)
     result.held |= {path: old.get(path) for path in result.conflicts}
     result.steps = [steps[path] for path in sorted(steps)]
@@ -254,9 +273,14 @@ def postpone(merged: Merge, paths: Collection[bytes]) -> Merge:
     )
 
 
-def _decide_step(base: Entry | None, step: Step, choice: Choice) -> Verdict:
-    verdict = decide(base, step.new, step.old)
-    if is_renewal_file(step.path) and verdict is Verdict.CONFLICT:
+def _decide_step(
+    step: Step, base: Entries, wanted: Entries, found: Entries, choice: Choice
+) -> Verdict:
+    verdict = decide(base.get(step.path), step.new, step.old)
+    if verdict is Verdict.CONFLICT and (
+        is_renewal_file(step.path)
+        or (archive_of(step.path) in base and is_renewed_later(step.path, wanted, found))
+    ):
         return Verdict.TAKE
     is_rewritten = is_renewal_file(step.path) and verdict is Verdict.KEEP and step.old and step.new
     return Verdict.SAME if is_rewritten and not choice.overwrites else verdict
