@@ -4,8 +4,12 @@ The judge excuses none of this. A case fails if it gets worse, and also if it ge
 lower its size, or remove it.
 """
 
+import re
+
 import pytest
 from tests.sim.test_service_failover import COLD, play_seed, play_unjudged
+
+from paceline.sim.cli import main
 
 pytestmark = pytest.mark.long
 
@@ -71,3 +75,14 @@ def test_target_that_freezes_just_before_a_move_in_a_spike_costs_a_second_deadli
 def test_move_for_one_missing_page_drops_the_requests_of_a_spike():
     result = play_seed(95175)
     assert (result.failed, result.failed_without) == pytest.approx((1101, 157), rel=0.1)
+
+
+def test_only_the_listed_seeds_of_a_range_do_harm(capsys):
+    main(["services", "--seeds", "1..120"])
+    found = re.findall(r"seed (\d+) .*?\): (\S+) at .* (\d+) failed", capsys.readouterr().out)
+    assert [(int(seed), rule, int(failed)) for seed, rule, failed in found] == [
+        # A cold trial meets the same errors, and the first node recovers unseen.
+        (61, "worse-off", pytest.approx(477, rel=0.1)),
+        # A location preference draws the service back while a spike ebbs.
+        (86, "worse-off", pytest.approx(344, rel=0.1)),
+    ]

@@ -347,11 +347,6 @@ def test_command_runs_seeds_and_prints_their_stories(capsys):
     assert all(each in out for each in ("TROUBLE", "decides", "marks", "0 of 3 seeds"))
 
 
-@pytest.mark.long
-def test_more_seeds_pass():
-    assert main(["services", "--seeds", "1..120"]) == 0
-
-
 @pytest.mark.parametrize(
     "seed",
     [

@@ -199,7 +199,8 @@ class ServiceWatch:
     def _decide(self, evidence: Evidence, condition: Condition, now_ms: int) -> dict[str, str]:
         """Decide if this is the first node by name that observes, and return the marks to set."""
         standing = self._standing
-        if self._node != min(evidence.observations) or not standing.published.get(self._node):
+        is_heard = bool(standing.published.get(self._node)) and not self._survey.is_left_out
+        if self._node != min(evidence.observations) or not is_heard:
             self._verdict = None
             return {}
         has_crashed = not standing.holder and any(x.count for x in standing.failures.values())

@@ -157,11 +157,10 @@ class Survey:
         self.node = status.local_node
         self._members = [x for x in status.nodes if x.kind is NodeKind.MEMBER and x.has_joined]
         self.attributes = {str(each.name): dict(each.attributes) for each in self._members}
-        self._watching = [
-            each.name
-            for each in self._members
-            if each.name == self.node or runs_checks(each.attributes)
-        ]
+        up = {each.name for each in self._members if runs_checks(each.attributes)}
+        self._watching = [x.name for x in self._members if x.name == self.node or x.name in up]
+        self.is_left_out = bool(up) and self.node not in up
+        """The other nodes do not know yet that this one's API service is back."""
         self._serving: dict[tuple[str, bool], set[str]] = {}
         for service, nodes in serving_in(status).items():
             key = base_name(service.resource), service.is_promotion
