@@ -13,7 +13,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.long]
 @pytest.fixture(params=["holder", "standby"])
 def unplugged(request):
     with CheckedLab("oneleft", nodes=2, controllers=True) as lab:
-        set_up_as_in_the_readme(lab)
+        set_up_as_in_the_readme(lab, "ipmi")
         holder = "worker2" if request.param == "holder" else "worker1"
         if holders(lab) != [holder]:
             run(lab, f"paceline service move web {holder}")
