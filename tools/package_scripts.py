@@ -23,6 +23,7 @@ from paceline.adapters.host.installation import (
     WATCHDOG_DRIVER,
 )
 from paceline.adapters.node_paths import PAUSE_WAIT_SECONDS_MAX, PAUSED_FILE, RUNTIME_DIR_DEFAULT
+from paceline.api.main import HTTPS_PROCESS, WATCH_PROCESS
 
 REFUSE_IF_RUNNING = """\
 if [ -d /run/systemd/system ] && systemctl -q is-active paceline.service; then
@@ -59,6 +60,27 @@ wait_until() {
     done
 }"""
 
+# The API service restarts when its files were replaced, but not while this link is missing. Older
+# packages do not start a failed service, so it must wait until they have made the link again.
+API_LINK, API_PROGRAM = f"{PROGRAM_FOLDER}/paceline-api", "/opt/paceline/bin/paceline-api"
+HOLD_API = f'[ "$(readlink /{API_LINK})" != {API_PROGRAM} ] || rm /{API_LINK}'
+RELEASE_API = f"""\
+[ -e /{API_LINK} ] || ! grep -qsF '"{API_LINK}"' /{MANIFEST} || ln -sf {API_PROGRAM} /{API_LINK}"""
+
+# A command that is under way when the files are replaced would load modules of both releases. So
+# the service is told beforehand: it takes the changed file for a replaced one, and from then on
+# runs only the commands that it has loaded. The others get time to end. One may be this upgrade.
+COMMANDS_WAIT_SECONDS = 15
+RETIRE_API = f"""\
+have_ended() {{ for each; do [ ! -e /proc/$each ] || return 1; done; }}
+if [ -d /run/systemd/system ] && systemctl -q is-active paceline-api.service &&
+    [ "$(systemctl show --value -p KillMode paceline-api.service)" = process ]; then
+    {HOLD_API}
+    [ -e /{API_LINK} ] || touch -c /opt/paceline/libraries/paceline/__init__.py
+    children=$(pgrep -l -P "$(systemctl show --value -p MainPID paceline-api.service)" || true)
+    wait_until {COMMANDS_WAIT_SECONDS} have_ended \\
+        $(echo "$children" | sed -E '/ ({HTTPS_PROCESS}|{WATCH_PROCESS})$/d; s/ .*//') || true
+fi"""
 
 # The API service of 0.4.0 stops answering when its files are replaced, until it has loaded the new
 # ones before they are compiled. A load balancer gives up meanwhile. So a stand-in takes its place
@@ -87,7 +109,7 @@ fi"""
 
 
 def _pause_or_refuse(is_upgrade: str) -> str:
-    """Return the script that prepares a running daemon; `is_upgrade` is a shell condition."""
+    """Return the script that prepares the running services; `is_upgrade` is a shell condition."""
     return f"""\
 {FIND_DAEMON}
 if find_daemon && {is_upgrade}; then
@@ -100,7 +122,8 @@ if find_daemon && {is_upgrade}; then
 {START_STAND_IN}
 else
 {REFUSE_IF_RUNNING}
-fi"""
+fi
+{RETIRE_API}"""
 
 
 RESTART_DAEMON = f"""\
@@ -159,6 +182,7 @@ if ! /opt/paceline/bin/paceline install; then
     echo "Paceline is unpacked in /opt/paceline, and not set up. When the reason above is gone:" >&2
     echo "  /opt/paceline/bin/paceline install" >&2
 fi
+{RELEASE_API}
 if [ -d /run/systemd/system ]; then
 {RESTART_API}
     # It may have restarted, and given up, while the files of two releases were there.
@@ -167,13 +191,6 @@ if [ -d /run/systemd/system ]; then
         systemctl start paceline-api.service || true
     fi
 fi"""
-
-# The API service restarts when its files were replaced, but not while this link is missing. Older
-# packages do not start a failed service, so it must wait until they have made the link again.
-API_LINK, API_PROGRAM = f"{PROGRAM_FOLDER}/paceline-api", "/opt/paceline/bin/paceline-api"
-HOLD_API = f'[ "$(readlink /{API_LINK})" != {API_PROGRAM} ] || rm /{API_LINK}'
-RELEASE_API = f"""\
-[ -e /{API_LINK} ] || ! grep -qsF '"{API_LINK}"' /{MANIFEST} || ln -sf {API_PROGRAM} /{API_LINK}"""
 
 BEFORE_REMOVAL = f"""\
 {REFUSE_IF_RUNNING}

@@ -87,6 +87,14 @@ def test_upgrade_moves_nothing_fails_no_request_and_sends_no_alert(
     assert [run(node, UNTOUCHED) for node in (active, standby)] == before
 
 
+def test_api_service_stopped_loading_modules_before_any_was_replaced(nodes: Nodes) -> None:
+    """Otherwise a command that is under way loads modules of both releases."""
+    for node in nodes[:2]:
+        logged = run(node, "journalctl -u paceline-api -o short-unix | grep 'files were replaced'")
+        changed = run(node, "find /opt/paceline/libraries/paceline -name '*.py' -printf '%C@\\n'")
+        assert float(logged.split()[0]) < min(map(float, changed.split()))
+
+
 def test_upgraded_pair_syncs_moves_and_sends_alerts(nodes: Nodes) -> None:
     active, standby, client = nodes
     run(active, f"echo two >{PAGE}; paceline service sync web")
