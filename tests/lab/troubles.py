@@ -246,6 +246,7 @@ TROUBLES = (
     ),
     Trouble(
         name="fencing disabled",
+        service=DUMMY,
         after=("pcs property set stonith-enabled=false",),
         impact="two nodes at once",
         cause="fencing is disabled",
