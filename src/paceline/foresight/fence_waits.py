@@ -70,7 +70,9 @@ def find_fence_waits(cluster: Snapshot) -> FenceWaits:
         for each in plan.actions
         if each.id in behind and each.node and each.task in _VERBS
     )
-    planned = (x for x in plan.actions if x.id not in behind and x.kind is not ActionKind.PSEUDO)
+    # A notification only announces other work. While that waits, every plan repeats it.
+    real = (x for x in plan.actions if x.kind is not ActionKind.PSEUDO and x.task != "notify")
+    planned = (x for x in real if x.id not in behind)
     rows = (row for node in cluster.status.nodes if node.is_online for row in node.history)
     running = (row.resource for row in rows if row.outcome is OperationOutcome.PENDING)
     attributes = {node.name: tuple(node.attributes.items()) for node in work.nodes}

@@ -153,6 +153,14 @@ def test_database_keeps_its_primary_when_a_standby_is_lost(tmp_path):
         assert CONFIRM in admin.refused(f"service {line}")
 
 
+def test_wait_for_a_database_ends_although_each_plan_repeats_its_notifications(tmp_path):
+    cluster = postgresql.Cluster(tmp_path)
+    cluster.run(postgresql.ADD)
+    admin = Admin(cluster)
+    admin.unplug()
+    assert CONFIRM in admin.run("resource disable pg-clone --wait", 1)
+
+
 def test_update_that_needs_nothing_of_the_lost_node_keeps_it_in_the_service(tmp_path):
     admin = pair(tmp_path, f"{WEB} --stateless")
     admin.unplug()
