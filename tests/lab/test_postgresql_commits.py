@@ -22,6 +22,7 @@ from paceline.lab.postgresql.database import (
 pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long]
 
 RESET, TERMINATE = (f"runuser .* -c '{verb}[^']*'" for verb in ("ALTER", "SELECT"))
+NOTED_OVERRIDE = "grep -r 'ROLE client' /run/resource-agents/paceline-db"
 TEN_MB = "select pg_logical_emit_message(true, 'lost', repeat('x', 10 << 20))"
 
 
@@ -63,6 +64,8 @@ def test_no_commit_is_lost_after_the_advice_on_a_lowered_role(database: Database
     lab, (primary, (standby,)) = database.lab, at_rest(database)
     database.administer(primary, "alter role client set synchronous_commit = off")
     wait_until_shown(database, primary, "ROLE client lowers")
+    # The standby's monitor would miss a setting that comes and goes between two of its runs.
+    wait_for("the standby's monitor", lambda: database.shell(standby, NOTED_OVERRIDE))
     with database.clients():
         database.wait_for_commits()
         follow_advice(database, primary, RESET)
