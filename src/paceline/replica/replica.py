@@ -193,7 +193,8 @@ class Replica:
         """Return the status to show, with or without private attributes and operation history."""
         status = self._read_shown_status(None if with_history else lambda _node: ())
         if with_history:
-            status = with_presumed_rows(status, self._restarts.holds, self._settings.whole)
+            holds, failed = self._restarts.holds, self._log.cleared_failures.copies
+            status = with_presumed_rows(status, holds, self._settings.whole, failed)
         return with_private_attributes(status, self._state) if with_private else status
 
     def active_addresses(self) -> tuple[VirtualAddress, ...]:

@@ -13,6 +13,8 @@ from paceline.model.restart import RESTART_ATTRIBUTE
 from paceline.model.snapshot import Snapshot
 from paceline.problems.finder import find_problems, known_from
 from paceline.problems.known import Known
+from paceline.sim.admins.drawing import Line
+from paceline.sim.agents import Trouble
 
 LOOK_S = 0.1
 
@@ -88,6 +90,28 @@ def test_refresh_is_no_outage() -> None:
         set_up(cluster)
         cluster.do("crm_resource --refresh --force")
         assert [each.title for known in looks(cluster, 3) for each in faults(known)] == []
+
+
+@pytest.mark.parametrize("clearing", ["--cleanup", "--refresh"])
+def test_failed_primary_is_not_promoted_again_by_clearing_its_history(clearing: str) -> None:
+    def promoted_after_clearing() -> tuple[str, ...]:
+        line = Line(argv=("crm_resource", clearing, "-r", "P"))
+        cluster.world.operators.type(line, machine)
+        cluster.wait(3)
+        replica = machine.daemon.replica
+        status = replica.status_for_client(with_private=False, with_history=True)
+        configuration = read_configuration(replica.configuration)
+        known = known_from(Snapshot(configuration=configuration, status=status))
+        return health_of(known.view, machine.name, ()).promoted
+
+    with calm_cluster(nodes=2, is_empty=True) as cluster:
+        cluster.change(f"pcs resource create P {PROMOTABLE}")
+        machine = cluster.machine(*cluster.nodes_of("P", is_promoted=True))
+        cluster.change("pcs resource unmanage P", f"crm_resource --fail -r P -N {machine.name}")
+        machine.agents.troubles["P", "monitor"] = Trouble("hang", 1)
+        assert not promoted_after_clearing()
+        cluster.wait(30)
+        assert promoted_after_clearing()
 
 
 def test_restart_that_takes_too_long_is_reported_before_the_node_is_fenced() -> None:

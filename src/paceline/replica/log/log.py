@@ -23,6 +23,7 @@ from paceline.replica.log.apply_nodes import apply_departure, enter_view, note_g
 from paceline.replica.log.apply_plans import PlanApplier
 from paceline.replica.log.apply_remotes import lose_holders, merge_remote_records
 from paceline.replica.log.apply_requests import apply_request
+from paceline.replica.log.cleared_failures import ClearedFailures
 from paceline.replica.log.descendants import find_descendant, follow_view
 from paceline.replica.log.durability import (
     ERA,
@@ -117,6 +118,7 @@ class Log:
         """The kind of what was delivered last."""
         self.last_cleanup: HistoryCleared | None = None
         """For the history only. It is not replicated, and decides nothing."""
+        self.cleared_failures = ClearedFailures(state)
         self._awaited: tuple[NodeName, ...] = ()
         self._forming: Proposal | None = None
         self._donor: NodeId | None = None
@@ -173,6 +175,7 @@ class Log:
                 self._refuse(sender, entry, "internal", detail)
         else:
             undo.commit()
+            self.cleared_failures.forget_known()
             self.plans.free_some()
 
     def _apply(self, sender: MemberAddress, entry: Entry) -> Steps[None]:
@@ -243,6 +246,8 @@ class Log:
                 | ActivationReleased()
                 | ConfirmedOff()
             ):
+                if isinstance(entry, HistoryCleared):
+                    self.cleared_failures.note_failed()
                 code = apply_request(self.state, view, entry, self._happened)
                 if isinstance(entry, HistoryCleared) and not code:
                     self.last_cleanup = entry

@@ -7,7 +7,7 @@ only during a planned restart of its holder (`planned_restarts`). Nothing is pre
 that waits for unfencing: it has no access to its disks, and its probes may wait for a long time.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Container, Sequence
 
 from msgspec.structs import replace
 
@@ -15,7 +15,7 @@ from paceline.cib.fencing.devices import unfencing_level
 from paceline.cib.rule_evaluation import Moment
 from paceline.model.activation import Activation, ActiveRole
 from paceline.model.configuration import Configuration
-from paceline.model.identifiers import ResourceId
+from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.status import UNFENCED_ATTRIBUTE, ClusterStatus, HistoryEntry, NodeStatus, Reach
 from paceline.replica.member.results import RC_OK, RC_PROMOTED
 from paceline.replica.remote.messages import CONNECTION_AGENT, Hold
@@ -33,14 +33,16 @@ def with_presumed_rows(
     status: ClusterStatus,
     holds: Sequence[Hold],
     read_configuration: Callable[[], Configuration | None],
+    failed: Container[tuple[NodeName, str]] = (),
 ) -> ClusterStatus:
     """Return the status with rows for what waits for its probe, and for these connections.
 
     `read_configuration` can be slow, so it is called only if something waits for its probe.
+    `failed` are the copies, by node and resource, that did not serve when their history ended.
     """
     nodes = []
     for node in (_with_connections(each, holds) for each in status.nodes):
-        rows = _presumed_rows(node)
+        rows = [each for each in _presumed_rows(node) if (node.name, each.resource) not in failed]
         is_shown = rows and not _waits_for_unfencing(node, read_configuration(), status.now_ms)
         nodes.append(replace(node, history=(*node.history, *rows)) if is_shown else node)
     return replace(status, nodes=tuple(nodes))
