@@ -87,6 +87,13 @@ def test_last_state_ends_with_a_short_grace_time(folder: Path) -> None:
     assert promoted(folder, quorum_text("Quorate", 1, 2)) == []
 
 
+def test_last_state_names_no_primary_that_a_fabric_device_may_have_fenced(folder: Path) -> None:
+    device = """<primitive id="disks" class="stonith" type="fence_scsi"><meta_attributes id="d">
+    <nvpair id="u" name="provides" value="unfencing"/></meta_attributes></primitive></resources>"""
+    store_state(folder, CIB.replace("</resources>", device))
+    assert promoted(folder, quorum_text("Quorate", 1, 2)) == []
+
+
 def test_overdue_restart_counts_for_nothing(folder: Path) -> None:
     os.utime(folder / "restarting", (time.time() - 26,) * 2)
     assert promoted(folder, quorum_text("Quorate", 1, 2)) == []

@@ -1,7 +1,8 @@
 """`monitoring health`, `monitoring troubles`: what load balancers and ready alerts go by."""
 
-from msgspec import to_builtins
+from msgspec import structs, to_builtins
 
+from paceline.cib.fencing.devices import unfencing_level
 from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.contract import (
     Command,
@@ -48,6 +49,7 @@ def _find_health(ports: Ports) -> Health:
 
     That stays true while Corosync's membership and quorum do: no agent runs here, and the others
     take nothing over from a member before `daemon-grace` is over or they have fenced it.
+    A fabric device fences a node without ending its membership, so then no primary is named.
     """
     last = ports.read_during_restart()
     known = gather(ports, last or ports.cib.read(), Depth.HEALTH)
@@ -57,7 +59,10 @@ def _find_health(ports: Ports) -> Health:
     if last is not None and not _is_membership_intact(ports, status):
         return Health(problem=CHANGED_MEANWHILE)
     databases = read_databases(known.snapshot.configuration, status)
-    return health_of(known.view, known.view.local_node, find_problems(known), databases)
+    found = health_of(known.view, known.view.local_node, find_problems(known), databases)
+    if last is not None and unfencing_level(known.snapshot.configuration, status.local_node):
+        return structs.replace(found, promoted=())
+    return found
 
 
 def _is_membership_intact(ports: Ports, status: ClusterStatus) -> bool:
