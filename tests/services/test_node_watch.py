@@ -1,6 +1,7 @@
 """What the nodes ask and publish. The simulator's stories show what they decide."""
 
 import pytest
+from msgspec import structs
 from tests.commands.examples.example_cluster import ExampleCluster
 from tests.commands.service.test_postgresql_failover import snapshot
 from tests.services.still_cluster import StillCluster
@@ -14,6 +15,7 @@ from paceline.model.snapshot import Snapshot
 from paceline.services.checks.results import verdict_of
 from paceline.services.observer import Interfaces
 from paceline.services.questions import AskKernel, AskServer, Publish, SavePasses
+from paceline.services.watch import NodeWatch
 
 
 @pytest.fixture(scope="module")
@@ -125,6 +127,19 @@ def test_check_that_passed_before_all_nodes_restarted_still_moves_the_service(st
         assert bool(again.seconds_until_marked(36)) is moves
     (tmp_path / NAME).write_bytes(b"\xff{")
     assert read_passes(tmp_path) == Passes()
+
+
+@pytest.mark.parametrize("restarted", ["node1", "node2"])
+def test_deadline_goes_on_while_an_api_service_of_a_pair_keeps_restarting(website, restarted):
+    nodes = [each for each in website.status.nodes if each.name != "node3"]
+    status = structs.replace(website.status, nodes=nodes)
+    still = StillCluster(Snapshot(configuration=website.configuration, status=status)).wait(4)
+    passes = [x for _, x in still.effects if isinstance(x, SavePasses)][-1].passes
+    still.answer = lambda *_: Outcome.ERROR
+    for _ in range(2):
+        assert not still.wait(12).mark("node1")
+        still.watches[restarted] = NodeWatch(passes)
+    assert still.seconds_until_marked(12)
 
 
 def test_attributes_are_removed_with_the_check(still):

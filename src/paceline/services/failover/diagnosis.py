@@ -8,6 +8,8 @@ kernel shows whether new clients get through, and whether many requests wait.
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
+from msgspec import structs
+
 from paceline.model.service.check_settings import DEADLINE_MS, ServiceCheck
 from paceline.model.service.decision import TROUBLES, Condition
 from paceline.model.service.observation import LAST_RIGHT, Link, Outcome, Sighting, Streak, Traffic
@@ -145,6 +147,10 @@ def _explain_failure(
     else:
         is_unverified = False
     condition = _compare(evidence, seen, own, address)
+    if condition is not Condition.BLOCKED and not own.outcome.passes:
+        # A witness whose API service has restarted does not know when the failure began.
+        first_ms = min(seen.streak.first_ms, own.streak.first_ms)
+        seen = structs.replace(seen, streak=structs.replace(seen.streak, first_ms=first_ms))
     # The active node's own answers say nothing about the way to it.
     askers = failing if condition is Condition.BLOCKED else evidence.observations
     finding = Finding(
