@@ -31,6 +31,9 @@ from paceline.services.preference import read_preferences
 from paceline.services.readiness import find_avoided, find_obstacles
 from paceline.services.records import is_timer, read_services
 
+FOLLOWS_MS_MAX = 60_000
+"""A service may fail this much later than one that it needs, because of caches and timeouts."""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Watched:
@@ -196,7 +199,7 @@ class Survey:
             routes={each.node: each.has_default_route for each in examined},
             results=tuple(results_of(status, watched.checks[0])) if watched.checks else (),
             decision=find_decision(status.decisions, name),
-            down_needs=tuple(x.name for x in watched.needs if self.why_down(x)),
+            down_needs=tuple(x.name for x in watched.needs if self.why_down(x, name)),
         )
         if (database := self._databases.get(name)) is None:
             return standing
@@ -225,15 +228,24 @@ class Survey:
         counted = CountedFailures(resources=watched.parts)
         return any(map(counted.include_attribute, self.attributes.get(self.node, ())))
 
-    def why_down(self, need: Need) -> str:
-        """Return a clause that says how a needed service is down; "" if it is up."""
+    def why_down(self, need: Need, dependent: str) -> str:
+        """Return a clause that says how a needed service is down; "" if it is up.
+
+        Its check may be wrong. So that counts only while the check of the `dependent` resource
+        does not show otherwise, by passing meanwhile.
+        """
         if not all(self._serving.get(each) for each in need.parts):
             return "is not running"
-        results = [each for each in self._snapshot.status.checks if each.resource == need.resource]
-        verdict = verdict_of(results)
+        verdict, own = self._find_verdict(need.resource), self._find_verdict(dependent)
         if verdict is None and need.is_in_maintenance:
             return "is in maintenance"  # Nothing would notice that it is stopped.
-        return "does not answer" if verdict and verdict.is_outage else ""
+        if verdict is None or not verdict.is_outage:
+            return ""
+        has_served = own and (not own.problem or own.since_ms - verdict.since_ms > FOLLOWS_MS_MAX)
+        return "" if has_served else "does not answer"
+
+    def _find_verdict(self, resource: str) -> CheckResult | None:
+        return verdict_of([x for x in self._snapshot.status.checks if x.resource == resource])
 
     def _has_address(self, database: Database) -> bool:
         """A database's virtual IP is no part of its clone, and can be stopped by itself."""
@@ -267,7 +279,7 @@ def find_down_needs(snapshot: Snapshot, resource: str) -> dict[Need, str]:
     if not names or not (needs := read_needs(snapshot.configuration, services, names[0])):
         return {}
     survey = Survey(snapshot)
-    return {each: why for each in needs if (why := survey.why_down(each))}
+    return {each: why for each in needs if (why := survey.why_down(each, resource))}
 
 
 def _read_failures(node: NodeStatus, database: Database) -> Failures:

@@ -141,3 +141,17 @@ def test_lost_cable_moves_the_service_whatever_it_needs(cluster):
     still, (node,) = watch(cluster, "web", "db"), where(cluster, "web")
     still.unplug(node)
     assert find_decision(still.wait(3).status.decisions, "web").targets
+
+
+@pytest.mark.parametrize(
+    ("served_s", "moves"), [pytest.param(0, False, marks=pytest.mark.long), (70, True)]
+)
+def test_failing_check_of_a_need_explains_only_a_failure_that_begins_with_it(
+    cluster, served_s, moves
+):
+    cluster.run(f"{WEB} --needs db")
+    cluster.run("paceline service check failover db off")
+    still = watch(cluster, "db")
+    still.now_ms += served_s * 1000
+    still.wait(2).answer = lambda *_: Outcome.ERROR
+    assert bool(find_decision(still.wait(36).status.decisions, "web").targets) is moves
