@@ -18,6 +18,7 @@ from paceline.model.configuration import (
 )
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import Agent, Finding, NotifiedOperation
+from paceline.model.service.services import TIMER_PREFIX
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import HistoryEntry, NodeStatus, Reach
 from paceline.model.values.scores import INFINITY, MINUS_INFINITY, add_scores
@@ -309,6 +310,11 @@ class ResourceAsConfigured:
         self.replicas: list[Replica] = []
         self.provides_unfencing = False
         self.extra_meta: dict[str, str] = {}
+
+    @property
+    def is_timer(self) -> bool:
+        """Whether it runs a service's timer. Its group counts as started without it."""
+        return self.agent is not None and self.agent.agent_type.startswith(TIMER_PREFIX)
 
 
 class ResourceAsItIs(ResourceAsConfigured):

@@ -107,6 +107,18 @@ def test_disabled_timer_prevents_no_failover(cluster, timer):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("options", ["", "--warm"])
+def test_disabled_timer_keeps_no_other_service_from_starting(cluster, options):
+    cluster.run(f"{WEB} --timer cron {options}")
+    cluster.run(f"{DB} --needs web")
+    cluster.run("pcs resource disable web-timer-cron")
+    (node,) = where(cluster, "db")
+    cluster.run(f"pcs node standby {node}")
+    assert where(cluster, "db") not in ([], [node])
+    cluster.run("paceline service restart db")
+
+
+@pytest.mark.long
 def test_unusable_timer_is_refused(cluster):
     del cluster.system("node2").units["mail.service"]
     assert "mail.service is not installed on node2" in cluster.refused(f"{WEB} --timer mail")

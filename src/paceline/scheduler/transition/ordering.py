@@ -49,12 +49,10 @@ def make_collective_actions(work: Work, rsc: Resource) -> None:
                 continue
             for part_begin, part_done in _parts(child, task):
                 _adopt(begin, part_begin)
-                if part_done is not part_begin:
-                    _adopt(done, part_done)
-                else:
-                    _adopt(done, part_begin)
                 tie(begin, part_begin, Tie.ORDER)
-                tie(part_done, done, Tie.ORDER)
+                if task != "start" or not child.is_timer:
+                    _adopt(done, part_done)
+                    tie(part_done, done, Tie.ORDER)
     if rsc.kind is Kind.GROUP:
         _tie_group(work, rsc)
     elif rsc.kind is Kind.CLONE or rsc.is_promotable:

@@ -84,7 +84,7 @@ def _all_members_possible(action: Action) -> bool:
     if action.task in ("promote", "promoted"):
         # Each member must have a promotion, be it only that of an instance that stays promoted.
         return 0 < len(action.children) == len(rsc.children)
-    return all(child.assigned is not None for child in rsc.children)
+    return all(child.assigned is not None or child.is_timer for child in rsc.children)
 
 
 class Spreader:
