@@ -6,6 +6,7 @@ does this, because the coordinator may be of an older release; only one of their
 
 A stateless service waits neither for fencing nor, in a pair, for quorum. So its restart or move
 ends as soon as the command's node is absent, and a lone node of a pair forces that change.
+So do nodes that serve with a quorum device's vote, but refuse changes until another one is back.
 """
 
 import asyncio
@@ -107,9 +108,10 @@ class AbandonedChanges:
         ]
         if not gone or not status.coordinator:
             return True
-        is_alone = status.is_pair and (bool(status.awaited) or not status.is_quorate)
+        is_alone = bool(status.awaited) or (status.is_pair and not status.is_quorate)
         self._lone_looks = self._lone_looks + 1 if is_alone else 0
-        if self._lone_looks >= LONE_LOOKS and (urgent := [x for x in gone if self._changes[x]]):
+        urgent = [x for x in gone if status.is_quorate or (status.is_pair and self._changes[x])]
+        if self._lone_looks >= LONE_LOOKS and urgent:
             return await self._end(urgent, running, version, is_forced=True)
         if not status.is_quorate and read_settings(running).no_quorum_policy != "ignore":
             return False

@@ -153,3 +153,23 @@ def test_old_node_restores_a_cluster_that_was_left_blank():
         plug_in(cluster, "node3")
         assert "Old" in resources(cluster, "node1")
         assert set_aside(cluster) == []
+
+
+@pytest.mark.parametrize("on", ["node1", "node2"])
+def test_node_that_refuses_changes_ends_the_restart_that_a_power_cut_has_interrupted(on):
+    with calm_cluster(nodes=2, is_empty=True, quorum_device="ffsplit") as cluster:
+        cluster.change(STICKY, f"pcs resource create R {SERVICE}")
+        restart = Line(argv=("pcs", "resource", "restart", "R"))
+        cluster.world.operators.type(restart, cluster.machine(on))
+        while cluster.nodes_of("R"):
+            cluster.wait(0.005)
+        unplug(cluster, "node1")
+        cluster.wait(60)
+        cluster.do(f"pcs resource create Newer {SERVICE}", on="node2")
+        unplug(cluster, "node2")
+        plug_in(cluster, "node1")
+        assert cluster.nodes_of("R") == ["node1"]
+        assert "waiting for node2" in cluster.run(f"pcs resource create Mine {SERVICE}").err
+        plug_in(cluster, "node2")
+        assert "Newer" in resources(cluster, "node1")
+        assert (cluster.nodes_of("R"), cluster.violations()) == (["node1"], [])
