@@ -564,6 +564,21 @@ def test_remote_apply_keeps_one_standby_replaying(start, monkeypatch, first, sec
     assert world.kernel.wait_for(lambda: max(two.replayed.end, three.replayed.end) >= end, 20)
 
 
+@pytest.mark.parametrize("fault", ["paused-replay", "blocked-replay"])
+def test_remote_apply_that_only_the_primary_shows_keeps_the_standby_replaying(
+    start, monkeypatch, fault
+):
+    world, observe = start(2, Mode.SYNCHRONOUS), ModelQueries.observe
+
+    def observe_with_setting(queries):
+        return replace(observe(queries), needs_apply=world.kernel.current.node == "n1")
+
+    monkeypatch.setattr(ModelQueries, "observe", observe_with_setting)
+    inject(world, fault, "n2")
+    end = world.find_primary().commit(100).record.end
+    assert world.kernel.wait_for(lambda: world.hosts["n2"].server.replayed.end >= end, 30)
+
+
 def test_a_synchronous_pair_commits_again_after_a_hang_without_a_rebuild(start):
     world = start(2, Mode.SYNCHRONOUS)
     old = world.hosts["n1"]

@@ -94,6 +94,16 @@ DEFAULTS = (
 )
 
 
+def test_remote_apply_is_seen_wherever_it_is_set(one: RealNode, two: RealNode) -> None:
+    start_streaming(one, two)
+    one.sql("create role app")
+    for target in ("role app", "database template1", "role all"):
+        assert not one.queries.observe().needs_apply
+        one.sql(f"alter {target} set synchronous_commit = 'Remote_Apply'")
+        assert one.queries.observe().needs_apply
+        one.sql(f"alter {target} reset all")
+
+
 def test_defaults_of_the_user_do_not_reach_the_agents_sessions(
     one: RealNode, two: RealNode
 ) -> None:

@@ -130,6 +130,8 @@ select jsonb_build_object(
     from pg_db_role_setting left join pg_roles on pg_roles.oid = setrole
       left join pg_database on pg_database.oid = setdatabase, unnest(setconfig) as line
     where line ~* '^synchronous_commit=(?!(on|true|yes|1|remote_apply)$)' order by 1),
+  'has_remote_apply', exists (select from pg_db_role_setting, unnest(setconfig) as line
+    where lower(line) = 'synchronous_commit=remote_apply'),
   'unarchived', (select last_failed_wal from pg_stat_archiver
     where current_setting('archive_mode') <> 'off'
     and last_failed_time > coalesce(last_archived_time, '-infinity'))
@@ -273,6 +275,8 @@ class Psql:
                 now_us=found["now"],
             ),
             unarchived=found["unarchived"] or "",
+            needs_apply=found["has_remote_apply"]
+            or settings["synchronous_commit"] == "remote_apply",
         )
 
     def standby_names(self) -> str:

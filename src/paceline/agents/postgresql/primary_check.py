@@ -113,6 +113,7 @@ class PrimaryCheck:
                 is_final=False,
                 standbys=decision.standbys,
                 standbys_per_commit=needed if self._names else 0,
+                needs_apply=self._seen.needs_apply,
                 waiting_from_lsn=decision.waiting_from_lsn,
             )
         )

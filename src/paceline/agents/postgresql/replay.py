@@ -34,7 +34,7 @@ def do_commits_wait(node: Node) -> bool:
         primary,
         [cluster.view.reports[each] for each in cluster.peers if each in cluster.view.reports],
         is_streaming=instance.is_streaming(),
-        must_apply=node.find_setting("synchronous_commit") == "remote_apply",
+        must_apply=primary.needs_apply or node.find_setting("synchronous_commit") == "remote_apply",
     )
 
 

@@ -117,6 +117,8 @@ class Report:
     standbys: tuple[Standby, ...] = ()
     standbys_per_commit: int = 0
     """How many standbys the primary's commits wait for now."""
+    needs_apply: bool = False
+    """Some of the primary's commits also wait until those standbys have replayed them."""
     waiting_from_lsn: int = 0
     """Since this position, the primary has been seen to make its commits wait."""
 

@@ -46,7 +46,8 @@ class Observation:
     `lsn` is what a primary has flushed, or a standby has received. `is_writing_wal` means that a
     process waits for WAL to be written. `impostors` are other users that replicate under a node's
     name. A primary's WAL ends at `inserted_lsn`, and has all commits of the sessions that
-    `activity` no longer lists. Archiving fails at the file `unarchived`.
+    `activity` no longer lists. Archiving fails at the file `unarchived`. `needs_apply` means that
+    the server, a role or a database has `synchronous_commit=remote_apply`.
     """
 
     server: Server
@@ -63,6 +64,7 @@ class Observation:
     slots: tuple[Slot, ...]
     activity: Activity
     unarchived: str
+    needs_apply: bool = False
 
 
 class Instance(Protocol):
