@@ -17,6 +17,7 @@ from paceline.display.alerts.troubles import troubles_of
 from paceline.display.problems import headline
 from paceline.display.status.health import CHANGED_MEANWHILE, NO_DAEMON, Health, health_of
 from paceline.model.errors import UnreachableError
+from paceline.model.identifiers import NodeName
 from paceline.model.rights import Right
 from paceline.model.status import ClusterStatus
 from paceline.model.text.tool_output import read_quorum
@@ -59,8 +60,9 @@ def _find_health(ports: Ports) -> Health:
     if last is not None and not _is_membership_intact(ports, status):
         return Health(problem=CHANGED_MEANWHILE)
     databases = read_databases(known.snapshot.configuration, status)
-    found = health_of(known.view, known.view.local_node, find_problems(known), databases)
-    if last is not None and unfencing_level(known.snapshot.configuration, status.local_node):
+    node = NodeName(known.view.local_node)
+    found = health_of(known.view, node, find_problems(known), databases)
+    if last is not None and unfencing_level(known.snapshot.configuration, node):
         return structs.replace(found, promoted=())
     return found
 
