@@ -13,6 +13,29 @@ def stashed_parameters(root: Element) -> list[tuple[str, str]]:
     ]
 
 
+def exposed_pairs(before: Element, after: Element) -> list[tuple[Element, Element]]:
+    """Return each resource and nvpair of `after` in which a new plain value replaces a secret."""
+    gone = set(stashed_parameters(before)) - set(stashed_parameters(after))
+    if not gone:
+        return []
+    old = {(each.get("id"), x.get("name"), x.get("value")) for each, x in _pairs(before)}
+    return [
+        (each, pair)
+        for each, pair in _pairs(after)
+        if (each.get("id", ""), pair.get("name", "")) in gone
+        and pair.get("value")
+        and (each.get("id"), pair.get("name"), pair.get("value")) not in old
+    ]
+
+
+def _pairs(root: Element) -> list[tuple[Element, Element]]:
+    return [
+        (primitive, pair)
+        for primitive in root.iterfind("configuration/resources//primitive")
+        for pair in primitive.iterfind("instance_attributes/nvpair")
+    ]
+
+
 def deletion_command(resource: str, parameter: str) -> str:
     """Return the command that removes a value which the configuration no longer uses."""
     return f"cibsecret -C delete {resource} {parameter}"

@@ -16,13 +16,15 @@ from paceline.cib.access.masking import find_secrets, secrets_of_document
 from paceline.cib.diff.carry_over import carry_over
 from paceline.cib.edit.resources import find_resource
 from paceline.cib.edit.temporary import hide_temporary
-from paceline.cib.tree import Element, get_configuration, get_section, remove, serialize
+from paceline.cib.tree import Element, get_configuration, get_section, parse_cib, remove, serialize
 from paceline.commands.config.epochs import Conflict, epoch_of, parse_epoch
 from paceline.commands.request.contract import Outcome, Ports, Request
 from paceline.commands.request.deleting import stop_before_deletion
 from paceline.commands.request.edit import check_may_push, edit_cib, forecast_of
 from paceline.commands.request.output_format import wants_json
 from paceline.commands.request.places import places_of, states_in
+from paceline.commands.request.secret_change import find_change
+from paceline.commands.request.secret_keeper import typed_in
 from paceline.commands.request.temporary_change import Naming, temporarily
 from paceline.commands.request.unfenced import check_can_finish, configuring
 from paceline.commands.request.waiting import (
@@ -292,8 +294,12 @@ def _push(
             if names := sorted({" ".join(each.thing).strip() for each in conflicts}):
                 message = f"someone else changed {', '.join(names)} in the meantime"
                 raise refusal("conflict", f"{message}; the change was not applied")
+        before = serialize(root)
         root.replace(get_configuration(root), get_configuration(merged))
-        made[:] = [epoch_of(root) + 1] if _configuration(root) != was else []
+        # A new value of a secret is stored on the nodes, and makes no epoch.
+        secret = find_change(before, serialize(root), typed_in(request.arguments))
+        stored = root if secret is None else parse_cib(secret.document)
+        made[:] = [epoch_of(root) + 1] if _configuration(stored) != was else []
         return ""
 
     edit_cib(request, ports, change, stored=new)

@@ -36,6 +36,7 @@ from paceline.commands.request.ignored_warning import IgnoredWarning
 from paceline.commands.request.options import ParsedWords
 from paceline.commands.request.own_reads import OwnReads
 from paceline.commands.request.request_timeout import request_timeout_ms
+from paceline.commands.request.secret_keeper import SecretKeeper, typed_in
 from paceline.commands.request.timer_ports import TimerPorts
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
@@ -381,15 +382,30 @@ def _carry_out(command: Command, request: Request, ports: Ports) -> Outcome:
     warn = partial(request.findings.warn, "option-without-effect")
     ports = replace(ports, cib=IgnoredWarning(ports.cib, warn))
     if not ports.cib.is_live:
-        return _handle(command, request, ports)
+        return _handle(command, request, replace(ports, cib=_keeper(request, ports, ports.cib)))
     warn = partial(request.findings.warn, "design-mistake")
     services = partial(_look_after_services, request, ports)
     watched = DesignWarning(ports.cib, lambda: ports.agents, ports.open_peers, warn, services)
+    keeper = _keeper(request, ports, watched)
+
+    def preview(before: CibSnapshot, after: bytes) -> list[str]:
+        return [*keeper.preview(before, after), *watched.preview(before, after)]
+
     try:
-        with_warnings = replace(ports, cib=watched, preview_warnings=watched.preview)
-        return _handle(command, request, with_warnings)
+        return _handle(command, request, replace(ports, cib=keeper, preview_warnings=preview))
     finally:
         watched.finish()
+
+
+def _keeper(request: Request, ports: Ports, store: CibStore) -> SecretKeeper:
+    return SecretKeeper(
+        store,
+        is_typed=typed_in(request.arguments),
+        open_node=ports.open_node,
+        open_peers=ports.open_peers,
+        inform=partial(request.findings.inform, "secret-stored"),
+        warn=partial(request.findings.warn, "secret-changed"),
+    )
 
 
 def _look_after_services(

@@ -5,6 +5,7 @@ from collections.abc import Callable, Sequence
 from paceline.commands.request.design_warning import DesignWarning
 from paceline.commands.request.fencing_switch import FencingSwitch
 from paceline.commands.request.ignored_warning import IgnoredWarning
+from paceline.commands.request.secret_keeper import SecretKeeper
 from paceline.commands.request.timer_ports import TimerPorts
 from paceline.commands.tools.contract import Said, Tool, ToolPorts
 from paceline.commands.tools.exit_statuses import (
@@ -83,7 +84,7 @@ def _run_text_only(tool: Tool, words: Sequence[str], ports: ToolPorts) -> Said:
 
 
 def _with_checked_stores(name: str, words: Sequence[str], ports: ToolPorts) -> ToolPorts:
-    """Return the ports with the CIB behind an `IgnoredWarning` and, if live, a `FencingSwitch`."""
+    """Return the ports with the CIB behind the checks that every change passes."""
 
     def read_conf() -> str:
         from paceline.ports.node_calls import FileName  # Slow to load.
@@ -98,16 +99,26 @@ def _with_checked_stores(name: str, words: Sequence[str], ports: ToolPorts) -> T
         warn=lambda text: ports.write_err(f"{name}: warning: {text}"),
     )
 
-    def warn(text: str) -> None:
+    def warn(text: str, label: str = "warning: ") -> None:
         if name in TOOLS and tells_waits(name, words, ports.environment):
-            ports.write_err(f"{name}: warning: {text}")
+            ports.write_err(f"{name}: {label}{text}")
 
     def switched(store: CibStore) -> CibStore:
         if store.is_live:
             store = FencingSwitch(Forcing(store, name, words), timer_ports)
         if store.is_live and name in ("cibadmin", "crm_resource", "crm_shadow"):
             store = DesignWarning(store, ports.load_agents, ports.open_peers, warn)
-        return IgnoredWarning(store, warn)
+        store = IgnoredWarning(store, warn)
+        if name == "cibsecret":  # Its `unstash` is the way to end a secret.
+            return store
+        return SecretKeeper(
+            store,
+            is_typed=lambda _parameter: name == "crm_resource",
+            open_node=ports.open_node,
+            open_peers=ports.open_peers,
+            inform=lambda text: warn(text, ""),
+            warn=lambda text: ports.write_err(f"{name}: warning: {text}"),
+        )
 
     original = ports.original_cib
     return ports._replace(cib=switched(ports.cib), original_cib=original and switched(original))
