@@ -54,3 +54,14 @@ def test_service_with_its_own_nodes_is_kept_off_the_new_one(cluster: Cluster) ->
     cluster.run(ADD)
     assert "location-web-node4" in cluster.run("paceline constraint --full")
     assert cluster.new.system.units["apache2"].is_active
+
+
+def test_examination_that_is_under_way_is_waited_for_and_is_no_threat(cluster: Cluster) -> None:
+    cluster.run(WEB)
+    standby = "node2" if "running on node1" in cluster.run("paceline service show web") else "node1"
+    cluster.replicas.crash(standby)
+    cluster.replicas.start(standby)
+    cluster.replicas.rest()
+    assert "not yet known" in cluster.run("pcs monitoring troubles --output-format=json")
+    cluster._pause = lambda _wait_ms: cluster.run("paceline service verify web")
+    assert "not yet known" not in cluster.run(ADD)

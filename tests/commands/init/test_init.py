@@ -13,6 +13,7 @@ from tests.commands.quorum_reports import report
 from tests.commands.setup_in_memory import FENCE_PASSWORD
 
 from paceline.commands.dispatch.run import Session, run_words
+from paceline.commands.init import command
 from paceline.commands.init.fencing.kinds import POWER_KINDS
 from paceline.ports.node_calls import FileName, Service
 from paceline.ports.setup_calls import Disk, Plug
@@ -221,9 +222,11 @@ def test_firewall_is_opened_only_with_consent(bare):
 def test_vmware_guests_get_one_device_and_an_added_guest_needs_no_answer(bare):
     bare.make_guests()
     assert "confirmed by UUID" in bare(VMWARE)
-    assert steps(bare("init --add node4 --password-file pw --dry-run"))[-2:] == [
+    assert steps(bare("init --add node4 --password-file pw --dry-run"))[-4:] == [
         r"pcs stonith update fence-vmware "
         r"'pcmk_host_map=node1:vm\ node1;node2:vm\ node2;node4:vm\ node4'",
+        "pcs cluster node add node4 --enable",
+        "pcs cluster start node4 --wait=180",
         "pcs stonith update fence-vmware pcmk_delay_base=",
     ]
 
@@ -246,6 +249,16 @@ def test_swapped_plugs_are_refused(bare):
     bare.make_guests()
     screen = bare(f"{VMWARE} --fence-plug 'node1=vm node2,node2=vm node1'", 1)
     assert "the plug 'vm node2' controls node2, not node1" in screen
+
+
+def test_added_node_has_its_device_before_it_is_added_and_gets_the_password(bare, monkeypatch):
+    bare(IPMI)
+    monkeypatch.setattr(command, "_start_nodes", lambda *_: None)  # The bus has no third replica.
+    done = steps(bare(f"init --add node4 --password-file pw --fence-address bmc4 {LOGIN}"))
+    (create,) = (each for each in done if each.startswith("pcs stonith create fence-node4"))
+    assert done.index(create) < done.index("pcs cluster node add node4 --enable")
+    for name in (*NODES, "node4"):
+        assert (FileName.RESOURCE_SECRET, "fence-node4:password") in bare.hosts[name].more_files
 
 
 def test_added_node_may_not_take_a_members_bmc(bare):

@@ -139,6 +139,11 @@ def add_node(site: Site, node: NamedNode) -> str:
             network.check_corosync_ports(site.ports, new, member)
     site, is_enabled = _with_cluster(site)
     plan, more = choice.plan_fencing(site, (node.name,), is_enabled=is_enabled)
+    # The device comes first: a node of the cluster that has none is an error, and sends an alert.
+    # A new node gets the password from `cluster node add`, which refuses one that has any.
+    holders = {name: each for name, each in site.machines.items() if name in members}
+    configure(replace(site, machines=holders), plan, ())
+    plan = replace(plan, passwords={}, commands=())
     if plan.before_start:
         plan.before_start()
     if stage is not Stage.MEMBER:

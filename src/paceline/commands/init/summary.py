@@ -14,6 +14,7 @@ from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.problems.gather import Depth, gather
 from paceline.display.paragraphs import paragraph
 from paceline.foresight.survey.survey import Level
+from paceline.model.health.problem import Severity
 from paceline.model.identifiers import NodeName
 from paceline.ports.peers import PORT
 from paceline.ports.setup_calls import PowerAgent
@@ -21,10 +22,14 @@ from paceline.problems.finder import find_problems
 from paceline.replica.member.settings import read_settings
 
 WIDTH = 100
+SETTLE_MS_MAX = 30_000
+"""A node that has just started needs some seconds to examine itself for each service."""
+POLL_MS = 1000
 
 
 def summary(site: Site, untested: Sequence[str]) -> str:
     """Return the closing text for a running cluster."""
+    _wait_until_settled(site)
     local = site.access.local
     host = f"[{local}]" if ":" in local else local
     single_link = list(_single_link(site))
@@ -47,6 +52,18 @@ def summary(site: Site, untested: Sequence[str]) -> str:
     if not site.is_adding:
         lines += ["", *_next_step(site)]
     return with_program("\n".join(lines), site.request.program)
+
+
+def _wait_until_settled(site: Site) -> None:
+    """Wait for work in progress, which is no threat unless it lasts."""
+    ports = site.ports
+    deadline_ms = ports.monotonic_ms() + SETTLE_MS_MAX
+    with site.request.waits.saying("Waiting for the nodes to finish their checks."):
+        while ports.monotonic_ms() < deadline_ms:
+            found = find_problems(gather(ports, ports.cib.read()))
+            if not any(each.severity is Severity.BUSY for each in found):
+                return
+            ports.pause(POLL_MS)
 
 
 def _next_step(site: Site) -> tuple[str, ...]:
