@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
+from paceline.cib.features.fence_tests import TEST_CLIENT
 from paceline.display.status.view import places, primitives
 from paceline.history.lookup import find_down_since_ms
 from paceline.model.health.problem import Problem, problem_id
@@ -11,6 +12,7 @@ from paceline.model.health.problem_kinds import PROBLEM_KINDS
 from paceline.model.history import Episode, HistoryEvent
 from paceline.model.identifiers import base_name
 from paceline.model.state import ResourceState
+from paceline.model.status import FencingRecord
 from paceline.problems.known import Known
 from paceline.problems.nodes import ABSENT, ids_of
 from paceline.services.checks.results import verdict_of
@@ -81,9 +83,19 @@ def faults_behind(known: Known, service: ResourceState) -> tuple[str, ...]:
     ]
     ids += (i for n in known.view.nodes if n.is_unclean for i in ids_of(n.name, ABSENT))
     fenced = (one for one in known.view.fencing if one.is_real and one.completed_ms > recent_ms)
-    ids += (i for one in fenced for i in ids_of(one.target, ("node-fenced", "recently-fenced")))
+    targets = (one.target for one in fenced if _may_follow_from(known, service, one))
+    ids += (i for name in targets for i in ids_of(name, ("node-fenced", "recently-fenced")))
     for episode in known.episodes[-1:]:
         if any(base_name(each.resource) in names and not each.ended_ms for each in episode.outages):
             lost = (each.node for each in episode.causes if each.kind == "node-lost")
             ids += (one for name in lost for one in ids_of(name, ABSENT))
     return tuple(ids)
+
+
+def _may_follow_from(known: Known, service: ResourceState, fencing: FencingRecord) -> bool:
+    """A test takes no service down. Nor has a fencing caused a move after the node's return."""
+    if fencing.client == TEST_CLIENT:
+        return False
+    nodes = (x for x in known.snapshot.status.nodes if x.name == fencing.target and x.is_online)
+    back_ms = max((each.online_since_ms for each in nodes), default=0)
+    return not back_ms or 0 < down_since_ms(known, service) < back_ms

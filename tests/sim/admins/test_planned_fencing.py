@@ -12,6 +12,7 @@ from paceline.display.alerts.redundancy import RedundancyAlarm
 from paceline.display.alerts.troubles import Troubles
 from paceline.model.status import ClusterStatus, FencingRecord
 from paceline.sim.admins.drawing import Line
+from paceline.sim.agents import Trouble
 
 TEST = "pcs stonith test node2 --yes"
 
@@ -72,3 +73,34 @@ def test_failed_test_is_reported():
     with calm_cluster(is_empty=True, nodes=2) as cluster:
         cluster.world.devices.unplugged.add("node2")
         assert "PROBLEM: node2 cannot be fenced" in alerts_during(cluster, f"{TEST} --force", 70)
+
+
+def with_slow_service(cluster: CalmCluster) -> None:
+    """Add `x`, which prefers node2 and takes 5 s to start."""
+    cluster.push(
+        "pcs resource create x ocf:heartbeat:Dummy op start timeout=6s",
+        "pcs constraint location x prefers node2",
+    )
+    cluster.change()
+    for name in ("node1", "node2"):
+        cluster.machine(name).agents.troubles["x", "start"] = Trouble("linger", 1)
+
+
+@pytest.mark.long
+def test_service_that_returns_after_a_passed_test_sends_no_alert():
+    with calm_cluster(is_empty=True, nodes=2) as cluster:
+        with_slow_service(cluster)
+        assert alerts_during(cluster, TEST, 25) == ""
+        assert cluster.fenced() == ["node2"] and cluster.nodes_of("x") == ["node2"]
+
+
+def test_failback_soon_after_a_fencing_is_no_second_outage():
+    with calm_cluster(is_empty=True, nodes=2) as cluster:
+        with_slow_service(cluster)
+        cluster.change("pcs resource meta x resource-stickiness=INFINITY")
+        cluster.do("pcs constraint location x prefers node2=10 --force", "pcs stonith fence node2")
+        assert "x is DOWN" in cluster.do("pcs monitoring troubles")
+        cluster.wait(20)
+        assert cluster.nodes_of("x") == ["node1"]
+        assert alerts_during(cluster, "pcs resource meta x resource-stickiness=0", 7) == ""
+        assert cluster.nodes_of("x") == ["node2"]
