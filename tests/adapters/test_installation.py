@@ -9,6 +9,7 @@ import pytest
 
 from paceline.adapters.executor.systemd import OVERRIDE_NAME
 from paceline.adapters.host.installation import CONTROLLER, SELINUX_MODULE, Installation
+from paceline.cli.installing import summary
 from paceline.model.errors import InvalidRequestError
 
 PROGRAM = "#!/bin/python\nfrom paceline.cli.main import main\n"
@@ -356,3 +357,17 @@ def test_accounts_are_made_where_they_are_missing(tmp_path: Path) -> None:
     tools.statuses["groupadd"] = 9
     with pytest.raises(InvalidRequestError, match="unable to create the group haclient: status 9"):
         installation.install()
+
+
+def test_only_the_first_installation_ends_with_the_next_command(tmp_path: Path) -> None:
+    _, installation = make_installation(tmp_path, Tools())
+    first = summary(installation.install())
+    assert len(first) < 8 and first[-1].split()[:2] == ["paceline", "init"]
+    add_tool(tmp_path)
+    (upgrade,) = summary(installation.install())
+    assert upgrade.startswith("Installed")
+
+
+def test_installation_beside_a_running_pacemaker_ends_with_its_own_advice(tmp_path: Path) -> None:
+    _, installation = make_installation(tmp_path, Tools(systemctl=0))
+    assert "paceline adopt" in summary(installation.install())[-1]

@@ -121,7 +121,7 @@ def test_install_works_by_pip_and_uninstall_undoes_it(
     alone = "--no-index --no-deps --no-build-isolation"
     done(node, f"{place}/bin/pip install --quiet {alone} {make(tmp_path)}")
     assert place in done(node, f"{place}/bin/python -c 'import paceline; print(paceline.__file__)'")
-    assert "paceline.service" in done(node, f"{place}/bin/paceline install")
+    assert "Installed Paceline" in done(node, f"{place}/bin/paceline install")
     for brought in PLACES:
         done(node, f"ls {brought}")
     assert "DLM" in done(node, "OCF_ROOT=/none paceline resource describe ocf:pacemaker:controld")

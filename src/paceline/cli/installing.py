@@ -7,7 +7,7 @@ import sys
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from paceline.adapters.host.installation import Installation
+from paceline.adapters.host.installation import BESIDE, MANIFEST, Installation
 from paceline.adapters.host.path_access import closed_folders
 from paceline.adapters.process.requirements import find_unmet_requirement
 from paceline.adapters.process.run_command import run_bounded
@@ -15,6 +15,14 @@ from paceline.adapters.scheduler.outdated import end_outdated_workers
 from paceline.model.errors import InvalidRequestError
 
 TOOL_TIMEOUT_MS = 60_000
+_ROUTINE = ("made /", "wrote /", "linked /")
+NEXT_STEPS = (
+    "",
+    "No cluster runs on this node yet. If root cannot log in to it with ssh from the other nodes,",
+    "first run here:  systemctl enable --now paceline-api && passwd hacluster",
+    "When all nodes have Paceline, create the cluster on one of them:",
+    "  paceline init NODE1 NODE2",
+)
 
 
 def install(words: Sequence[str]) -> int:
@@ -43,7 +51,19 @@ def install(words: Sequence[str]) -> int:
             file=sys.stderr,
         )
     end_outdated_workers(Path(sys.executable).parent)
-    return _act("install", lambda here: here.install(has_stand_in=given.pacemaker_unit))
+    return _act("install", lambda here: summary(here.install(has_stand_in=given.pacemaker_unit)))
+
+
+def summary(done: Sequence[str]) -> tuple[str, ...]:
+    """Return an installation's output: one line stands for all routine steps.
+
+    The first one on a machine ends with the next command. Beside Pacemaker, `BESIDE` names that.
+    """
+    routine = [each for each in done if each.startswith(_ROUTINE)]
+    files = f"Installed Paceline's units, links and other files. They are listed in /{MANIFEST}."
+    lines = (*([files] if routine else []), *(each for each in done if each not in routine))
+    is_first = f"made /{Path(MANIFEST).parent}" in done
+    return (*lines, *NEXT_STEPS) if is_first and BESIDE not in done else lines
 
 
 def uninstall(words: Sequence[str]) -> int:
