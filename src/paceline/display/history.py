@@ -166,7 +166,7 @@ def _expected(outage: Outage) -> str:
 
 def _doubt(episode: Episode) -> str:
     if episode.is_cut:
-        return "this node did not see the end"
+        return "the rest was not recorded, because the node stopped"
     if not episode.ended_ms:
         return "still in progress"
     return "" if episode.had_quorum else "recorded without quorum"

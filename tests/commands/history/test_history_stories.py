@@ -9,10 +9,12 @@ from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
+from tests.commands.command_line import TerminalInMemory
 from tests.history.kept_cluster import KeptCluster, Prompt
 
 from paceline.cib.features.fence_tests import NOT_OVER, mark
 from paceline.cib.tree import parse_cib, serialize
+from paceline.commands.dispatch.run import Session, run_words
 from paceline.commands.request.history import read_time_ms
 from paceline.display.history import episode_line
 from paceline.foresight.input import snapshot_of_input
@@ -118,6 +120,13 @@ def test_fenced_node_says_why_by_incident_and_while_its_cluster_is_off(
         assert "because web failed to stop on b" in said.splitlines()[0]
     assert "b will be fenced (reboot)" in said and "paceline release" not in said
     assert "not currently running" in Prompt(cluster, "b")("why web")[2]
+
+
+def test_terminal_is_told_what_another_nodes_number_means(night: KeptCluster) -> None:
+    terminal = TerminalInMemory()
+    session = Session(program="pcs", user="root", cwd="/", environment={}, is_terminal=True)
+    run_words(["history"], session=session, terminal=terminal, make_ports=Prompt(night, "b")._ports)
+    assert "a/5 is incident 5 in the history of a" in terminal.screen
 
 
 def test_node_that_was_away_lists_what_it_missed_once(night: KeptCluster) -> None:
@@ -274,7 +283,7 @@ def test_node_that_was_stopped_tells_the_same_story_as_the_others(cluster: KeptC
     cluster.ask("b", Shutdown())
     cluster.rest()
     own = episode_line(cluster.past("b").episodes()[-1])
-    assert "stayed down" not in own and own.endswith("this node did not see the end")
+    assert "stayed down" not in own and own.endswith("not recorded, because the node stopped")
     cluster.crash("b")
     cluster.rest()
     told = last_line(cluster)

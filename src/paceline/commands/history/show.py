@@ -52,7 +52,11 @@ def list_episodes(request: Request, ports: Ports) -> Outcome:
     if not found:
         request.findings.inform("no-history", "No incidents are recorded.")
     width = max((len(name) for name, _ in found), default=0)
-    lines = (f"{name:>{width}}  {time_text(e.began_ms)}  {episode_line(e)}" for name, e in found)
+    lines = [f"{name:>{width}}  {time_text(e.began_ms)}  {episode_line(e)}" for name, e in found]
+    if request.is_terminal and (foreign := [name for name, _ in found if "/" in name]):
+        node, _, number = foreign[-1].rpartition("/")
+        note = f"{foreign[-1]} is incident {number} in the history of {node}: this node missed it."
+        lines += ["", note]
     return Outcome(text="\n".join(lines))
 
 
