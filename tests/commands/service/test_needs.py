@@ -14,6 +14,7 @@ from paceline.model.service.check_result import RESULT_PREFIX
 from paceline.model.service.decision import DECISION_PREFIX, Reason, find_decision
 from paceline.model.service.observation import Outcome
 from paceline.problems.finder import find_problems, known_from
+from paceline.replica import Replica
 
 DB = "paceline service add unit db --unit redis-server --address 192.168.222.40/24 --port 6379"
 
@@ -141,3 +142,9 @@ def test_lost_cable_moves_the_service_whatever_it_needs(cluster):
     still, (node,) = watch(cluster, "web", "db"), where(cluster, "web")
     still.unplug(node)
     assert find_decision(still.wait(3).status.decisions, "web").targets
+
+
+def test_it_is_refused_while_a_node_runs_a_release_without_it(cluster, monkeypatch):
+    usual = Replica.internals
+    monkeypatch.setattr(Replica, "internals", lambda self: usual(self) | {"feature-level": "5"})
+    assert "upgrade status" in cluster.refused(f"{WEB} --needs db")
