@@ -143,3 +143,18 @@ def test_fault_of_a_timer_is_a_warning_and_the_node_stays_ready(cluster, node, s
     concerns = json.loads(cluster.replicas.pcs("overview --json")[1])["concerns"]
     (found,) = (each for each in concerns if each["subject"]["name"] == "web")
     assert (found["code"], found["title"]) == ("readiness-hint", f"the timer cron.timer {text}")
+
+
+def test_timer_that_stops_with_its_service_during_an_examination_is_no_fault(cluster, monkeypatch):
+    """systemd answers for the timer before the stop, and for the target after it."""
+    cluster.run(f"{WEB} --timer cron")
+    system = cluster.system("node1")
+    system.units["cron.timer"] = RUNNING
+    inspect = type(system).inspect
+
+    def inspect_during_a_move(*arguments):
+        cluster.replicas.pcs.ok("node standby node1")
+        return inspect(*arguments)
+
+    monkeypatch.setattr(type(system), "inspect", inspect_during_a_move)
+    assert "outside the cluster" not in cluster.run("paceline service verify web --local --json")

@@ -47,8 +47,8 @@ from paceline.ports.host_calls import HostInspected, RunProgram
 OBSTACLES_MAX, LINES_MAX, LINE_LENGTH_MAX = 10, 5, 300
 """A result must stay one small message."""
 _DEFAULT_ROUTES = ("default", "0.0.0.0/0", "0/0", "::/0")
-_FROM_A_MOVE = ("running-outside", "port-in-use", BAD_ADDRESS, SERVER_SILENT)
-"""The service itself causes these while it starts or stops."""
+_FROM_A_MOVE = ("running-outside", "port-in-use", BAD_ADDRESS, SERVER_SILENT, "timer")
+"""The service itself causes these obstacles and hints while it starts or stops."""
 
 
 def for_one_node(job: Job, node: str) -> Job:
@@ -103,12 +103,13 @@ def without_moves(
 ) -> Readiness:
     """Drop what a start or a stop of the service during its examination may have caused."""
     kept = tuple(each for each in result.obstacles if each.code not in _FROM_A_MOVE)
-    if kept == result.obstacles:
+    hints = tuple(each for each in result.hints if each.code not in _FROM_A_MOVE)
+    if (kept, hints) == (result.obstacles, result.hints):
         return result
     old, new = (_parts(each, service.resources) for each in (before, after))
     was, now = ([x.id for x in each if _is_on(x, result.node)] for each in (old, new))
     is_still = was == now and not any(each.pending_task for each in (*old, *new))
-    return result if is_still else structs.replace(result, obstacles=kept)
+    return result if is_still else structs.replace(result, obstacles=kept, hints=hints)
 
 
 def _with_facts(result: Readiness, job: Job, plan: Plan, host: HostInspected) -> Readiness:
