@@ -16,7 +16,12 @@ from paceline.commands.host import auth_hosts
 from paceline.commands.quorum.config import quorum_update
 from paceline.commands.quorum.votes import set_expected_votes, unblock
 from paceline.commands.request.contract import Ports
-from paceline.model.corosync.corosync_conf import Section, parse_corosync_conf, read_link_numbers
+from paceline.model.corosync.corosync_conf import (
+    Section,
+    parse_corosync_conf,
+    read_link_numbers,
+    read_nodes,
+)
 from paceline.model.corosync.ring_timers import AS_SET_UP
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import ErrorsHaveOccurredError
@@ -277,6 +282,20 @@ def test_a_link_in_use_is_updated_only_while_corosync_is_down(network: MemoryNet
     start(ask("cluster start", all="").request, ports_of(network, "worker1"))
     with pytest.raises(ErrorsHaveOccurredError):
         update_link(ask("cluster link update", "1", "worker2=10.9.0.3").request, ports)
+
+
+def test_update_on_a_running_cluster_advises_commands_that_work_there(
+    network: MemoryNetwork,
+) -> None:
+    ports = _ports(network, Engine())
+    start(ask("cluster start", all="").request, ports_of(network, "worker1"))
+    before, asked = _confs(network), ask("cluster link update", "1", "options", "link_priority=5")
+    with pytest.raises(ErrorsHaveOccurredError):
+        update_link(asked.request, ports)
+    _, removal, addition, _ = asked.request.findings.reports[-1].advice.splitlines()
+    remove_links(ask("cluster link remove", *removal.split()[4:]).request, ports)
+    add_link(ask("cluster link add", *addition.split()[4:-1]).request, ports)
+    assert list(map(read_nodes, _confs(network))) == list(map(read_nodes, before))
 
 
 def test_expected_votes_are_a_positive_number(network: MemoryNetwork) -> None:

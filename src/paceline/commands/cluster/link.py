@@ -112,9 +112,30 @@ def update_link(request: Request, ports: Ports) -> Outcome:
     if options:
         changed = _with_options(changed, number, options, is_knet=is_knet)
     spread_conf(
-        request, ports, changed, needs_stopped=("the addresses and options of an existing link",)
+        request,
+        ports,
+        changed,
+        needs_stopped=("the addresses and options of an existing link",),
+        if_running=_update_advice(changed, number),
     )
     return Outcome()
+
+
+def _update_advice(root: Section, number: int) -> str:
+    """Return how a running cluster gets this link. Only knet can add and remove one."""
+    stop = "stop the cluster first:  pcs cluster stop --all"
+    if not _is_knet(root):
+        return f"  {stop}"
+    pairs = (f"{_name_of(x)}={x.find_option(f'ring{number}_addr')}" for x in _node_sections(root))
+    other = "check with 'pcs doctor' that another link works"
+    if len(read_link_numbers(root)) == 1:
+        other = "add a second link with 'pcs cluster link add', check it with 'pcs doctor'"
+    return (
+        f"  to avoid downtime, {other}, and replace this one:\n"
+        f"    pcs cluster link remove {number}\n"
+        f"    pcs cluster link add {' '.join(pairs)} options linknumber={number} [NAME=VALUE]...\n"
+        f"  or {stop}"
+    )
 
 
 def _by_own_names(root: Section, addresses: Mapping[str, str]) -> dict[str, str]:
@@ -267,5 +288,6 @@ COMMANDS = (
         arguments="<linknumber> [<node>=<address>...] [options <link options>]",
         options=("force", "skip-offline", "request-timeout", "dry-run"),
         help="Change the addresses or options of a link. The cluster must be stopped.",
+        details="On a running cluster, remove the link and add it again while another link works.",
     ),
 )

@@ -115,12 +115,13 @@ def spread_conf(
     *,
     needs_stopped: Sequence[str] = (),
     answers_as: Mapping[str, str] | None = None,
+    if_running: str = "  stop the cluster first:  pcs cluster stop --all",
 ) -> None:
     """Bring a changed corosync.conf to all nodes.
 
     `needs_stopped` names what Corosync does not take over while it runs: then it must be down on
-    every node. `answers_as` says under which other names nodes of the file are known here. Raises
-    InvalidRequestError, and nothing is sent.
+    every node, and `if_running` is the advice otherwise. `answers_as` says under which other names
+    nodes of the file are known here. Raises InvalidRequestError, and nothing is sent.
     """
     old = read_cluster_conf(ports)
     check_engine_takes(request, ports, render_corosync_conf(conf), old=render_corosync_conf(old))
@@ -147,7 +148,7 @@ def spread_conf(
                 "cluster-running",
                 f"{', '.join(needs_stopped)} can be changed only while the cluster is stopped; "
                 f"Corosync is running on {', '.join(sorted(running))}",
-                advice="  stop the cluster first:  pcs cluster stop --all",
+                advice=if_running,
             )
         request.findings.stop_if_errors()
     if request.has("dry-run"):
