@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator
 from paceline.commands.dispatch.examples import Example, examples_by_command, read_examples
 from paceline.commands.dispatch.table import AREAS, GROUPS, commands_of
 from paceline.commands.dispatch.usage import COMMON_OPTIONS, synopsis
+from paceline.commands.request.options import shown_option
 from paceline.commands.tools.table import TOOLS, load_usage
 
 INTRODUCTION = """\
@@ -46,6 +47,9 @@ def _area(word: str) -> Iterator[str]:
         usage = f"paceline {command.words} {synopsis(command)}".rstrip()
         text = _escaped(f"{command.help} {command.details}".rstrip())
         yield from ("", f"#### {command.words}", "", f"`{usage}`", "", text)
+        yield from [""] if command.option_help else []
+        for option, meaning in command.option_help:
+            yield f"- `{shown_option(option)}`: {_escaped(meaning)}"
         yield from _block(examples[command.words])
 
 

@@ -9,6 +9,7 @@ from paceline.commands.dispatch.examples import Example, read_examples
 from paceline.commands.dispatch.table import AREAS, GROUPS, PROGRAMS, commands_of
 from paceline.commands.dispatch.usage import COMMON_OPTIONS, FIRST_STEPS, synopsis
 from paceline.commands.request.contract import Command
+from paceline.commands.request.options import shown_option
 from paceline.commands.tools.help import option_words, options_of
 from paceline.commands.tools.options import Usage
 from paceline.commands.tools.table import TOOLS, load_usage
@@ -143,6 +144,11 @@ def _entries(commands: Iterable[Command]) -> list[str]:
         lines.append(_plain(command.help))
         if command.details:
             lines += [".IP", _plain(command.details)]
+        if command.option_help:
+            lines.append(".RS")
+            for option, meaning in command.option_help:
+                lines += [".TP", f".B {_plain(shown_option(option))}", _plain(meaning)]
+            lines.append(".RE")
         if command.aliases:
             spellings = ", ".join(alias.words for alias in command.aliases)
             lines += [".IP", f"Also: {_plain(spellings)}."]

@@ -1,6 +1,7 @@
 """`service add`, `show` and `remove` on real replicas, with the nodes' systems in memory."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -9,8 +10,11 @@ from tests.commands.service.hosts_with_postgresql import install_postgresql
 from tests.commands.service.hosts_with_servers import DISK, RUNNING, install
 from tests.commands.system_in_memory import MemorySystem
 
+from paceline.commands.dispatch.usage import command_lines
 from paceline.commands.request.design import design_of
+from paceline.commands.request.options import option_name
 from paceline.commands.request.snapshots import cluster_of
+from paceline.commands.service.add import COMMANDS
 from paceline.ports.host_calls import (
     DiskState,
     HostChanged,
@@ -279,6 +283,7 @@ def test_mount_point_with_files_an_fstab_line_and_other_exports_are_refused(
     said = cluster.refused(f"{NFS} --format xfs")
     assert "rpc_pipefs is mounted on node2" in said
     assert "/srv/nfs is not empty on node1" in said
+    assert f"mount {DISK} /mnt && cp -a /srv/nfs/. /mnt" in said
     assert "/etc/fstab on node2 mounts" in said
     assert "/etc/exports on node2 has exports" in said
 
@@ -419,3 +424,11 @@ def test_take_over_keeps_the_link_to_a_unit_file_elsewhere(cluster: Cluster) -> 
         f"ln -s -- /srv/redis-server.service {link}",
         "systemctl daemon-reload",
     ]
+
+
+@pytest.mark.parametrize("command", COMMANDS, ids=lambda each: each.words)
+def test_help_begins_a_line_with_each_option(command):
+    listed = {option_name(each) for each in command.options} - {*command.unlisted_options}
+    lines = command_lines(command)
+    assert {*re.findall(r"^ {10}--([\w-]+)", "\n".join(lines), re.MULTILINE)} == listed
+    assert max(map(len, lines)) <= 80

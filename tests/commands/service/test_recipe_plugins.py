@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import sys
 from collections.abc import Iterator
@@ -82,7 +83,8 @@ def test_example_is_added_updated_and_examined(cluster: Cluster) -> None:
 
 
 def test_example_has_help_and_usual_errors(cluster: Cluster) -> None:
-    assert "--interval: Monitor interval" in cluster.run("paceline service add cache --help")
+    helped = " ".join(cluster.run("paceline service add cache --help").split())
+    assert re.search(r"--interval <\w+> Monitor interval", helped)
     assert "--interval requires argument" in cluster.refused(f"{CACHE} --interval")
     cluster.run(WEB)
     assert "cannot be changed" in cluster.refused("paceline service update web --interval 5s")

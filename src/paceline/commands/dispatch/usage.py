@@ -9,6 +9,7 @@ from paceline.commands.request.contract import Command
 from paceline.commands.request.options import option_name, shown_option
 
 WIDTH = 80
+MEANING_COLUMN = 34
 AREAS_AS_ONE = frozenset(
     {"alert", "booth", "cib", "client", "dr", "node", "qdevice", "quorum", "tag"}
 )
@@ -82,7 +83,24 @@ def command_lines(command: Command) -> list[str]:
     text = command.help if not command.details else f"{command.help} {command.details}"
     indent = " " * 8
     lines += textwrap.wrap(text, WIDTH - 8, initial_indent=indent, subsequent_indent=indent)
+    lines += ["        Options:"] if command.option_help else []
+    for option, meaning in command.option_help:
+        lines += _option_lines(shown_option(option), meaning)
     return lines
+
+
+def _option_lines(option: str, meaning: str) -> list[str]:
+    """Return an option with its meaning in a second column, below it if the option is too long."""
+    head, indent = f"{' ' * 10}{option}  ".ljust(MEANING_COLUMN), " " * MEANING_COLUMN
+    fits = len(head) == MEANING_COLUMN
+    lines = textwrap.wrap(
+        meaning,
+        WIDTH,
+        initial_indent=head if fits else indent,
+        subsequent_indent=indent,
+        break_on_hyphens=False,
+    )
+    return lines if fits else [head.rstrip(), *lines]
 
 
 def synopsis(command: Command) -> str:
@@ -90,6 +108,8 @@ def synopsis(command: Command) -> str:
 
     An option that is an older form of an argument (`--node`, where there is `node=`) is left out.
     """
+    if command.option_help:
+        return f"{command.arguments} [<option>]...".lstrip()
     shown = set(_BETWEEN_WORDS.sub(" ", command.arguments).split())
     by_name = {option_name(option): option for option in command.options}
     hidden = {name for name in by_name if shown & {name, f"--{name}"} or len(name) == 1}

@@ -305,5 +305,7 @@ class Command:
     unlisted_options: tuple[str, ...] = ()
     keyword_options: tuple[str, ...] = ()
     details: str = ""
+    option_help: tuple[tuple[str, str], ...] = ()
+    """Declared options and what they mean. Help lists them, in place of those in the usage line."""
     aliases: tuple[Alias, ...] = field(default=())
     is_hidden: bool = False

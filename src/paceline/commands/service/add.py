@@ -223,12 +223,24 @@ def _undo(
     )
 
 
+_COMMON_OPTIONS = (
+    ("check=<url>", "URL of the end-to-end check, in place of the one that is chosen for you."),
+    ("take-over[=yes|no]", "Stop and disable units that run outside the cluster, without asking."),
+    ("open-ports[=yes|no]", "Open the service's port in firewalld or ufw, without asking."),
+    ("wait", "How long to wait for the service to run."),
+    ("dry-run", "Show what would happen, without changing anything."),
+)
+
+
 def _command(recipe: Recipe) -> Command:
     options = all_options(recipe)
     refused = refused_options(recipe)  # Declared to say why not.
     described = (
-        f"--{each.name}: {each.help}{f' (default: {each.default})' if each.default else ''}."
-        for each in options
+        *(
+            (declaration(x), f"{x.help}{f' (default: {x.default})' if x.default else ''}.")
+            for x in options
+        ),
+        *_COMMON_OPTIONS,
     )
     return Command(
         words=f"service add {recipe.kind}",
@@ -236,21 +248,12 @@ def _command(recipe: Recipe) -> Command:
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
         arguments="[<name>]",
-        options=(
-            *map(declaration, (*options, *refused)),
-            "check=<url>",
-            "take-over[=yes|no]",
-            "open-ports[=yes|no]",
-            "wait",
-            "dry-run",
-        ),
+        options=(*map(declaration, (*options, *refused)), *(each for each, _ in _COMMON_OPTIONS)),
         unlisted_options=tuple(each.name for each in refused),
         help=recipe.help,
-        details=" ".join(described) + " --check: URL of the end-to-end check, in place of the "
-        "one that is chosen for you. --take-over: Stop and disable units that run outside the "
-        "cluster, without asking. --open-ports: Open the service's port in firewalld or ufw, "
-        "without asking. All nodes are checked before anything is changed. The command "
-        "waits until the service runs, and can be repeated after an interruption.",
+        details="All nodes are checked before anything is changed. The command waits until the "
+        "service runs, and can be repeated after an interruption.",
+        option_help=described,
     )
 
 

@@ -6,6 +6,7 @@ A disk is formatted only with `--format`, and only if blkid finds no signature o
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from posixpath import normpath
+from shlex import quote
 
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import options_of
@@ -229,6 +230,26 @@ def _probe_backing_disk(job: Job, node: str, path: str) -> DiskState:
     )
 
 
+def _moving_steps(disk: Disk, fstype: str) -> str:
+    """Return how the files of the mount point get onto the disk, which may still be blank."""
+    device, path, old = map(quote, (disk.device, disk.directory, f"{disk.directory}.old"))
+    primary = [f"drbdadm primary {quote(disk.drbd)}"] if disk.drbd else []
+    secondary = [f"drbdadm secondary {quote(disk.drbd)}"] if disk.drbd else []
+    copying = (
+        *primary,
+        f"# only if the disk is blank:  mkfs.{fstype} {device}",
+        f"mount {device} /mnt && cp -a {path}/. /mnt && umount /mnt",
+        *secondary,
+    )
+    lines = (
+        "Choose another --directory, or move the files to the disk. Stop what uses them.",
+        "On the one node whose files you want to keep, run:",
+        *(f"  {each}" for each in copying),
+        f"Then run this on each node, and repeat the command:  mv -T {path} {old}",
+    )
+    return "\n  ".join(lines)
+
+
 def _check_mount_point(job: Job, disk: Disk, node: str, host: HostInspected, uuid: str) -> None:
     directory, state = disk.directory, host.paths.get(disk.directory)
     if state is not None and state.kind is not PathKind.DIRECTORY:
@@ -238,7 +259,9 @@ def _check_mount_point(job: Job, disk: Disk, node: str, host: HostInspected, uui
             "bad-mount-point",
             f"{directory} is {'a mount point' if state.is_mount_point else 'not empty'} on {node}, "
             "and the disk would hide its files",
-            "Move its files to the disk, or choose another --directory.",
+            f"On {node}, unmount it. Or choose another --directory."
+            if state.is_mount_point
+            else _moving_steps(disk, job.answers["format"] or "ext4"),
         )
     fstab = host.paths["/etc/fstab"].text if "/etc/fstab" in host.paths else ""
     for words in (line.partition("#")[0].split() for line in fstab.splitlines()):
