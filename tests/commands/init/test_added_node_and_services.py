@@ -1,12 +1,15 @@
 """`init --add` in a cluster that has a service of `service add`."""
 
+import json
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from tests.commands.examples.example_cluster import ExampleCluster
 from tests.commands.service.hosts_with_servers import install
 
-from paceline.commands.init import command
+from paceline.commands.init import command, summary
+from paceline.commands.request.steps import StepResult
 from paceline.ports.node_calls import Service
 
 WEB = "paceline service add web --address 192.168.222.30/24"
@@ -65,3 +68,11 @@ def test_examination_that_is_under_way_is_waited_for_and_is_no_threat(cluster: C
     assert "not yet known" in cluster.run("pcs monitoring troubles --output-format=json")
     cluster._pause = lambda _wait_ms: cluster.run("paceline service verify web")
     assert "not yet known" not in cluster.run(ADD)
+
+
+def test_failure_that_all_services_survive_is_no_empty_threat() -> None:
+    cases = [{"faults": [{"text": "node2 loses power"}]}]
+    finding = {"level": "mistake", "code": "power", "why": "", "change": "", "cases": cases}
+    result = StepResult(status=1, out=json.dumps({"findings": [finding]}))
+    site = SimpleNamespace(steps=SimpleNamespace(read=lambda *_: result))
+    assert not list(summary._foreseen(site, is_link_named=False))

@@ -97,7 +97,8 @@ def _foreseen(site: Site, *, is_link_named: bool) -> Iterator[str]:
         return
     for found in json.loads(result.out)["findings"]:
         is_repeated = is_link_named and found["code"] == "no-link"
-        if found["level"] != Level.RECOVERED.value and not is_repeated:
+        # A finding has no "why" if all services recover.
+        if found["level"] != Level.RECOVERED.value and found["why"] and not is_repeated:
             faults = " and ".join(fault["text"] for fault in found["cases"][0]["faults"])
             yield _item(f"If {faults}: {found['why']}" if faults else found["why"], found["change"])
 
