@@ -102,10 +102,10 @@ def test_user_who_may_not_write_secrets_is_refused(cluster: Cluster) -> None:
     assert cluster.stored() == ["old"] * 2 and not cluster.shows("n3w-one")
 
 
-def test_secret_that_may_identify_a_running_copy_is_left_to_cibsecret(cluster: Cluster) -> None:
+def test_secret_that_may_identify_a_running_copy_is_configured_with_a_warning(cluster: Cluster) -> None:
     cluster.run("cibsecret set app fake old")
-    assert "cibsecret set app fake VALUE" in cluster.run("pcs resource update app fake=n3w", 1)
-    assert cluster.stored("app:fake") == ["old"] * 2
+    assert "cibsecret stash app fake" in cluster.run("pcs resource update app fake=n3w")
+    assert cluster.stored("app:fake") == ["old"] * 2 and cluster.shows("n3w")
 
 
 @pytest.mark.parametrize("push", ["pcs cluster cib-push new.xml", "cibadmin --replace -x new.xml"])

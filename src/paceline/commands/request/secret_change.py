@@ -123,8 +123,8 @@ class SecretChange:
 def find_change(before: bytes, after: bytes, is_kept: Callable[[str], bool]) -> SecretChange | None:
     """Return what a change does to secrets, if anything. `is_kept` is asked about a parameter.
 
-    Raises InvalidRequestError if a kept value is no password: an agent may need the old one to find
-    its running copy, which `cibsecret set` checks.
+    Only a password is kept. An agent may need the old value of any other parameter to find its
+    running copy, and a change of the configuration stops that copy first.
     """
     try:
         old, root = parse_cib(before), parse_cib(after)
@@ -138,18 +138,11 @@ def find_change(before: bytes, after: bytes, is_kept: Callable[[str], bool]) -> 
             is_device=primitive.get("class") == "stonith",
             value=pair.get("value", ""),
         )
-        if not is_kept(new.parameter):
-            exposed.append(new)
-        elif is_password(new.parameter, new.value):
+        if is_kept(new.parameter) and is_password(new.parameter, new.value):
             kept.append(new)
             pair.set("value", SECRET_WORD)
         else:
-            raise refusal(
-                "secret-exposed",
-                f"{new.name} is a secret, and this would put its value into the configuration",
-                advice=f"  To change it, run:  {new.command}\n  To store it as plain text, first "
-                f"run:  cibsecret unstash {new.resource} {new.parameter}",
-            )
+            exposed.append(new)
     if not kept and not exposed:
         return None
     document = with_comments(root, after) if kept else after

@@ -66,7 +66,7 @@ class SecretKeeper:
         return outcome
 
     def preview(self, before: CibSnapshot, after: bytes) -> list[str]:
-        """Return what a dry run says about secrets. Raises InvalidRequestError as `push` would."""
+        """Return what a dry run says about secrets."""
         change = self._find_change(before, after)
         return [] if change is None else [*change.forecasts(), *change.exposures()]
 
