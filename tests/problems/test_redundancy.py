@@ -21,6 +21,7 @@ from paceline.model.health.node_report import (
     SharedFile,
 )
 from paceline.model.health.problem import Problem
+from paceline.model.service.readiness import Obstacle, Readiness
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, FencingRecord, HistoryEntry, NodeStatus
 from paceline.problems.finder import find_problems
@@ -62,7 +63,7 @@ def member(number: int, *more: HistoryEntry) -> NodeStatus:
     )
 
 
-def problems_of(found: Sequence[dict], **status: object) -> tuple[Problem, ...]:
+def problems_of(found: Sequence[dict], cib: str = CIB, **status: object) -> tuple[Problem, ...]:
     """Return the problems of a cluster with one node for each entry, which is its report."""
     numbers = range(1, len(found) + 1)
     nodes = "".join(f'<node id="{n}" uname="n{n}"/>' for n in numbers)
@@ -74,7 +75,7 @@ def problems_of(found: Sequence[dict], **status: object) -> tuple[Problem, ...]:
         nodes=tuple(map(member, numbers)),
         reports=tuple(NodeReport(node=f"n{n}", link_count=2, **found[n - 1]) for n in numbers),
     )
-    configuration = read_configuration(CIB.format(nodes).encode())
+    configuration = read_configuration(cib.format(nodes).encode())
     snapshot = Snapshot(configuration=configuration, status=replace(whole, **status))
     return find_problems(Known(snapshot=snapshot, view=view_of(snapshot, updated_ms=NOW_MS)))
 
@@ -219,6 +220,23 @@ def test_failed_address_is_listed_under_its_dead_interface() -> None:
     (problem,) = problems_of([{}, dead("eth0", CLIENTS)], nodes=(member(1), member(2, failure)))
     assert problem.id == "interface-down:n2:eth0"
     assert "resource-failed:vip" in [each.id for each in problem.consequences]
+
+
+@pytest.mark.parametrize(("ip", "at_risk"), [("10.0.0.1", ["gw"]), ("192.0.2.1", ["shop", "gw"])])
+def test_dead_interface_puts_only_the_services_on_it_at_risk(ip: str, at_risk: list[str]) -> None:
+    gateway = f"""<primitive id="gw" class="ocf" provider="heartbeat" type="IPaddr2">
+    <instance_attributes id="g"><nvpair id="g1" name="ip" value="{ip}"/></instance_attributes>
+    </primitive><group id="shop"><meta_attributes id="s">
+    <nvpair id="s1" name="paceline-service" value="shop"/></meta_attributes>"""
+    missing = Obstacle(code="path", text="/srv/www is missing on n2")
+    problems = problems_of(
+        [{}, dead("eth1", CLIENTS if "shop" in at_risk else PRIVATE)],
+        CIB.replace('<group id="shop">', gateway),
+        readiness=(Readiness(resource="shop", node="n2", obstacles=(missing,)),),
+    )
+    (down,) = (each for each in problems if each.code == "interface-down")
+    assert {each.service for each in down.affected} == set(at_risk)
+    assert ("not-ready" in [each.code for each in down.consequences]) == ("shop" in at_risk)
 
 
 @pytest.mark.parametrize(

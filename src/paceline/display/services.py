@@ -31,6 +31,17 @@ def serving_nodes(view: StatusView, resources: Sequence[str]) -> tuple[str, ...]
     return tuple(sorted(next(iter(found.values())))) if found and all(found.values()) else ()
 
 
+def primitive_names(view: StatusView, resources: Sequence[str]) -> list[str]:
+    """Return the primitives in some resources, by their names in the configuration."""
+    states = tuple(each for name in resources for each in find_resources(view.resources, name))
+    return list(dict.fromkeys(base_name(each.id) for each in primitives(states)))
+
+
+def service_state(view: StatusView, main: str, nodes: Sequence[str]) -> str:
+    """Return "running", "disabled" or "down" for a service that serves on these nodes."""
+    return "running" if nodes else "disabled" if is_disabled(view, main) else "down"
+
+
 def is_disabled(view: StatusView, resource: str) -> bool:
     """Say whether a resource, or part of it, was stopped on purpose."""
     states = find_resources(view.resources, resource)

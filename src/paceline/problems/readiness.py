@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from paceline.display.dates import date_text
 from paceline.display.problems import names_text
-from paceline.display.services import is_disabled, serving_nodes
+from paceline.display.services import is_disabled, primitive_names, serving_nodes
 from paceline.foresight.failover import YES
 from paceline.model.health.problem import (
     Impact,
@@ -21,6 +21,7 @@ from paceline.model.service.readiness import CERTIFICATE_EXPIRED, SERVER_SILENT,
 from paceline.model.service.services import Service
 from paceline.model.status import NodeKind, NodeStatus
 from paceline.problems.known import Known
+from paceline.problems.network import dead_interfaces_under
 from paceline.problems.service_files import file_problems
 from paceline.problems.unsynced_files import unsynced_problems
 from paceline.services.probe_obstacles import find_probe_obstacles
@@ -152,8 +153,7 @@ def _verify(service: Service) -> Remedy:
 def _not_ready(
     known: Known, service: Service, node: str, found: Sequence[Obstacle], holders: Sequence[str]
 ) -> Problem:
-    reports = (each for each in known.snapshot.status.reports if each.node == node)
-    dead = [interface.name for each in reports for interface in each.dead_interfaces]
+    parts = primitive_names(known.view, service.resources)
     consequence = f"A failover of {service.name} to {node} would not serve the clients."
     if node in holders:
         consequence = f"{service.name} runs on {node}, and may fail there now or at its next start."
@@ -172,7 +172,7 @@ def _not_ready(
         ),
         affected=_at_risk(service),
         caused_by=(
-            *(problem_id("interface-down", node, name) for name in dead),
+            *(x for part in parts for x in dead_interfaces_under(known, part, (node,))),
             problem_id("standby-not-streaming", service.resources[0], node),
         ),
     )
