@@ -1,5 +1,6 @@
 """Is all well? What the page and the terminal are told, of clusters in files."""
 
+import re
 import shlex
 from pathlib import Path
 
@@ -153,3 +154,15 @@ def test_death_of_a_node_is_foreseen_with_the_votes_that_are_left(absent: int, t
     pcs = CommandLine(both.replace("</nodes>", '<node id="3" uname="web3"/>' * absent + "</nodes>"))
     assert told in " ".join(pcs.ok("overview node web1").split())
     assert ("no quorum" in pcs.ok("stonith fence web2 --dry-run")) == bool(absent)
+
+
+def test_copy_of_a_clone_on_a_lost_node_is_not_counted_as_active() -> None:
+    document = shop().ok("cluster cib").replace('enabled" value="false"', 'enabled" value="true"')
+    lost = f"""expected="member"><lrm id="2"><lrm_resources>
+     <lrm_resource id="Ping" class="ocf" provider="pacemaker" type="ping">
+      <lrm_rsc_op id="Ping_last_0" operation="start" call-id="7" rc-code="0" op-status="0"
+       interval="0" transition-key="6:1:0:x" {NO_PARAMETERS}/>
+     </lrm_resource></lrm_resources></lrm></node_state>"""
+    found = first_look(CommandLine(re.sub('expected="down" ?/>', lost, document)))
+    assert [each.state for each in found.columns[1].items] == ["DOWN (node lost)"]
+    assert found.facts[1] == "4 of 6 resources active"

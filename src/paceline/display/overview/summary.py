@@ -13,7 +13,8 @@ from paceline.display.status.entries import count_text
 from paceline.display.status.view import places
 from paceline.model.health.problem import Problem, Remedy, Severity, flattened
 from paceline.model.identifiers import base_name
-from paceline.model.state import NodeState
+from paceline.model.serving import why_not_serving
+from paceline.model.state import NodeState, ResourceState
 
 NOWHERE = ""
 _LEVELS = {
@@ -88,19 +89,22 @@ def _concern(problem: Problem) -> Concern:
 def _facts(now: Situation) -> tuple[str, ...]:
     view = now.view
     online = sum(node.is_online for node in view.nodes)
-    names = {part.name for part in now.parts}
-    running = {
-        part.name
+    # Each copy of a clone counts, so that one on a lost node is missed.
+    serves = {
+        (part.name, tuple(on.node for on in places(part.state))): _is_active(part.state)
         for part in now.parts
-        if not part.state.is_failed and any(on.is_node_online for on in places(part.state))
     }
     facts = (
         f"{online} of {count_text(len(view.nodes), 'node')} online",
-        f"{len(running)} of {count_text(len(names), 'resource')} active",
+        f"{sum(serves.values())} of {count_text(len(serves), 'resource')} active",
         "quorum" if view.is_quorate else "no quorum",
         "fencing enabled" if view.is_fencing_enabled else "fencing disabled",
     )
     return facts if now.has_reasons else facts[::2]  # The others need the whole configuration.
+
+
+def _is_active(state: ResourceState) -> bool:
+    return bool(places(state)) and not any(why_not_serving(state, on) for on in places(state))
 
 
 def _items_by_node(now: Situation) -> dict[str, list[Item]]:
