@@ -60,7 +60,7 @@ def begin_held(site: Site, line: str) -> tuple[str, str]:
     site.repair_hardware()
     wait_until(lambda: "[ worker1 worker2 ]" in shown(site, "worker1", "crm_mon -1"), "both nodes")
     verify = "paceline service verify >/dev/null; paceline service show web; paceline overview"
-    wait_until(lambda: "can fail over" in shown(site, "worker1", verify).lower(), "a ready standby")
+    wait_until(lambda: "can fail over" in shown(site, "worker1", verify), "a ready standby")
     (active,) = site.find_holders()
     site.run(
         active, f"rm -f {HOLD}.reached; touch {HOLD}; systemd-run --unit typed --collect {line}"

@@ -147,7 +147,7 @@ def cut_power_after_changes(lab: Lab) -> None:
     follow(lab, section("wordpress", "Keep it ready"), active)
     overview = " ".join(active.shell("paceline overview").out.split())
     print(overview)
-    assert "web can fail over" in overview
+    assert "web can fail over" in active.shell("paceline service list").out
     assert not re.search("differs? between|has written|the timer", overview)
     assert "Finished" not in done(other, "journalctl -u wp-cron")
     assert active_node(lab, "web").name == active.name

@@ -34,12 +34,13 @@ from paceline.display.overview.text import Line, Shown, Span
 from paceline.runtime.overview_client import AS_JSON, Onlooker, Picture, Said, run_in_service
 
 KEYS = """\
-arrows, j, k, tab   select a node, a resource or an event; space: next page
+arrows, j, k, tab   select a service, node, resource or event; space: next page
 w, enter            why: reasons, operations, settings; what if a node failed
 h                   history of incidents
-m                   move the selected resource
+m                   move the selected service or resource
 s                   put the selected node in standby, or take it out
 a                   all actions: stop, start, maintenance, clean up, fence
+e                   show every resource, also those of healthy services
 n                   list resources by node, or in one list
 r                   show stopped resources
 f                   show fail counts
@@ -57,7 +58,15 @@ Set NO_COLOR=1 to turn colours off.
 {KEYS}"""
 SILENCE_S_MAX = 3.0
 HEADLINE_LINES_MAX = 3
-_SWITCHES = {"n": "is_by_node", "r": "has_inactive", "f": "has_fail_counts", "t": "has_times"}
+FRAME_LINES = 3
+"""The headline of a healthy cluster, the scroll position and the keys."""
+_SWITCHES = {
+    "e": "is_full",
+    "n": "is_by_node",
+    "r": "has_inactive",
+    "f": "has_fail_counts",
+    "t": "has_times",
+}
 _ACTIONS = {
     "m": ((MOVE,), "Select a running resource that has another node to move to."),
     "s": ((STANDBY, END_STANDBY), "Select a node first, with the arrow keys."),
@@ -94,7 +103,7 @@ class Top:
         self._overview, self._seen = _overview_of(first), first.id
         self._shown = Shown()
         self._confirmed_s, self._problem, self._acts = time.time(), "", 0
-        hint = "arrows select  w why  h history  m move  s standby  a actions  ? keys  q quit"
+        hint = "w why  e expand  h history  m move  s standby  a actions  ? keys  q quit"
         self._sheets = [_Sheet(lines=self._overview_lines, hint=hint)]
         self._take(first)
 
@@ -108,7 +117,8 @@ class Top:
             self._press(self._screen.wait(), sheet)
 
     def _overview_lines(self, width: int) -> list[Line]:
-        return text.overview_lines(self._overview, self._shown, width, _now_ms())
+        height = self._screen.size[0] - FRAME_LINES
+        return text.overview_lines(self._overview, self._shown, width, _now_ms(), height)
 
     def _head(self, width: int) -> list[Line]:
         gap: list[Line] = [()] if len(self._sheets) > 1 else []

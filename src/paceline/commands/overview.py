@@ -36,10 +36,13 @@ from paceline.display.overview.records import (
     Outlook,
     Overview,
 )
+from paceline.display.overview.services import with_services
 from paceline.display.overview.situation import Situation, situation_of, situation_without_reasons
 from paceline.display.overview.summary import overview_of, overview_without_cluster
+from paceline.foresight.design.members import members_of
 from paceline.foresight.failover import YES
 from paceline.foresight.lost_node import foresee_loss
+from paceline.model.client_network import find_virtual_address
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.health.problem import Remedy
 from paceline.model.history import HistoryEvent
@@ -75,7 +78,11 @@ def overview(request: Request, ports: Ports) -> Outcome:
         if not ports.cib.is_live:
             raise
         found = _not_running(ports)
-    return _show(request, found, _lines(found, ports))
+    lines = _lines(found, ports, is_full=request.has("full"))
+    if found.services and not request.has("full"):
+        hint = f"To see all resources and more history: {request.program} overview --full"
+        lines += [(), *text.wrapped(hint, WIDTH)]
+    return _show(request, found, lines)
 
 
 def _show(request: Request, record: object, lines: Sequence[text.Line]) -> Outcome:
@@ -88,9 +95,9 @@ def _secrets_of(read: CibSnapshot) -> Secrets:
     return find_secrets(parse_cib(read.document), read.status)
 
 
-def _lines(found: Overview, ports: Ports) -> list[text.Line]:
+def _lines(found: Overview, ports: Ports, *, is_full: bool = False) -> list[text.Line]:
     now_ms = ports.now_ms()
-    body = text.overview_lines(found, text.Shown(), WIDTH, now_ms)
+    body = text.overview_lines(found, text.Shown(is_full=is_full), WIDTH, now_ms)
     return [*text.headline_lines(found, WIDTH, now_ms), *body]
 
 
@@ -102,7 +109,19 @@ def _look(read: CibSnapshot, ports: Ports) -> tuple[Situation, Overview]:
     known = gather(ports, read)
     now = known.situation or situation_without_reasons(known.snapshot, known.view)
     found = with_past(overview_of(now, find_problems(known)), known.episodes)
-    return now, replace(found, is_read_only=read.is_read_only, failovers=_failovers(known))
+    found = replace(found, is_read_only=read.is_read_only, failovers=_failovers(known))
+    if known.is_live and known.situation:  # A file has no results of checks and examinations.
+        targets = {name: each.target for name, each in known.failovers.items()}
+        found = with_services(found, now, _addresses(known), targets)
+    return now, found
+
+
+def _addresses(known: Known) -> dict[str, str]:
+    return {
+        each.id: address.ip
+        for each in members_of(known.snapshot.configuration)
+        if (address := find_virtual_address(each.ocf_type, each.parameters))
+    }
 
 
 def _failovers(known: Known) -> tuple[Outlook, ...]:
@@ -284,13 +303,14 @@ COMMANDS = (
         needs=Needs.CIB,
         right=Right.READ,
         arguments="[cluster | node <node> | resource <resource id> | episode <number>]",
-        options=(JSON,),
+        options=("full", JSON),
         help="Show whether the cluster is healthy. For each problem, show its cause, when it "
         "began, and the command that fixes it.",
-        details="For one resource or node, show the reasons for its state, its last operations "
-        "and its settings; for a node, also what would happen if it failed. In place of an "
-        "incident's number, @SECONDS (since 1970) names the one at that time. 'paceline top' and "
-        "the web UI at https://NODE:2224/ show the same information live.",
+        details="Each service has one row. Its resources are listed only if they need attention, "
+        "or with --full. For one resource or node, show the reasons for its state, its last "
+        "operations and its settings; for a node, also what would happen if it failed. In "
+        "place of an incident's number, @SECONDS (since 1970) names the one at that time. "
+        "'paceline top' and the web UI at https://NODE:2224/ show the same information live.",
     ),
     Command(
         words="overview history",

@@ -47,6 +47,16 @@ def check_state(verdict: CheckResult | None) -> str:
     return "failing" if verdict.problem else "passing"
 
 
+def state_of_checks(checks: Sequence[ServiceCheck], results: Sequence[CheckResult]) -> str:
+    """Return one word for all end-to-end checks of a service."""
+    if not checks:
+        return "none"
+    verdict = verdict_of(results)
+    if any(each.fault for each in checks) and not (verdict and verdict.problem):
+        return "invalid"
+    return check_state(verdict)
+
+
 def check_of(checks: Sequence[ServiceCheck], result: CheckResult) -> ServiceCheck:
     """Return which of a service's checks a result describes."""
     return next((each for each in checks if each.name == result.check), checks[0])

@@ -5,6 +5,7 @@ from functools import partial
 from typing import NamedTuple
 
 from paceline.cib.fencing.shared_power import devices_lost_with
+from paceline.display.overview.situation import judge_node
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, view_of
 from paceline.foresight.course import Course
@@ -41,6 +42,11 @@ class Failover(NamedTuple):
             return f"can fail over to {self.node}"
         return f"{'cannot' if self.state == NO else 'may be unable to'} fail over: {self.why}"
 
+    @property
+    def target(self) -> str:
+        """The node that it can fail over to, "none" or "unknown"."""
+        return {YES: self.node, NO: "none"}.get(self.state, UNKNOWN)
+
     def sentences(self, subject: str) -> str:
         """Return the outlook and its caveat, beginning with these words for the service."""
         return f"{subject} {self.text}. {self.caveat}".rstrip()
@@ -72,6 +78,8 @@ def foresee_failovers(
                 found[service.name] = _arrival(now, service, targets[0])._replace(caveat=caveat)
             elif not any(each.is_online for each in view.nodes if each.name != holder):
                 found[service.name] = Failover(NO, why="no other node is online")
+            elif not has_quorum and (absent := _find_passing_absence(view, holder)):
+                found[service.name] = Failover(NO, why=absent)
             elif holder in course.unfenced:
                 found[service.name] = Failover(NO, why=f"{holder} cannot be fenced")
             elif unfit:
@@ -80,6 +88,13 @@ def foresee_failovers(
                 why = "no other node may run it" if has_quorum else "quorum would be lost"
                 found[service.name] = Failover(NO, why=why)
     return found
+
+
+def _find_passing_absence(view: StatusView, holder: str) -> str:
+    """Return a clause about a node that counts as online, but whose daemon has no vote now."""
+    others = (each for each in view.nodes if each.is_online and each.name != holder)
+    absent = (each for each in others if each.is_pending or each.name in view.silent)
+    return next((f"{each.name} is {judge_node(each, view)[0]}" for each in absent), "")
 
 
 def _waits_for_fencing(now: Snapshot, service: Service, limits: Limits) -> bool:

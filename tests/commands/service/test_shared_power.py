@@ -1,6 +1,7 @@
 """A failover that depends on a BMC is shown with that caveat, which is not a problem."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -32,7 +33,7 @@ def failover(cluster: Cluster) -> dict:
 def test_every_view_says_that_the_failover_depends_on_the_power_of_the_bmc(cluster):
     lines = ("paceline service list", "paceline service show web", "paceline overview")
     for text in (cluster.added, *map(cluster.run, lines)):
-        assert "can fail over to node2" in text
+        assert re.search("can fail over to node2|CAN FAIL OVER TO\n.* node2\n", text)
         assert CAVEAT in " ".join(text.split())
     assert failover(cluster) == {
         "state": "yes", "node": "node2", "why": "", "text": "can fail over to node2",

@@ -20,13 +20,14 @@ from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.service.answers import all_options, changeable_of
 from paceline.commands.service.kinds import find_recipe, installed_kinds, why_unavailable
 from paceline.commands.service.lookup import make_job, unknown_service
-from paceline.display.checks import caveat_text, check_state, check_text
+from paceline.display.caveats import standing_caveats
+from paceline.display.checks import caveat_text, check_text, state_of_checks
 from paceline.display.dates import length_text
 from paceline.display.decisions import decision_text
 from paceline.display.failback import failback_text
 from paceline.display.paragraphs import columns
 from paceline.display.service_files import file_lines, files_record
-from paceline.display.services import is_disabled, serving_nodes
+from paceline.display.services import service_state, serving_nodes
 from paceline.display.status.view import StatusView, find_resources, view_of
 from paceline.foresight.failover import Failover
 from paceline.foresight.takeover import Takeover, foresee_takeovers
@@ -83,21 +84,20 @@ class Shown:
     @property
     def check_state(self) -> str:
         """One word for all end-to-end checks."""
-        if not self.checks:
-            return "none"
-        verdict = verdict_of(self.results)
-        if any(each.fault for each in self.checks) and not (verdict and verdict.problem):
-            return "invalid"
-        return check_state(verdict)
+        return state_of_checks(self.checks, self.results)
+
+    @property
+    def troubles(self) -> list[str]:
+        """What the service waits for, and what the cluster does about that."""
+        is_said = self.lacking and self.decision and self.decision.needs
+        decided = "It stays where it is." if is_said else decision_text(self.decision)
+        return [each for each in (*self.lacking, decided, self.failback) if each]
 
     @property
     def notes(self) -> list[str]:
-        """What the cluster does about a trouble, and what a passing check does not prove."""
-        valid = [each for each in self.checks if not each.fault]
-        is_said = self.lacking and self.decision and self.decision.needs
-        decided = "It stays where it is." if is_said else decision_text(self.decision)
-        texts = *self.lacking, decided, self.failback, caveat_text(valid, verdict_of(self.results))
-        return [each for each in texts if each]
+        """The troubles, and what a passing check does not prove."""
+        caveat = caveat_text([x for x in self.checks if not x.fault], verdict_of(self.results))
+        return [*self.troubles, caveat] if caveat else self.troubles
 
 
 def _read(ports: Ports) -> dict[str, Shown]:
@@ -141,7 +141,7 @@ def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict
             failback=failback_text(cluster, main) if is_away else "",
             lacking=tuple(f"It needs {need.name}, which {why}." for need, why in lacking.items()),
             service=replace(service, answers=present_answers(configuration, service)),
-            state="running" if nodes else "disabled" if is_disabled(view, main) else "down",
+            state=service_state(view, main, nodes),
             is_in_maintenance=is_in_maintenance(configuration, service),
             nodes=nodes,
             states=tuple(s for r in service.resources for s in find_resources(view.resources, r)),
@@ -229,16 +229,22 @@ def list_services(request: Request, ports: Ports) -> Outcome:
         for each in found
     ]  # fmt: skip
     notes = [note for each in found for note in _list_notes(each)]
-    return Outcome(text="\n".join((*columns(rows), "", *notes)).rstrip())
+    verdicts = {each.service.name: verdict_of(each.results) for each in found}
+    power = {each.service.name: each.failover.caveat for each in found if each.failover}
+    caveats = standing_caveats(verdicts, power, verdicts)
+    if any(each and each.caveat for each in verdicts.values()):
+        caveats.append(f"To see how to improve a check: {request.program} service show NAME")
+    blocks = ("\n".join(each) for each in (columns(rows), notes, caveats) if each)
+    return Outcome(text="\n\n".join(blocks))
 
 
 def _list_notes(shown: Shown) -> Iterator[str]:
     name, verdict = shown.service.name, verdict_of(shown.results)
     if verdict and verdict.problem:
         yield f"{name}: {check_text(verdict)}."
-    yield from (f"{name}: {note}" for note in shown.notes)
+    yield from (f"{name}: {note}" for note in shown.troubles)
     if shown.failover:
-        yield shown.failover.sentences(name)
+        yield f"{name} {shown.failover.text}."
     if shown.takeover:
         yield f"{name} is stateless: {shown.takeover.text}."
 

@@ -81,7 +81,10 @@ class Concern(Struct, frozen=True, kw_only=True):
 
 
 class Item(Struct, frozen=True, kw_only=True):
-    """A resource on a node, or on none. `parent` is its group, clone or bundle."""
+    """A resource on a node, or on none. `parent` is its group, clone or bundle.
+
+    It `is_folded` if its service's row says all about it. Then it is shown only on request.
+    """
 
     name: str
     state: str
@@ -90,6 +93,7 @@ class Item(Struct, frozen=True, kw_only=True):
     parent: str = ""
     fail_count: int = 0
     since_ms: int = 0
+    is_folded: bool = False
 
 
 class Column(Struct, frozen=True, kw_only=True):
@@ -132,10 +136,28 @@ class Outlook(Struct, frozen=True, kw_only=True):
     caveat: str = ""
 
 
+class ServiceRow(Struct, frozen=True, kw_only=True):
+    """A service at a glance. `resource` is its main resource.
+
+    `state` and `check` are the words of `service list`. `failover` is the node that it can fail
+    over to, "none" or "unknown". `check` and `failover` are "-" if there is nothing to say.
+    """
+
+    name: str
+    resource: str
+    level: Level
+    state: str
+    addresses: tuple[str, ...]
+    nodes: tuple[str, ...]
+    check: str
+    failover: str
+
+
 class Overview(Struct, frozen=True, kw_only=True):
     """The first look, as `node` sees it. Concerns come worst first, happenings newest first.
 
-    `is_read_only` says that ACLs allow the user no change.
+    `is_read_only` says that ACLs allow the user no change. `failover_warnings` and `caveats` are
+    sentences: each is said once, and begins with the services that it concerns.
     """
 
     cluster: str
@@ -149,6 +171,9 @@ class Overview(Struct, frozen=True, kw_only=True):
     happenings: tuple[Happening, ...] = ()
     is_read_only: bool = False
     failovers: tuple[Outlook, ...] = ()
+    services: tuple[ServiceRow, ...] = ()
+    failover_warnings: tuple[str, ...] = ()
+    caveats: tuple[str, ...] = ()
 
     @property
     def roots(self) -> list[Concern]:

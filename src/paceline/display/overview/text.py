@@ -6,6 +6,8 @@ from itertools import zip_longest
 from textwrap import wrap
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from paceline.display.dates import local_time
 from paceline.display.overview.records import (
     Column,
@@ -15,11 +17,12 @@ from paceline.display.overview.records import (
     Item,
     Kind,
     Level,
-    Outlook,
     Overview,
     Row,
+    ServiceRow,
     Subject,
 )
+from paceline.display.paragraphs import columns as aligned
 from paceline.display.problems import summary_text
 from paceline.model.health.problem import Remedy
 from paceline.model.text.plain_text import one_line
@@ -29,6 +32,8 @@ SIGNS = {Level.BROKEN: "X", Level.BUSY: "~", Level.WARNING: "!", Level.WELL: "+"
 WIDTH_MIN = 20
 COLUMN_WIDTH_MIN, GAP = 24, 2
 HAPPENINGS_MAX = 5
+HEIGHT = 20
+"""What a screen of 24 lines leaves beside the headline, the closing hint and the prompt."""
 CAUSE_LINES_MAX, EVIDENCE_MAX, CONSEQUENCES_MAX = 5, 3, 4
 
 
@@ -47,8 +52,9 @@ Line = tuple[Span, ...]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Shown:
-    """What the keys `n`, `r`, `f` and `t` switch."""
+    """What the keys `e`, `n`, `r`, `f` and `t` switch."""
 
+    is_full: bool = False
     is_by_node: bool = True
     has_inactive: bool = True
     has_fail_counts: bool = False
@@ -93,25 +99,68 @@ def _summary(concern: Concern, now_ms: int) -> str:
     return summary_text(concern.impact, title, concern.down_since_ms, now_ms)
 
 
-def overview_lines(overview: Overview, shown: Shown, width: int, now_ms: int) -> list[Line]:
-    """Return all that follows the headline; first the cause and the cure of its problem."""
+def overview_lines(
+    overview: Overview, shown: Shown, width: int, now_ms: int, height: int = HEIGHT
+) -> list[Line]:
+    """Return all that follows the headline; first the cause and the cure of its problem.
+
+    While all services are well, the history gets only the lines that are left of `height`.
+    """
     first = _in_headline(overview)
+    columns = [replace(each, items=_unfolded(each.items, shown)) for each in overview.columns]
     blocks = [
         list(_explained(first, width)) if first else [],
         *(list(_concern(each, width, now_ms)) for each in overview.roots if each is not first),
         wrapped(f"  {', '.join(overview.facts)}", width) if overview.facts else [],
-        [line for x in overview.failovers for line in _outlook(x, width)],
-        list((_by_node if shown.is_by_node else _by_resource)(overview.columns, shown, width)),
+        list(_services(overview, width)),
+        list((_by_node if shown.is_by_node else _by_resource)(columns, shown, width)),
     ]
-    if shown.has_inactive and overview.inactive:
-        name_width = max(len(each.name) for each in overview.inactive)
-        blocks.append(
-            [_title("Not running"), *((_item(i, shown, name_width),) for i in overview.inactive)]
-        )
-    if overview.happenings:
-        newest = overview.happenings[:HAPPENINGS_MAX]
-        blocks.append([_title("Recent history"), *happening_lines(newest, width)])
-    return [line for block in blocks if block for line in ((), *block)][1:]
+    if shown.has_inactive and (inactive := _unfolded(overview.inactive, shown)):
+        name_width = max(len(each.name) for each in inactive)
+        blocks.append([_title("Not running"), *((_item(i, shown, name_width),) for i in inactive)])
+    lines = [line for block in blocks if block for line in ((), *block)][1:]
+    is_brief = overview.services and overview.level is Level.WELL and not shown.is_full
+    for count in range(min(len(overview.happenings), HAPPENINGS_MAX), 0, -1):
+        past = [(), _title("Recent history"), *happening_lines(overview.happenings[:count], width)]
+        if not is_brief or len(lines) + len(past) <= height:
+            return [*lines, *past]
+    return lines
+
+
+def _unfolded(items: Sequence[Item], shown: Shown) -> tuple[Item, ...]:
+    return tuple(each for each in items if shown.is_full or not each.is_folded)
+
+
+def _services(overview: Overview, width: int) -> Iterator[Line]:
+    """Yield the table of services, then why some cannot fail over, and the standing caveats."""
+    if not overview.services:
+        return
+    titles = ("SERVICE", "ADDRESS", "NODE", "CHECK", "CAN FAIL OVER TO")
+    head, *rows = aligned([titles, *map(_cells, overview.services)])
+    yield _title(f"  {head}")
+    for each, row in zip(overview.services, rows, strict=True):
+        level = None if each.level is Level.WELL else each.level
+        subject = Subject(Kind.RESOURCE, each.resource)
+        yield (Span(f"{SIGNS[each.level]} {row}", level, subject=subject),)
+    for warning in overview.failover_warnings:
+        yield from _note(SIGNS[Level.WARNING], warning, width, Level.WARNING)
+    for caveat in overview.caveats:
+        yield from _note("*", caveat, width)
+
+
+def _note(sign: str, text: str, width: int, level: Level | None = None) -> list[Line]:
+    first, *rest = wrapped(f"    {text}", width, level)
+    return [(Span(f"  {sign} {first[0].text.lstrip()}", level),), *rest]
+
+
+def _cells(row: ServiceRow) -> tuple[str, ...]:
+    address = row.addresses[0] if row.addresses else "-"
+    if row.addresses[1:]:
+        address += f" +{len(row.addresses) - 1}"
+    place = ",".join(row.nodes)
+    if row.state != "running":
+        place = f"{place} ({row.state})" if place else row.state
+    return row.name, address, place, row.check, row.failover
 
 
 def happening_lines(happenings: Sequence[Happening], width: int) -> Iterator[Line]:
@@ -142,11 +191,6 @@ def _title(text: str) -> Line:
 def _signed(text: str, level: Level, width: int, subject: Subject | None = None) -> list[Line]:
     first, *rest = wrapped(f"  {text or '?'}", width, level)
     return [(Span(SIGNS[level] + first[0].text[1:], level, subject=subject),), *rest]
-
-
-def _outlook(outlook: Outlook, width: int) -> list[Line]:
-    caveat = wrapped(f"    {outlook.caveat}", width) if outlook.caveat else []
-    return [*_signed(outlook.text, outlook.level, width), *caveat]
 
 
 def _row(row: Row, width: int) -> Iterator[Line]:
@@ -236,10 +280,11 @@ def _by_node(columns: Sequence[Column], shown: Shown, width: int) -> Iterator[Li
     cells = [[_node(each), *(_item(i, shown, name_width) for i in each.items)] for each in columns]
     wide = max([COLUMN_WIDTH_MIN, *(len(span.text) for each in cells for span in each)])
     abreast = max(1, (width + GAP) // (wide + GAP))
+    rule = [Span("-" * wide)] if name_width else []
     for first in range(0, len(cells), abreast):
         if first:
             yield ()
-        ruled = ([head, Span("-" * wide), *rest] for head, *rest in cells[first : first + abreast])
+        ruled = ([head, *rule, *rest] for head, *rest in cells[first : first + abreast])
         for row in zip_longest(*ruled, fillvalue=Span("")):
             padded = (span._replace(text=span.text.ljust(wide)) for span in row)
             yield tuple(piece for span in padded for piece in (span, Span(" " * GAP)))[:-1]

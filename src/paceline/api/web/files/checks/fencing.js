@@ -4,10 +4,10 @@ import { runNow } from "../change/run.js";
 import { make, show } from "../core/dom.js";
 import { onOverview, sparingly } from "../core/live.js";
 import { mayChange, pageOf } from "../core/node.js";
-import { heading, sign } from "../core/parts.js";
+import { heading, sign, table } from "../core/parts.js";
 import { linkTo } from "../core/router.js";
 import { moment } from "../core/time.js";
-import { notice, table } from "./parts.js";
+import { notice } from "./parts.js";
 import { showRecord, withValues } from "./reading.js";
 import { setting } from "./setting.js";
 

@@ -1,10 +1,10 @@
 // #foresee[?resources=A+B]: what each single failure would do to each service, and the design check.
 
 import { make, show } from "../core/dom.js";
-import { command, fold, heading, sentence } from "../core/parts.js";
+import { command, fold, heading, sentence, table } from "../core/parts.js";
 import { linkTo } from "../core/router.js";
 import { clock } from "../core/time.js";
-import { counted, finding, list, notice, table } from "./parts.js";
+import { counted, finding, list, notice } from "./parts.js";
 import { onRequest, showRecord, withValues } from "./reading.js";
 
 /** @import { Level } from "../core/records.js" */

@@ -27,30 +27,3 @@ export const warnings = (lines) => lines.length > 0 && notice("warning", prose(l
 
 /** @type {(count: number, noun: string) => string} */
 export const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
-
-/**
- * Return a table whose first column heads the rows. On a phone, each row becomes a block.
- * @param {string} label
- * @param {string[]} heads
- * @param {Child[][]} rows
- */
-export function table(label, heads, rows) {
-  const row = (/** @type {Child[]} */ [first, ...cells]) =>
-    make(
-      "tr",
-      make("th", { scope: "row" }, first),
-      cells.map((cell, at) =>
-        make("td", { "data-head": heads[at + 1] }, cell && make("div", cell)),
-      ),
-    );
-  const head = heads.map((each) => make("th", { scope: "col" }, each));
-  return make(
-    "div.card",
-    make(
-      "table.table.stacking",
-      { "aria-label": label },
-      make("thead", make("tr", head)),
-      make("tbody", rows.map(row)),
-    ),
-  );
-}

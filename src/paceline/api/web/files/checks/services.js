@@ -3,12 +3,12 @@
 import { make, show } from "../core/dom.js";
 import { live, onOverview, sparingly } from "../core/live.js";
 import { mayChange } from "../core/node.js";
-import { heading, sign } from "../core/parts.js";
+import { heading, sign, table } from "../core/parts.js";
 import { linkTo } from "../core/router.js";
 import { clock, duration } from "../core/time.js";
 import { replication, serviceButtons } from "../setup/service-actions.js";
 import { axis, chart, isOutage, legend, STATES } from "./chart.js";
-import { counted, list, table, warnings } from "./parts.js";
+import { counted, list, warnings } from "./parts.js";
 import { showRecord, withValues } from "./reading.js";
 import { setting } from "./setting.js";
 

@@ -116,3 +116,30 @@ export function fold(classes, key, summary, draw) {
   toggle();
   return whole;
 }
+
+/**
+ * Return a table whose first column heads the rows. On a phone, each row becomes a block.
+ * @param {string} label
+ * @param {string[]} heads
+ * @param {Child[][]} rows
+ */
+export function table(label, heads, rows) {
+  const row = (/** @type {Child[]} */ [first, ...cells]) =>
+    make(
+      "tr",
+      make("th", { scope: "row" }, first),
+      cells.map((cell, at) =>
+        make("td", { "data-head": heads[at + 1] }, cell && make("div", cell)),
+      ),
+    );
+  const head = heads.map((each) => make("th", { scope: "col" }, each));
+  return make(
+    "div.card",
+    make(
+      "table.table.stacking",
+      { "aria-label": label },
+      make("thead", make("tr", head)),
+      make("tbody", rows.map(row)),
+    ),
+  );
+}

@@ -42,6 +42,18 @@
  * @property {string} parent Its group, clone or bundle.
  * @property {number} fail_count
  * @property {number} since_ms
+ * @property {boolean} [is_folded] Its service's row says all about it.
+ */
+
+/**
+ * @typedef {object} ServiceRow
+ * @property {string} name
+ * @property {Level} level
+ * @property {string} state
+ * @property {string[]} addresses
+ * @property {string[]} nodes
+ * @property {string} check
+ * @property {string} failover The node that it can fail over to, or a word in its place.
  */
 
 /**
@@ -69,6 +81,9 @@
  * @property {Item[]} inactive
  * @property {Happening[]} happenings
  * @property {{service: string, level: Level, text: string, caveat?: string}[]} [failovers] An older node sends none.
+ * @property {ServiceRow[]} [services]
+ * @property {string[]} [failover_warnings]
+ * @property {string[]} [caveats]
  * @property {boolean} is_read_only ACLs allow the user no change.
  */
 

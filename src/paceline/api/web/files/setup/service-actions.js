@@ -1,10 +1,11 @@
 // What can be done with a service: run, move and remove it, and manage PostgreSQL's roles.
 
 import { runNow } from "../change/run.js";
-import { table, warnings } from "../checks/parts.js";
+import { warnings } from "../checks/parts.js";
 import { withValues } from "../checks/reading.js";
 import { make } from "../core/dom.js";
 import { mayChange } from "../core/node.js";
+import { table } from "../core/parts.js";
 import { linkTo, redirect } from "../core/router.js";
 import { duration } from "../core/time.js";
 

@@ -1,8 +1,9 @@
-// `#`: whether all is well, the problems, and what runs where. It stays short however large the cluster is.
+// `#`: whether all is well, the problems, the services, and what else runs where.
+// It stays short however large the cluster is.
 
 import { make, show } from "../core/dom.js";
 import { onOverview } from "../core/live.js";
-import { sign } from "../core/parts.js";
+import { sign, table } from "../core/parts.js";
 import { linkTo } from "../core/router.js";
 import { moment } from "../core/time.js";
 import { groupBy, isTroubled, worstFirst } from "./catalog.js";
@@ -14,10 +15,11 @@ import { counted, failures, incidentRow, nameLink, shortList } from "./lists.js"
 import { roleOf } from "./nodes.js";
 
 /** @import { Child } from "../core/dom.js" */
-/** @import { Column, Item } from "../core/records.js" */
+/** @import { Column, Item, ServiceRow } from "../core/records.js" */
 
 const CONCERNS_SHOWN = 5;
 const INCIDENTS_SHOWN = 5;
+const SERVICES_SHOWN = 12;
 const NODES_SHOWN = 6;
 const SMALL_CLUSTER_MAX = 24; // With more resources, only those with a problem are named.
 const ITEMS_SHOWN = 3;
@@ -27,7 +29,7 @@ export function open(place, _address, signal) {
   const top = make("div", { id: "verdict", role: "status" });
   const [problems, services, nodes, stopped, past, others] = [
     ["concerns", "Problems and warnings"],
-    ["failovers", "Failover"],
+    ["services", "Services"],
     ["nodes", "Nodes"],
     ["inactive", "Not running"],
     ["happenings", "Recent history"],
@@ -36,10 +38,13 @@ export function open(place, _address, signal) {
   const sections = [problems, services, nodes, stopped, past, others];
   place.append(make("div", { id: "picture" }, top, sections));
 
-  onOverview(({ level, headline, facts, concerns: all, columns, inactive, failovers = [] }) => {
+  onOverview((overview) => {
+    const { level, headline, facts, concerns: all, columns } = overview;
+    const { services: rows = [], failover_warnings: warnings = [], caveats = [] } = overview;
+    const inactive = unfolded(overview.inactive);
     const concerns = all.filter((each) => !each.root);
     const first = concerns[0]?.title && !concerns[0].acknowledged ? concerns[0] : null;
-    const count = columns.reduce((sum, each) => sum + each.items.length, inactive.length);
+    const count = columns.reduce((sum, each) => sum + unfolded(each.items).length, inactive.length);
     const isLarge = count > SMALL_CLUSTER_MAX;
     show(top, { level, headline, facts, first }, verdict);
     // Of many problems, only the worst is shown in full.
@@ -50,25 +55,12 @@ export function open(place, _address, signal) {
           : concernLine(each),
       ),
     );
-    show(services, failovers.length > 0 && failovers, () => [
-      title("Failover", "#services", "All services"),
-      make(
-        "div.card.padded",
-        worstFirst(failovers.map((each) => ({ ...each, name: each.service })))
-          .slice(0, CONCERNS_SHOWN)
-          .map(({ name, level, text, caveat }) => [
-            make(
-              `p.standing.${level}`,
-              sign(level),
-              make("a", { href: linkTo("services", name) }, text),
-            ),
-            caveat && make("p.why", caveat),
-          ]),
-      ),
-    ]);
-    show(nodes, columns.length > 0 && [columns, count], () => [
+    show(services, rows.length > 0 && [rows, warnings, caveats], () =>
+      serviceTable(rows, warnings, caveats),
+    );
+    show(nodes, columns.length > 0 && [columns, count, rows.length], () => [
       nodeCards(columns, isLarge),
-      count === 0 && firstSteps(),
+      count + rows.length === 0 && firstSteps(),
     ]);
     show(stopped, inactive.length > 0 && [inactive, isLarge], () => notRunning(inactive, isLarge));
   }, signal);
@@ -86,6 +78,33 @@ export function open(place, _address, signal) {
 /** @type {(text: string, href: string, label: string | false) => HTMLElement} */
 const title = (text, href, label) =>
   make("div.spread", make("h2", text), label && make("a.quiet", { href }, label));
+
+/** @param {Item[]} items */
+const unfolded = (items) => items.filter((each) => !each.is_folded);
+
+/** @type {(rows: ServiceRow[], warnings: string[], caveats: string[]) => Child} */
+function serviceTable(rows, warnings, caveats) {
+  const isCut = rows.length > SERVICES_SHOWN;
+  const shown = isCut ? worstFirst(rows).slice(0, SERVICES_SHOWN) : rows;
+  const heads = ["Service", "Address", "Node", "Check", "Can fail over to"];
+  return [
+    title("Services", "#services", isCut ? `All ${rows.length} services` : "Availability"),
+    table("Services", heads, shown.map(serviceCells)),
+    warnings.map((text) => make("p.standing.warning.footnote", sign("warning"), text)),
+    caveats.map((text) => make("p.quiet.footnote", text)),
+  ];
+}
+
+/** @type {(row: ServiceRow) => Child[]} */
+function serviceCells({ name, level, state, addresses, nodes, check, failover }) {
+  return [
+    make("span.standing", sign(level), nameLink("services", name)),
+    addresses.map((each) => make("p", each)),
+    [nodes.join(", "), " ", state !== "running" && make(`span.badge.${level}`, state)],
+    check,
+    failover,
+  ];
+}
 
 /** @type {(columns: Column[], isLarge: boolean) => Child} */
 function nodeCards(columns, isLarge) {
@@ -116,16 +135,17 @@ function nodeCards(columns, isLarge) {
 /** @type {(node: Column, isLarge: boolean) => Child} */
 function nodeContent({ name, items }, isLarge) {
   if (items.length === 0) return make("p.empty", "No resources");
-  if (!isLarge) return make("ul", grouped(items));
   const troubled = worstFirst(items.filter(isTroubled));
+  const shown = isLarge ? troubled.slice(0, ITEMS_SHOWN) : unfolded(items);
   return [
-    troubled.length > 0 && make("ul", troubled.slice(0, ITEMS_SHOWN).map(item)),
-    make(
-      "a.more",
-      { href: linkTo("resources", "", { node: name }) },
-      counted(items.length, "resource"),
-      troubled.length > 0 && `, ${troubled.length} with a problem`,
-    ),
+    shown.length > 0 && make("ul", isLarge ? shown.map(item) : grouped(shown)),
+    (isLarge || shown.length < items.length) &&
+      make(
+        "a.more",
+        { href: linkTo("resources", "", { node: name }) },
+        counted(items.length, "resource"),
+        troubled.length > 0 && `, ${troubled.length} with a problem`,
+      ),
   ];
 }
 
