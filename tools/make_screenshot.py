@@ -25,22 +25,20 @@ for node in worker1 worker2; do
     pcs -f /tmp/cib.xml stonith create fence-$node fence_lab plug=$node pcmk_host_list=$node
     pcs -f /tmp/cib.xml constraint location fence-$node avoids $node=1000
 done
-pcs -f /tmp/cib.xml resource defaults update resource-stickiness=100
-pcs -f /tmp/cib.xml resource create VirtualIP ocf:heartbeat:IPaddr2 ip=192.168.222.30 \\
-    cidr_netmask=24 --group Website
-pcs -f /tmp/cib.xml resource create WebServer ocf:heartbeat:apache \\
-    configfile=/etc/httpd/conf/httpd.conf statusurl=http://127.0.0.1/ --group Website
-pcs -f /tmp/cib.xml constraint location Website prefers worker2=50
 pcs cluster cib-push /tmp/cib.xml --config --wait=60
+paceline service add web --address 192.168.222.30/24 --stateless
+paceline service add address gateway --address 192.168.222.40/24 --stateless --check-command true
+paceline service add address vpn --address 192.168.222.50/24 --stateless --check-command true
+paceline service move web worker2
 """
 
 
 def main() -> None:
     """Write docs/images/web-ui.png."""
-    with Lab(f"shot-{os.getpid()}", nodes=2, token_ms=1000) as lab:
+    with Lab(f"shot-{os.getpid()}", nodes=2, token_ms=3000) as lab:
         cluster.set_up(lab, print)
         lab.shell_everywhere("echo '<html>Hello</html>' >/var/www/html/index.html")
-        lab.nodes[0].shell(RESOURCES, timeout_s=180).check()
+        lab.nodes[0].shell(RESOURCES, timeout_s=300).check()
         with (
             tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as profile,
             PageDoors(lab, 0) as doors,
@@ -48,15 +46,13 @@ def main() -> None:
         ):
             page.call("Page.navigate", url=doors.urls["worker1"])
             page.sign_in("hacluster", cluster.PASSWORD)
-            page.sees("#nodes [aria-label=worker2]", "WebServer.*started")
+            page.sees("#services tr", r"^\s*web.*worker2.*passing.*worker1")
             lab.crash("worker2")
-            page.sees("#nodes [aria-label=worker1]", "WebServer.*started")
-            page.sees("#nodes [aria-label=worker2]", "online.*fence-worker1.*started")
+            page.sees("#services tr", r"^\s*web.*worker1.*passing.*worker2")
             lab.nodes[0].shell("pcs stonith history cleanup worker2").check()
             page.sees("#verdict", "No problems found")
             page.sees(".happening", "worker2 was lost.*down for")
-            page.sees(".happening", "worker2 joined.*started fence-worker1")
-            page.look_like(1000, 745)
+            page.look_like(1160, 592)
             picture = page.call("Page.captureScreenshot", format="png")["data"]
     (ROOT / "docs/images/web-ui.png").write_bytes(base64.b64decode(picture))
 
