@@ -210,12 +210,16 @@ import subprocess
 from paceline.adapters.interfaces import InterfaceWatch
 watch = InterfaceWatch()
 assert watch.read_if_changed() is not None
-for change in ("link set lo up", "addr add 192.0.2.1/24 dev lo", "link set lo down"):
+for change, is_news in (
+    ("link add one type veth peer two", True),
+    ("addr add 192.0.2.1/24 dev one", True),
+    ("addr change 192.0.2.1/24 dev one valid_lft 80 preferred_lft 80", False),
+    ("link set one up", True),
+    ("addr del 192.0.2.1/24 dev one", True),
+):
     assert watch.read_if_changed() is None
     subprocess.run(["ip", *change.split()], check=True)
-    assert watch.read_if_changed() is not None
-    subprocess.run(["sleep", "0.1"], check=True)  # IPv6 reports its address separately.
-    watch.read_if_changed()
+    assert (watch.read_if_changed() is not None) == is_news, change
 """
 
 

@@ -99,6 +99,7 @@ class InterfaceWatch:
         """Subscribe to the kernel's notifications."""
         self._libc = ctypes.CDLL(None)
         self._is_read = False
+        self._last: dict[str, Interface] | None = None
         self._news: socket.socket | None = None
         try:
             kind = socket.SOCK_RAW | socket.SOCK_NONBLOCK
@@ -118,8 +119,9 @@ class InterfaceWatch:
             return None
         self._is_read = False
         interfaces = read_interfaces(self._libc)
-        self._is_read = True
-        return interfaces
+        # The renewal of a stateless address's lifetime is news each second, and changes nothing.
+        self._is_read, before, self._last = True, self._last, interfaces
+        return None if interfaces == before else interfaces
 
     def _has_news(self) -> bool:
         if self._news is None:
