@@ -117,3 +117,13 @@ def test_interpreter_of_a_wrapped_script_is_checked(script):
 
 def test_check_has_its_own_session_and_so_no_terminal_of_root():
     assert check("sh", "-c", "set -- $(cat /proc/$$/stat); [ $6 = $$ ]").outcome is Outcome.SERVED
+
+
+def test_wrapper_finds_no_program_in_a_folder_that_others_can_change(script):
+    system = LocalSystem({"PATH": f".::{script.parent}"})
+    wrapped = UserCommand(argv=("timeout", "5", script.name), timeout_ms=60_000)
+    assert system.run_check(wrapped).outcome is Outcome.SERVED
+    script.parent.chmod(0o775)
+    assert system.run_check(wrapped).text.startswith("exit status 127")
+    shown = UserCommand(argv=("sh", "-c", "echo $PATH; false"), timeout_ms=60_000)
+    assert system.run_check(shown).text.startswith("exit status 1: /usr/sbin:/usr/bin:")

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 
 from paceline.adapters.host.systemctl import SEARCH_PATH
 from paceline.adapters.process.as_user import ENV, words_as_user
-from paceline.adapters.process.root_programs import find_root_program
+from paceline.adapters.process.root_programs import find_root_program, keep_root_folders
 from paceline.adapters.process.run_command import RC_NOT_STARTED, run_bounded
 from paceline.adapters.process.user_ids import ids_of
 from paceline.model.service.user_commands import UserCommand
@@ -35,7 +35,9 @@ def prepare_command(
     if os.getcwd() != "/":  # Under systemd it is, which saves each check one more program.
         argv = (ENV, "--chdir=/", *argv)
     home = os.path.expanduser(f"~{command.user}")
-    return words_as_user(argv, ids), {**base, "HOME": home, **dict(command.variables)}
+    # A wrapper such as `timeout`, or a script, looks up further programs.
+    own = {"HOME": home, "PATH": keep_root_folders(base["PATH"])}
+    return words_as_user(argv, ids), {**base, **own, **dict(command.variables)}
 
 
 def why_refused(user: str, argv: tuple[str, ...], base: Mapping[str, str]) -> str:

@@ -9,6 +9,7 @@ import re
 import shutil
 import stat
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 
 LINKS_MAX = 40
 """As in the kernel."""
@@ -29,6 +30,17 @@ def find_root_program(argv: Sequence[str], search_path: str) -> str:
     except OSError as error:
         raise ValueError(f"cannot read {error.filename or program}: {error.strerror}") from error
     return program
+
+
+def keep_root_folders(search_path: str) -> str:
+    """Return a PATH without the folders in which others than root could put a program."""
+    kept = []
+    for folder in dict.fromkeys(search_path.split(":")):
+        with suppress(OSError, ValueError):
+            if folder.startswith("/"):
+                _check_path(folder)
+                kept.append(folder)
+    return ":".join(kept)
 
 
 def _further_code(program: str, arguments: Sequence[str]) -> Iterator[str]:
@@ -57,10 +69,11 @@ def _check_path(path: str) -> None:
     """Follow a path as the kernel does: a link in the middle may be in a folder of anybody's."""
     place, names, links = "/", path.split("/"), 0
     while names:
-        step = os.path.normpath(os.path.join(place, names.pop(0)))
-        if not os.path.lexists(step):
+        step = os.path.normpath(f"{place.rstrip('/')}/{names.pop(0)}")
+        try:
+            found = os.lstat(step)
+        except (OSError, ValueError):
             return  # Only root could create it here.
-        found = os.lstat(step)
         if stat.S_ISLNK(found.st_mode):
             if (links := links + 1) > LINKS_MAX:
                 raise ValueError(f"{path} leads through too many links")
