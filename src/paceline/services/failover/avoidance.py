@@ -36,6 +36,12 @@ def standby_marks(memory: Memory, evidence: Evidence, now_ms: int) -> dict[str, 
     return dict.fromkeys(evidence.standing.marks, "") | marks
 
 
+def command_marks(evidence: Evidence) -> dict[str, str]:
+    """Return the marks while no check may move the service. They only rule out a successor."""
+    failing = filter(evidence.fails_command, evidence.standbys)
+    return dict.fromkeys(evidence.standing.marks, "") | dict.fromkeys(failing, Mark.CHECK_FAILS)
+
+
 def _mark_of(memory: Memory, evidence: Evidence, node: str, now_ms: int) -> str:
     if is_last_seen_cut_off(evidence, node):
         return evidence.standing.marks[node]  # Nothing newer is known.

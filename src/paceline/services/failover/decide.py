@@ -29,7 +29,7 @@ from paceline.model.service.decision import (
     State,
 )
 from paceline.model.service.observation import Streak
-from paceline.services.failover.avoidance import forgive, has_failed, standby_marks
+from paceline.services.failover.avoidance import command_marks, forgive, has_failed, standby_marks
 from paceline.services.failover.diagnosis import Finding, diagnose_network, diagnose_server
 from paceline.services.failover.evidence import Evidence
 from paceline.services.failover.marks import FAILED_MARKS, Mark
@@ -106,7 +106,7 @@ def decide(memory: Memory, evidence: Evidence, *, node: str, now_ms: int) -> Ver
     return Verdict(
         replace(memory, crashes=_count_crashes(evidence)),
         _explain(memory, structs.replace(decision, node=node), now_ms),
-        marks if evidence.watched.may_move else dict.fromkeys(marks, ""),
+        marks if evidence.watched.may_move else command_marks(evidence),
     )
 
 
