@@ -6,13 +6,13 @@ errors that the running configuration has not. An old error is no reason to refu
 
 from paceline.cib.access.acl import new_unenforceable
 from paceline.cib.access.own_values import new_invalid_values
-from paceline.cib.features.services import find_with_commands
+from paceline.cib.features.service_releases import read_new_features, why_unknown
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.cib.validate import new_errors
 from paceline.model.corosync.watchdog_times import why_too_short
 from paceline.model.errors import InvalidRequestError
-from paceline.model.service.user_commands import COMMANDS, LEVEL_MIN
+from paceline.model.service.user_commands import LEVEL_MIN
 from paceline.replica.member.settings import read_settings
 
 
@@ -34,16 +34,14 @@ def check_configuration(running: bytes, submitted: bytes, *, is_forced: bool) ->
     return "\n".join((*(each.message for each in found), *(each.fault for each in broken), *own))
 
 
-def check_commands_known(running: bytes, submitted: bytes, level: int) -> str:
-    """Return why a service cannot get commands at this feature level; empty if none does."""
-    new = find_with_commands(read_configuration(submitted)) if level < LEVEL_MIN else {}
-    old = find_with_commands(read_configuration(running)) if new else {}
+def check_services_known(running: bytes, submitted: bytes, level: int) -> str:
+    """Return what a change gives to services that older nodes would ignore; empty if nothing."""
+    new = read_new_features(read_configuration(submitted)) if level < LEVEL_MIN else {}
+    old = read_new_features(read_configuration(running)) if any(new.values()) else {}
     return "\n".join(
-        f"service '{name}' cannot have --{option} yet: a node runs release 0.5.0 or older, which "
-        "would ignore it. Upgrade all nodes first"
-        for name, answers in new.items()
-        for option in COMMANDS
-        if answers.get(option) and answers[option] != old.get(name, {}).get(option)
+        f"service '{name}': {why}. Upgrade all nodes first"
+        for name, features in new.items()
+        for why in why_unknown(features, old.get(name, {}))
     )
 
 

@@ -56,8 +56,8 @@ from paceline.daemon.addresses import repair_policy
 from paceline.daemon.announcement import make_announcement
 from paceline.daemon.answers import Answerer, Checker, PlanTrial
 from paceline.daemon.checking import (
-    check_commands_known,
     check_configuration,
+    check_services_known,
     check_watchdog_timeout,
 )
 from paceline.daemon.device_checks import DeviceChecks
@@ -264,7 +264,7 @@ class Daemon:
             def check(running: bytes, submitted: bytes, *, is_forced: bool) -> str:
                 return (
                     check_configuration(running, submitted, is_forced=is_forced)
-                    or check_commands_known(running, submitted, replica.level)
+                    or check_services_known(running, submitted, replica.level)
                     or check_watchdog_timeout(
                         running,
                         submitted,

@@ -8,7 +8,7 @@ from tests.services.still_cluster import StillCluster
 
 from paceline.api.web.commands import find_action
 from paceline.commands.request.snapshots import cluster_of
-from paceline.daemon.checking import check_commands_known
+from paceline.daemon.checking import check_services_known
 from paceline.model.service.observation import Answer, Outcome
 from paceline.model.service.user_commands import parse_command
 from paceline.model.snapshot import Snapshot
@@ -88,15 +88,41 @@ def test_commands_are_changed_removed_and_survive_an_export(cluster):
     assert find_action(["service", "update", "--on-active=tell", "vip"])
 
 
-def test_mixed_cluster_refuses_new_commands_by_any_route(cluster, monkeypatch):
-    cluster.run(WEB)
+@pytest.mark.parametrize(
+    ("line", "what"),
+    [
+        (f"{WEB} {CHECK}", "--check-command"),
+        (f"{WEB} --prefer node1", "--prefer"),
+        (ADDRESS, "the kind 'address'"),
+        (UNIT, "--warm for a unit"),
+    ],
+)
+def test_daemon_of_a_mixed_cluster_refuses_new_features_by_any_route(
+    cluster, monkeypatch, line, what
+):
     before = cluster.replicas.pcs.read().document
-    cluster.run(f"paceline service update web {CHECK}")
+    cluster.run(line)
     after = cluster.replicas.pcs.read().document
-    assert "cannot have --check-command yet" in check_commands_known(before, after, 6)
-    assert check_commands_known(before, after, 7) == check_commands_known(after, after, 6) == ""
+    for accepted in ((before, after, 7), (after, after, 6), (after, before, 6)):
+        assert not check_services_known(*accepted)
+    cluster.run("paceline cluster export > saved.yaml")
+    cluster.run("cibadmin -Q -o configuration > saved.xml")
+    cluster.run(f"paceline service remove {'web' if line.startswith(WEB) else 'vip'} --yes")
+    monkeypatch.setattr(
+        "tests.commands.examples.example_cluster.check_configuration",
+        lambda running, submitted, **_: check_services_known(running, submitted, 6),
+    )
+    assert f"{what} cannot be used yet" in cluster.run("paceline cluster apply saved.yaml --yes", 1)
+    assert f"{what} cannot be used yet" in cluster.run(
+        "cibadmin -R -o configuration -x saved.xml", 1
+    )
+
+
+def test_mixed_cluster_refuses_a_command_before_it_changes_a_node(cluster, monkeypatch):
     usual = Replica.internals
     monkeypatch.setattr(Replica, "internals", lambda self: usual(self) | {"feature-level": "6"})
+    assert "upgrade status" in cluster.refused(f"{WEB} {TEST}")
+    cluster.run(f"{WEB} --warm")
     assert "upgrade status" in cluster.refused(f"paceline service update web {TEST}")
 
 
@@ -110,6 +136,18 @@ def test_node_on_which_the_check_fails_gets_no_address(cluster, add):
     assert shown(cluster)["stateless"]["successor"] == "node2"
     cluster.run("attrd_updater -N node2 -n paceline-avoid-vip -U check-fails")
     assert shown(cluster)["stateless"]["successor"] is None
+
+
+def test_node_on_which_the_check_fails_is_marked_while_failover_is_off(cluster):
+    cluster.run(f"{ADDRESS} {CHECK}")
+    cluster.run("paceline service check failover vip off")
+    still = StillCluster(cluster_of(cluster.replicas.pcs.read(), 0)).wait(3)
+    usual, still.answer = still.answer, lambda *_: Outcome.ERROR
+    assert (still.wait(4).mark("node1"), still.mark("node2")) == ("", "check-fails")
+    cluster.run("attrd_updater -N node2 -n paceline-avoid-vip -U check-fails")
+    assert shown(cluster)["stateless"]["successor"] is None
+    still.answer = usual
+    assert not still.wait(4).mark("node2")
 
 
 @pytest.mark.parametrize(

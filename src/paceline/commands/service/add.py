@@ -34,6 +34,7 @@ from paceline.commands.service.preflight import check_nodes
 from paceline.commands.service.preparing import disable_units, prepare_nodes
 from paceline.commands.service.preview import describe_result
 from paceline.commands.service.recipe import Check, Job, Plan, Recipe, addresses_in
+from paceline.commands.service.releases import check_known
 from paceline.commands.service.settings import (
     bans,
     correct_check,
@@ -73,6 +74,7 @@ def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
     job = _make_job(recipe, request, ports)
     if not job.is_configured:
         check_needs(job)
+        check_known(recipe, job)
         check_preference(recipe, job)
         check_needs_run(request, ports, job.answers[NEEDS.name].split(","), job.name)
         job = with_interfaces(job, addresses_in(job.answers))

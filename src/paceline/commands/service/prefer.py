@@ -8,7 +8,6 @@ from paceline.cib.tree import has_id
 from paceline.commands.request.edit import read_cib
 from paceline.commands.service.parts import Words
 from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe
-from paceline.commands.service.releases import check_upgraded
 from paceline.commands.service.settings import GROUP_STICKINESS
 from paceline.model.service.preference import AFTER_MS, PREFER, PREFER_AFTER, preference_ids
 from paceline.services.preference import preference_commands
@@ -36,10 +35,8 @@ PREFER_OPTIONS = (
 def check_preference(recipe: Recipe, job: Job) -> None:
     """Record why the options that this command gives would not work."""
     node, after, request = job.answers[PREFER], job.answers[PREFER_AFTER], job.request
-    if not _has_options(recipe):
+    if not can_prefer(recipe):
         return
-    if node and request.has(PREFER):
-        check_upgraded(job, "--prefer")
     if node and node not in job.nodes and (request.has(PREFER) or request.has("nodes")):
         message = f"the preferred node {node} is not one of --nodes ({', '.join(job.nodes)})"
         job.error("invalid-answer", message, "Add it there, or use --prefer NODE or --prefer none.")
@@ -54,7 +51,7 @@ def check_preference(recipe: Recipe, job: Job) -> None:
 
 def preference_changes(recipe: Recipe, job: Job, plan: Plan) -> Sequence[Words]:
     """Return the commands that carry out `--prefer`, if it is given."""
-    if not (_has_options(recipe) and job.request.has(PREFER)):
+    if not (can_prefer(recipe) and job.request.has(PREFER)):
         return ()
     main, root = plan.resources[0], read_cib(job.ports)
     removal = [("constraint", "delete", x) for x in preference_ids(main) if has_id(root, x)]
@@ -65,6 +62,6 @@ def preference_changes(recipe: Recipe, job: Job, plan: Plan) -> Sequence[Words]:
     return (*removal, *preference_commands(main, node), stickiness)
 
 
-def _has_options(recipe: Recipe) -> bool:
-    """Another package may have an option of its own with that name."""
+def can_prefer(recipe: Recipe) -> bool:
+    """Say whether a kind has `--prefer`. Another package may have its own option of that name."""
     return PREFER_OPTIONS[0] in recipe.options

@@ -68,6 +68,7 @@ from paceline.commands.service.recipe import (
     address_of,
     addresses_in,
 )
+from paceline.commands.service.releases import check_known
 from paceline.commands.service.settings import bans, correct_check, failover, planned_check, record
 from paceline.commands.service.state import wait_for_check, wait_until_running, wait_until_settled
 from paceline.commands.service.sync.configured import forget_generation
@@ -102,6 +103,7 @@ def update(request: Request, ports: Ports) -> Outcome:
     answers = read_answers(request, all_options(recipe), cluster_names(ports), before.answers)
     job = make_job(request, ports, service.name, answers, is_configured=True)
     _check_needs(job, service)
+    check_known(recipe, job)
     check_preference(recipe, job)
     whole, job = job, without_absent(job, _changed_options(request))
     had = {each.partition("/")[0] for each in addresses_in(before.answers)}

@@ -9,7 +9,6 @@ from dataclasses import replace
 from paceline.cib.features.services import check_command_options
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe, addresses_in
-from paceline.commands.service.releases import check_upgraded
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.display.status.view import StatusView
 from paceline.model.errors import refusal
@@ -104,8 +103,6 @@ def _plan(job: Job, plan: Plan) -> Plan:
     for name in given:
         if name in _NEEDS and not any(map(job.answers.get, _NEEDS[name])):
             job.error("invalid-answer", f"--{name} needs --{' or --'.join(_NEEDS[name])}")
-    if given:
-        check_upgraded(job, f"--{given[0]}")
     if given or job.request.has("nodes"):
         _check_programs(job, *names.COMMANDS)
     test, check = (_find_program(job, x) for x in (names.TEST_COMMAND, names.CHECK_COMMAND))

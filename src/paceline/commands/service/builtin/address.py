@@ -18,15 +18,12 @@ from paceline.commands.service.recipe import (
     address_resources,
     endpoint,
 )
-from paceline.commands.service.releases import check_upgraded
 from paceline.commands.service.user_commands import with_commands
 from paceline.model.service.services import ADDRESS_KIND
 
 
 def plan(job: Job) -> Plan:
     """Plan a group of the virtual IPs."""
-    if not job.is_configured:
-        check_upgraded(job, "the kind 'address'")
     port = job.answers["port"]
     planned = Plan(
         parts=address_resources(job, group=job.name),

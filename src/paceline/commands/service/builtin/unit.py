@@ -28,7 +28,6 @@ from paceline.commands.service.recipe import (
     address_resources,
     endpoint,
 )
-from paceline.commands.service.releases import check_upgraded
 from paceline.commands.service.setups import mount_points, read_setup, read_unit
 from paceline.commands.service.user_commands import with_commands
 from paceline.model.errors import refusal
@@ -63,9 +62,6 @@ def plan(job: Job) -> Plan:
         raise refusal(
             "invalid-answer", f"--unit: {unit} must run on every node, outside the cluster"
         )
-    for option in warm.STANDBY_OPTIONS:
-        if job.request.has(option.name) and answers[option.name]:
-            check_upgraded(job, f"--{option.name} for a unit")
     hosts = job.inspect(InspectHost(units=(unit,)))
     for node, host in hosts.items():
         if own_name := host.units[unit].name:
