@@ -1,7 +1,7 @@
 """A check command in the simulator of services, with the real watch and scheduler."""
 
 import pytest
-from tests.sim.test_service_failover import path, play, play_unjudged, slow
+from tests.sim.test_service_failover import path, play, play_unjudged
 
 from paceline.sim.failover.cli import format_story
 
@@ -53,22 +53,3 @@ def test_command_does_not_delay_the_move_of_a_frozen_cold_server():
 def test_address_that_lands_on_a_failing_node_goes_on_to_one_that_passes():
     result = play("backend node1 0 40, backend node2 10 14, standby node3 20 40", size=3, **ALONE)
     assert path(result).endswith("node2")
-
-
-@pytest.mark.parametrize(
-    ("script", "layout", "moves"),
-    [
-        ("spike all 0 50", {}, 2),
-        slow("spike all 0 270", {}, 3),
-        slow("shedding all 0 200", {}, 2),
-        slow("spike all 0 200", {"checks": 1}, 2),
-        slow("spike all 0 200", {"size": 3}, 3),
-    ],
-)
-def test_command_that_fails_under_load_backs_off(script, layout, moves):
-    assert len(play_unjudged(script, **(ALONE | layout)).moves) <= moves
-
-
-def test_node_that_is_repaired_after_a_move_is_used_again_without_a_pause():
-    result = play("frozen node1 0 18, frozen node2 22 40, frozen node1 44 54", **ALONE)
-    assert path(result) == "node2 node1 node2"

@@ -108,8 +108,9 @@ class PlainPolicy:
             return None
         # The trouble has followed the service. It stays, unless the other node is seen to work.
         # An idle server also passes if the trouble is load. So that takes back the first move, and
-        # a later one only if the fault is this node's own.
-        if passes and (not search.rounds or _is_own_fault(memory, finding)):
+        # a later one only if the service has worked here, or a check command says so.
+        is_told = finding.condition is Condition.COMMAND_FAILS
+        if passes and (not search.rounds or memory.stay.has_served or is_told):
             return None
         return Reason.BACKING_OFF if _is_paused(search, node, now_ms, is_guess=is_guess) else None
 
@@ -239,14 +240,6 @@ def _is_new_trouble(memory: Memory, search: Search, finding: Finding) -> bool:
     if finding.condition is search.trouble or finding.may_be_load:
         return False
     return memory.stay.has_served or finding.condition in NETWORK_TROUBLES
-
-
-def _is_own_fault(memory: Memory, finding: Finding) -> bool:
-    """Say whether a trouble has not come to this node with the service."""
-    if finding.condition is Condition.COMMAND_FAILS and finding.streak:
-        # It also runs on an idle standby, so it has always passed here before the load arrived.
-        return finding.streak.first_ms < memory.stay.excused_ms
-    return memory.stay.has_served
 
 
 def _is_closed(finding: Finding) -> bool:
