@@ -9,6 +9,7 @@ import socket
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -21,7 +22,9 @@ from tests.harness.waiting import wait_until
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clock import BOOT_ID_FILE_VARIABLE, DaemonLife
 from paceline.adapters.corosync import engine
+from paceline.adapters.executor.environment import AgentFolders
 from paceline.adapters.history.reader import HistoryFileReader
+from paceline.adapters.service_files.store import RECOVERING, Store
 from paceline.daemon import main as daemon
 from paceline.daemon.loop import StallMeter, make_loop
 from paceline.model.errors import UnreachableError
@@ -130,6 +133,43 @@ def test_daemon_takes_a_configuration_keeps_it_and_leaves_cleanly(node: Node) ->
         assert node.ask("internals")["internals"]["incarnation"] == "2"  # type: ignore[index]
 
     assert node.run(again) == 0
+
+
+@pytest.mark.long
+def test_only_the_service_whose_files_are_being_rolled_back_cannot_start(
+    node: Node, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    agent = node.folder / "ocf/resource.d/test/Server"
+    agent.parent.mkdir(parents=True)
+    file = f'"{node.folder}/$OCF_RESOURCE_INSTANCE.started"'
+    agent.write_text(
+        f"#!/bin/sh\n[ $1 = start ] && touch {file}\n[ $1 = stop -o -e {file} ] || exit 7"
+    )
+    agent.chmod(0o755)
+    services = "".join(
+        f'<clone id="{x}"><meta_attributes id="{x}-m"><nvpair id="{x}-n" name="paceline-service" '
+        f'value="{x}"/></meta_attributes>'
+        f'<primitive id="{x}-server" class="ocf" provider="test" type="Server"/></clone>'
+        for x in ("web", "other")
+    )
+    monkeypatch.setattr(daemon, "AgentFolders", partial(AgentFolders, ocf_root=node.folder / "ocf"))
+    monkeypatch.setattr("paceline.adapters.service_files.recovery.WAIT_S_MAX", 0)
+    store, stuck = Store(node.folder / "state", "web"), contextlib.ExitStack()
+    for lock in ("lock", RECOVERING):
+        stuck.enter_context(store.locked(0, lock))
+    (store.folder / "journal").touch()
+
+    def story() -> None:
+        with stuck:
+            node.ask("wait", until="settled")
+            cib = CIB.replace("<resources/>", f"<resources>{services}</resources>")
+            node.ask("configure", configuration=cib, based_on=node.ask("state")["version"])
+            node.ask("wait", until="settled")
+            assert [x.stem for x in node.folder.glob("*.started")] == ["other-server"]
+            assert "'web' is still being rolled back" in str(node.ask("state"))
+        wait_until(lambda: not (store.folder / "journal").exists(), "the rollback")
+
+    assert node.run(story) == 0
 
 
 def test_what_was_acknowledged_is_there_after_a_power_loss(node: Node, disk: ForgetfulDisk) -> None:

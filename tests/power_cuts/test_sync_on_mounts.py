@@ -2,7 +2,6 @@
 
 import os
 import subprocess
-import warnings
 
 import pytest
 from tests.commands.service.synced_nodes import ACTIVATION, FolderCluster, PowerCut
@@ -170,7 +169,7 @@ def test_interrupted_sync_waits_for_its_mount(interrupted, disks):
     unmount(b.root / "srv/www")
     assert "/srv/www was unmounted after" in recovery.roll_back(b.state, b.root, "web")
     bind(disks[0].root, b.root / "srv/www")
-    assert "its files was rolled back" in recovery.roll_back_interrupted(b.state, b.root)[0]
+    assert "its files was rolled back" in recovery.Rollbacks(b.state, b.root).wait()[0]
     assert b.tree()[PAGE] == "old"
 
 
@@ -179,14 +178,33 @@ def test_frozen_document_root_does_not_hold_up_the_start(interrupted, disks, mon
     monkeypatch.setattr(recovery, "WAIT_S_MAX", 0)
     subprocess.run(["fsfreeze", "--freeze", disks[0].root], check=True)
     try:
-        with warnings.catch_warnings(action="ignore", category=ResourceWarning):
-            assert "still being rolled back" in recovery.roll_back_interrupted(b.state, b.root)[0]
+        first = recovery.Rollbacks(b.state, b.root)
+        assert "still being rolled back" in first.wait()[0]
         wait_until(Store(b.state, "web").is_recovering, "the rollback")
+        restarted = recovery.Rollbacks(b.state, b.root)
+        assert first.find_running() == restarted.find_running() == ["web"]
         assert examine(interrupted, "b").is_interrupted
     finally:
         subprocess.run(["fsfreeze", "--unfreeze", disks[0].root], check=True)
-    wait_until(lambda: not examine(interrupted, "b").is_interrupted, "its end")
+    monkeypatch.setattr(recovery, "WAIT_S_MAX", 60)
+    assert all("was rolled back" in each.wait()[0] for each in (first, restarted))
+    assert not restarted.find_running()
     assert b.tree()[PAGE] == "old"
+
+
+def test_server_is_reloaded_once_after_the_daemons_rollback(interrupted):
+    b = interrupted.nodes["b"]
+    del b.change
+    interrupted.current = Store(b.state, "web").state().generation
+    b.boot()
+    b.write(PAGE, "new")
+    interrupted.log.clear()
+    assert examine(interrupted, "b").is_interrupted
+    for _ in range(2):
+        interrupted.catch_up("b")
+    assert interrupted.log == ["b reload"]
+    assert not examine(interrupted, "b").is_interrupted
+    assert b.tree()[PAGE] == "new", "an edit after the rollback stays"
 
 
 def test_active_node_without_the_mount_of_its_root_empties_no_standby(cluster):

@@ -81,7 +81,7 @@ from paceline.daemon.tool_links import link_tools
 from paceline.daemon.upgrade import Upgrade
 from paceline.model.client_network import VirtualAddress
 from paceline.model.errors import InvariantError, UnreachableError
-from paceline.model.identifiers import NodeId, NodeName, RequestId
+from paceline.model.identifiers import NodeId, NodeName, RequestId, ResourceId
 from paceline.ports.node_calls import FileName
 from paceline.replica.effects import KeepPlanInput, Leave, Note, RaiseAlert
 from paceline.replica.events import EngineConnected, EngineLost, Event, StartsHeld, WatchdogArmed
@@ -196,7 +196,7 @@ class Daemon:
         self._warn_of_mistakes(self._settings)
         if ignored := ", ".join(self._settings.ignored):
             self._notes.say("warning", "variables-ignored", f"no effect on Paceline: {ignored}")
-        self._roll_back_syncs()
+        find_obstacle = self._roll_back_syncs()
         has_crashed = self._life.find_node() is not None
         inlet = Inlet()
         engine: CorosyncEngine = CorosyncEngine(
@@ -245,6 +245,8 @@ class Daemon:
                 self._start_state = ""  # The node has not left: its services run on.
             self._feeder = self._start_feeder(engine, inlet)
             replica = Replica(identity, stored)
+            if find_obstacle:
+                executor.find_start_obstacle = partial(find_obstacle, lambda: replica.configuration)
             recorder = self._make_recorder(replica, engine)
             driver = self._make_driver(replica, recorder, engine)
             edit = LateEdit(StoppedCib(node_paths(os.environ)), planner, self._notes)
@@ -328,14 +330,17 @@ class Daemon:
                 await hooks.close(waits=self._has_left)
             self._notes.close()
 
-    def _roll_back_syncs(self) -> None:
+    def _roll_back_syncs(self) -> Callable[[Callable[[], bytes], ResourceId], str] | None:
         """No server may start with the files of a sync that a power cut has interrupted."""
         state = node_paths(os.environ).state
-        if any(state.glob("files/*/journal")):
-            from paceline.adapters.service_files.recovery import roll_back_interrupted  # rare
+        if not any(state.glob("files/*/journal")):
+            return None
+        from paceline.daemon.interrupted_syncs import InterruptedSyncs  # rare
 
-            for line in roll_back_interrupted(state):
-                self._notes.say("warning", "sync-interrupted", line)
+        syncs = InterruptedSyncs(state)
+        for line in syncs.rollbacks.wait():
+            self._notes.say("warning", "sync-interrupted", line)
+        return syncs.find_start_obstacle
 
     def _link_remote_key(self) -> None:
         try:

@@ -12,7 +12,7 @@ from paceline.adapters.executor.device_turns import DeviceTurns
 from paceline.adapters.executor.environment import AgentFolders
 from paceline.adapters.executor.lanes import Lanes, Turn
 from paceline.adapters.executor.recurring import Recurring, RecurringKey, wait_ms
-from paceline.adapters.executor.results import Answer, operation_result
+from paceline.adapters.executor.results import Answer, not_run, operation_result
 from paceline.adapters.executor.runner import AgentRunner
 from paceline.adapters.process.loop_turns import LoopTurns
 from paceline.model.identifiers import NodeId, ResourceId
@@ -64,6 +64,8 @@ class AgentExecutor:
             folders=folders, clock=clock, incarnation=incarnation, node_id=node_id, loop=self._loop
         )
         self.addresses = AddressRepair(self._runner.run, self._hurry)
+        self.find_start_obstacle: Callable[[ResourceId], str] = lambda _resource: ""
+        """Returns why a start must fail without running its agent, or ""."""
         self._agent_log = AgentLog(folders.diagnosis.parent)
         self._devices = DeviceTurns(self._loop)
         self._recurring: dict[RecurringKey, Recurring] = {}
@@ -218,7 +220,11 @@ class AgentExecutor:
                 self._keep_output(operation, answer)
                 self._say(operation, answer, began_ms, began_ms, queue_ms)
 
-            self._runner.run(operation, ended)
+            action = operation.action
+            if action.task == "start" and (why := self.find_start_obstacle(action.resource)):
+                self._loop.call_soon(ended, not_run(why))
+            else:
+                self._runner.run(operation, ended)
 
         self._ask(operation, begin, is_recurring=False)
 

@@ -4,6 +4,7 @@ Each service gets a process of its own. A write to a frozen or hung disk cannot 
 must hold up neither the daemon nor the other services.
 """
 
+import math
 import subprocess
 import sys
 import time
@@ -20,34 +21,47 @@ WAIT_S_MAX = 20.0
 """Well within the time that systemd gives the daemon to start."""
 
 
-def roll_back_interrupted(state: Path, root: Path = Path("/")) -> list[str]:
-    """Go back to the old files of all services. Return lines to log."""
-    results, workers, until_s = {}, {}, time.monotonic() + WAIT_S_MAX
-    for name in sorted(unquote(each.parent.name) for each in state.glob(f"{FOLDER}/*/{JOURNAL}")):
-        argv = (sys.executable, "-Pm", __name__, str(state), str(root), name)
-        try:
-            workers[name] = subprocess.Popen(argv, stdout=subprocess.PIPE, text=True)
-        except OSError as error:
-            results[name] = _failure(error)
-    for name, worker in workers.items():
-        try:
-            said, _ = worker.communicate(timeout=max(until_s - time.monotonic(), 0.1))
-            results[name] = said or _failure(f"exit status {worker.returncode}")
-        except subprocess.TimeoutExpired:
-            results[name] = (
-                f"an interrupted sync is still being rolled back after {WAIT_S_MAX:.0f} s; a disk "
-                "may be frozen. This node is not ready for the service until that has ended"
-            )
-    return [f"service {name}: {text}" for name, text in results.items()]
+class Rollbacks:
+    """The processes that go back to the old files of all services."""
+
+    def __init__(self, state: Path, root: Path = Path("/")) -> None:
+        """Start them."""
+        self._results: dict[str, str] = {}
+        self._workers: dict[str, subprocess.Popen[str]] = {}
+        for name in sorted(unquote(x.parent.name) for x in state.glob(f"{FOLDER}/*/{JOURNAL}")):
+            argv = (sys.executable, "-Pm", __name__, str(state), str(root), name)
+            try:
+                self._workers[name] = subprocess.Popen(argv, stdout=subprocess.PIPE, text=True)
+            except OSError as error:
+                self._results[name] = _failure(error)
+
+    def wait(self) -> list[str]:
+        """Wait for them, at most `WAIT_S_MAX`. Return lines to log."""
+        results, until_s = dict(self._results), time.monotonic() + WAIT_S_MAX
+        for name, worker in self._workers.items():
+            try:
+                said, _ = worker.communicate(timeout=max(until_s - time.monotonic(), 0.1))
+                results[name] = said or _failure(f"exit status {worker.returncode}")
+            except subprocess.TimeoutExpired:
+                results[name] = (
+                    f"an interrupted sync is still being rolled back after {WAIT_S_MAX:.0f} s; a "
+                    "disk may be frozen. The service cannot start on this node until that has ended"
+                )
+        return [f"service {name}: {text}" for name, text in results.items()]
+
+    def find_running(self) -> list[str]:
+        """Return the services whose rollback has not ended."""
+        return [name for name, worker in self._workers.items() if worker.poll() is None]
 
 
 def roll_back(state: Path, root: Path, service: str) -> str:
     """Go back to one service's old files, and say how that went."""
     store = Store(state, service)
     try:
-        with store.locked(0), store.locked(1, RECOVERING):
+        # The process of an earlier daemon may still be at work.
+        with store.locked(math.inf if store.is_recovering() else 0), store.locked(1, RECOVERING):
             forget_summary(store)
-            Replacement(Tree(root), store).roll_back()
+            Replacement(Tree(root), store).roll_back(owes_reload=True)
     except (OSError, InvalidRequestError) as error:
         return _failure(error)
     return "an interrupted sync of its files was rolled back"

@@ -52,6 +52,8 @@ from paceline.ports.file_calls import Shelf
 from paceline.services.files.scope import TEMPORARY_PREFIX
 
 JOURNAL = "journal"
+UNRELOADED = "unreloaded"
+"""The journal's name after a rollback, while a server may still use the files that were undone."""
 CHANGED_MEANWHILE = "changed-meanwhile"
 
 
@@ -105,10 +107,11 @@ class Replacement:
         (self._store.folder / JOURNAL).unlink()
         sync_folder(self._store.folder)
 
-    def roll_back(self) -> bool:
+    def roll_back(self, *, owes_reload: bool = False) -> bool:
         """Go back to the old files, if there is a journal; say whether there was one.
 
         A file that somebody has changed since stays. This can be interrupted and repeated.
+        With `owes_reload`, it leaves `UNRELOADED` for whoever reloads the server.
         """
         if not (self._store.folder / JOURNAL).exists():
             return False
@@ -122,7 +125,11 @@ class Replacement:
             self._carry_out(list(self._reversed(journal.steps)), journal.token)
             if self._store.state() != journal.state:  # The disk may be full.
                 self._store.save("state", journal.state)
-        self.commit()
+        if owes_reload:  # Renaming needs no room on the disk.
+            (self._store.folder / JOURNAL).replace(self._store.folder / UNRELOADED)
+            sync_folder(self._store.folder)
+        else:
+            self.commit()
         if journal and journal.backup and all(map(self._has_old_version, journal.steps)):
             (self._store.folder / f"backup/{journal.backup}").unlink(missing_ok=True)
         return True

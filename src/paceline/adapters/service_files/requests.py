@@ -19,7 +19,12 @@ from paceline.adapters.service_files.assessment import (
 )
 from paceline.adapters.service_files.left_out import choose_roots, find_left_out
 from paceline.adapters.service_files.mounts import read_mount_table
-from paceline.adapters.service_files.replacement import CHANGED_MEANWHILE, JOURNAL, Replacement
+from paceline.adapters.service_files.replacement import (
+    CHANGED_MEANWHILE,
+    JOURNAL,
+    UNRELOADED,
+    Replacement,
+)
 from paceline.adapters.service_files.scanner import resolve_roots
 from paceline.adapters.service_files.store import (
     BUSY,
@@ -181,11 +186,11 @@ class _Service:
                 assert_never(request)
 
     def _standing(self) -> FilesHandled:
-        state, has_journal = self._state(), (self._store.folder / JOURNAL).exists()
+        state = self._state()
         return FilesHandled(
             generation=state.generation,
             rejected=state.rejected,
-            is_interrupted=has_journal,
+            is_interrupted=any((self._store.folder / x).exists() for x in (JOURNAL, UNRELOADED)),
             has_protection=True,
         )
 
@@ -341,8 +346,9 @@ class _Service:
     def _roll_back(self, trial: Trial) -> None:
         if self._standing().is_interrupted:
             forget_summary(self._store)
-            self._replacement.roll_back()
+            self._replacement.roll_back(owes_reload=True)
             trial.reload()
+            (self._store.folder / UNRELOADED).unlink()
 
     def _undo(self, request: calls.Undo) -> FilesHandled:
         plan, activation = planning.get_plan(self._store, request.plan), request.activation
