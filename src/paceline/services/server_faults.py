@@ -10,7 +10,7 @@ from contextlib import suppress
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
 from paceline.model.service.readiness import Obstacle
-from paceline.services.server_text import read_key_pairs, read_listen_lines
+from paceline.services.server_text import read_key_pairs, read_listen_lines, with_definitions
 
 Query = Callable[[tuple[str, ...]], str]
 """Runs a program on the node, and returns its standard output; "" if it is not installed."""
@@ -19,13 +19,14 @@ _CONDITIONAL = re.compile(
 )
 """One configuration can serve all nodes that way. The text does not say which part counts."""
 _ADDRESS = re.compile(r"(?:\w+@)?(?:\[(.+)\]|([\d.]+)|(.+)(?=:\d))(?::[\d-]+)?")
+_HOST_NAME = re.compile(r"[a-zA-Z][\w.-]*")
 
 
 def find_server_faults(
     text: str, node: str, query: Query, *, virtual_ips: Collection[str], keys_max: int | None = None
 ) -> Iterator[Obstacle]:
     """Yield the faults of a configuration. The node gets `virtual_ips` before the server starts."""
-    text = _CONDITIONAL.sub("", text)
+    text = _CONDITIONAL.sub("", with_definitions(text))
     for certificate, key in read_key_pairs(text)[:keys_max]:
         if not _may_match(certificate, key, query):
             yield Obstacle(
@@ -33,11 +34,12 @@ def find_server_faults(
                 text=f"the certificate {certificate} on {node} does not match the key {key}",
                 advice="Install both together, or copy both from the node that serves the clients",
             )
-    for address in dict.fromkeys(_read_bound_addresses(text)):
-        if str(address) not in virtual_ips and not _may_bind(address, query):
+    for host in dict.fromkeys(_read_bound_hosts(text)):
+        addresses = _resolve(host, query)
+        if addresses and not any(str(x) in virtual_ips or _may_bind(x, query) for x in addresses):
             yield Obstacle(
                 code="address-missing",
-                text=f"the server is configured to listen on {address}, which {node} does not have",
+                text=f"the server is configured to listen on {host}, which {node} does not have",
                 advice="Listen on all addresses, or put each node's own address into a file that "
                 "'paceline service files exclude' leaves out",
             )
@@ -53,19 +55,28 @@ def _may_match(certificate: str, key: str, query: Query) -> bool:
     return certificate == key or locks.strip() != "0"
 
 
-def _read_bound_addresses(text: str) -> Iterator[IPv4Address | IPv6Address]:
+def _read_bound_hosts(text: str) -> Iterator[str]:
     lines = (x for x in read_listen_lines(text) if not re.search("transparent|freebind", x))
     words = (first.strip("\"'") for line in lines for first in line.split()[:1])
     for place in (each for word in words for each in word.split(",")):
         if found := _ADDRESS.fullmatch(place):
-            with suppress(ValueError):
-                address = ip_address(found[1] or found[2] or found[3])
-                if not (address.is_unspecified or address.is_loopback or address.is_link_local):
-                    yield address
+            yield found[1] or found[2] or found[3]
+
+
+def _resolve(host: str, query: Query) -> list[IPv4Address | IPv6Address]:
+    """A name that does not resolve is left to the server's own test."""
+    words = query(("getent", "ahosts", host)).split() if _HOST_NAME.fullmatch(host) else [host]
+    addresses = []
+    for word in dict.fromkeys(words):
+        with suppress(ValueError):
+            addresses.append(ip_address(word))
+    return addresses
 
 
 def _may_bind(address: IPv4Address | IPv6Address, query: Query) -> bool:
     """A local route also covers a whole network that the node answers for."""
+    if address.is_unspecified or address.is_loopback or address.is_link_local:
+        return True
     routes = ("ip", f"-{address.version}", "route", "show", "table", "local")
     if query((*routes, "match", str(address))) or not query(routes):
         return True

@@ -5,12 +5,23 @@ from collections.abc import Iterator
 
 _COMMENT = re.compile(r"(^|\s)#.*", re.MULTILINE)
 _LISTEN = re.compile(r"(?:^|[{;])[ \t]*(?:listen|bind)[ \t]+([^;\n]+)", re.I | re.M)
+_DEFINE = re.compile(r"""^[ \t]*Define[ \t]+(\w+)[ \t]+["']?([^\s"']+)["']?[ \t]*$""", re.I | re.M)
 _INCLUDED = re.compile(r"^(?:# configuration file (/.+):|\s+\((?:\*|\d+)\) (/.+))$", re.M)
 
 
 def without_comments(text: str) -> str:
     """Return a configuration without its comments. The other functions expect that."""
     return _COMMENT.sub("", text)
+
+
+def with_definitions(text: str) -> str:
+    """Replace each variable to which Apache's `Define` gives exactly one value."""
+    definitions = _DEFINE.findall(text)
+    values = dict(definitions)
+    unclear = {name for name, value in definitions if values[name] != value}
+    return re.sub(
+        r"\$\{(\w+)\}", lambda x: x[0] if x[1] in unclear else values.get(x[1], x[0]), text
+    )
 
 
 def read_values(directives: str, text: str) -> list[str]:

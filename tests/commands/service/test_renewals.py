@@ -17,6 +17,7 @@ from paceline.services.server_faults import find_server_faults
 HOOK = f"{SYNC} /etc/letsencrypt --yes"
 CERTIFICATE, RENEWAL = "/etc/letsencrypt/live/shop/cert.pem", "/etc/letsencrypt/renewal/shop.conf"
 SETTINGS, FAR_MS = "/etc/letsencrypt/cli.ini", 4_000_000_000_000
+NAMED = {"node1": ("fd00::1", "10.0.0.1"), "node2": ("10.0.0.2",), "vip": ("10.0.0.9",)}
 PAIR = "<VirtualHost *>\nSSLCertificateFile /{}\nSSLCertificateKeyFile /{}\n</VirtualHost>\n"
 
 
@@ -70,12 +71,22 @@ def test_source_reloads_and_a_failed_delivery_is_reported_until_it_is_repeated(c
     assert titles(cluster) == {}
 
 
+def test_certificate_that_is_named_with_a_variable_is_delivered(tmp_path):
+    site = "Define SITE shop\nSSLCertificateFile /etc/letsencrypt/live/${SITE}/cert.pem\n"
+    cluster = cluster_with(tmp_path, site, CERTIFICATE[1:])
+    cluster.run(WEB)
+    file(cluster, "node1", CERTIFICATE).write_text("renewed")
+    cluster.run(HOOK)
+    assert file(cluster, "node2", CERTIFICATE).read_text() == "renewed"
+
+
 def query(argv: tuple[str, ...]) -> str:
     """A node with 10.0.0.1, on which a file's public key is the first letter of its name."""
     last = argv[-1]
     return {
         "openssl": "" if last in ("/damaged", "/locked") else last[:2],
         "grep": "1\n" if last == "/locked" else "0\n",
+        "getent": "".join(f"{x} STREAM {last}\n{x} DGRAM\n" for x in NAMED.get(last, ())),
         "ip": "local 10.0.0.1" if last in ("local", "10.0.0.1") else "",
     }.get(argv[0], "")
 
@@ -93,6 +104,11 @@ def query(argv: tuple[str, ...]) -> str:
         ("server { listen [fd00::2]:443 ssl; }", "address-missing"),
         ("bind :80,ipv4@10.0.0.2:81-82", "address-missing"),
         ("bind 10.0.0.2:80 transparent", ""),
+        ("Listen node2:81", "address-missing"),
+        ("Listen node1:81\nListen unknown:81\nListen vip:81\nbind *:80\nlisten unix:/a:1;", ""),
+        ("Define OWN 10.0.0.2\nListen ${OWN}:81", "address-missing"),
+        ("Define A 10.0.0.2\n<IfFile /a>\nDefine A 10.0.0.1\n</IfFile>\nListen ${A}:81", ""),
+        ("Define SITE a\n" + PAIR.format("${SITE}.pem", "b.key"), "key-mismatch"),
         ("<IfDefine other>\nListen 10.0.0.2:81\n</IfDefine>", ""),
     ],
 )

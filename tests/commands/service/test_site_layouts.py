@@ -117,6 +117,29 @@ def test_variables_and_password_files_are_found():
     assert read_other_paths(text) == ["/srv/shop/public", "/srv/sites", "/etc/users", "/srv/cgi"]
 
 
+@pytest.mark.parametrize(
+    ("text", "paths"),
+    [
+        ("location ~ ^/media/(.*) { alias /srv/media/$1; }", "/srv/media"),
+        ("location /media/ { alias /srv/media/; }\nAlias /media /srv/media", ""),
+        ("Define APP /srv/app\nAlias /static ${APP}/static", "/srv/app/static"),
+        ('AliasMatch "^/img/(.*)$" "/srv/img/$1"', "/srv/img"),
+        ("WSGIScriptAlias / /srv/app/wsgi.py process-group=app", "/srv/app/wsgi.py"),
+        ("ScriptAliasMatch /cgi/(.*) /srv/cgi/$1", "/srv/cgi"),
+        ("fastcgi_param SCRIPT_FILENAME /srv/app$fastcgi_script_name;", "/srv/app"),
+        ("fastcgi_param SCRIPT_FILENAME /srv/app/index.php;", "/srv/app/index.php"),
+        ("fastcgi_param SCRIPT_FILENAME $document_root$fastcgi_script_name;", ""),
+        ("ssl_crl /srv/crl; ssl_trusted_certificate /srv/chain;", "/srv/crl /srv/chain"),
+        ("SSLCACertificateFile /srv/ca\nSSLCARevocationFile /srv/crl", "/srv/ca /srv/crl"),
+        ("ssl_trusted_certificate /etc/ssl/certs/ca-certificates.crt;", ""),
+        ("bind :443 ssl crt-list /srv/list ca-file /srv/ca", "/srv/list /srv/ca"),
+        ("errorfile 503 /srv/sorry.http", "/srv/sorry.http"),
+    ],
+)
+def test_other_files_that_the_configuration_names_are_found(text, paths):
+    assert read_other_paths(text) == paths.split()
+
+
 def test_used_path_counts_only_if_something_is_there(tmp_path):
     lay_out(tmp_path, "etc/users srv/sites/a")
     (tmp_path / "srv/cgi").mkdir()

@@ -27,8 +27,22 @@ _LOCAL_BACKEND = re.compile(
 _VARIABLE = re.compile(r"""\b(?:set[ \t]+\$|Define[ \t]+)(\w+)[ \t]+["']?(/[^\s;"'$]+)["']?[;\s]""")
 _OTHER_PATHS = (
     "root|DocumentRoot|VirtualDocumentRoot|auth_basic_user_file|AuthUserFile|AuthGroupFile"
-    "|ssl_client_certificate"
+    "|ssl_client_certificate|ssl_trusted_certificate|ssl_crl|SSLCACertificateFile"
+    "|SSLCARevocationFile|errorfile"
 )
+_TARGET = re.compile(
+    r"(?:^|[{;])[ \t]*(?:alias|(?:WSGI)?(?:Script)?Alias(?:Match)?[ \t]+\S+"
+    r"""|fastcgi_param[ \t]+SCRIPT_FILENAME)[ \t]+["']?(/[^\s;"']*)["']?"""
+    r"(?=[ \t]*(?:;|$|[\w-]+=))",
+    re.I | re.M,
+)
+"""The file or folder to which a URL leads."""
+_REST_OF_URL = re.compile(r"\$(?:\d|uri|fastcgi_script_name)$")
+_BIND_FILE = re.compile(r"\s(?:crt-list|ca-file|crl-file)[ \t]+(\S+)")
+_SYSTEM_CAS = re.compile(
+    r"/(?:ca-certificates\.crt|[\w-]*ca-bundle\.[\w.]+|(?:ssl|tls)/cert\.pem)$"
+)
+"""Packages keep these up to date on each node."""
 _VERSION = re.compile(r"\d+(\.\d+)+")
 
 
@@ -160,14 +174,16 @@ def read_aliases(text: str) -> list[str]:
 
 
 def read_other_paths(text: str) -> list[str]:
-    """Return password files, scripts, and the fixed beginnings of roots that have a variable."""
+    """Return password and CA files, scripts, and the fixed beginnings of paths with a variable."""
+    aliases = {*read_aliases(text)}
     for name, value in dict(_VARIABLE.findall(text)).items():
         text = value.join(re.split(rf"\$\{{{name}\}}|\${name}\b", text))
-    scripts = re.findall(
-        r'^[ \t]*(?:WSGI)?ScriptAlias[ \t]+\S+[ \t]+"?([^\s"]+)', text, re.I | re.M
+    targets = (
+        _REST_OF_URL.sub("", x) for x in _TARGET.findall(text) if x.rstrip("/") not in aliases
     )
-    paths = (re.sub(r"/[^/]*[$%].*", "", x) for x in (*read_values(_OTHER_PATHS, text), *scripts))
-    return [each.rstrip("/") for each in dict.fromkeys(paths) if is_plain_path(each.rstrip("/"))]
+    named = (*read_values(_OTHER_PATHS, text), *targets, *_BIND_FILE.findall(text))
+    paths = dict.fromkeys(re.sub(r"/[^/]*[$%].*", "", each).rstrip("/") for each in named)
+    return [each for each in paths if is_plain_path(each) and not _SYSTEM_CAS.search(each)]
 
 
 def read_backends(server: str, text: str) -> list[str]:

@@ -16,7 +16,7 @@ from paceline.commands.service.sync.choosing import is_turned_off
 from paceline.ports.file_calls import Examination
 from paceline.ports.host_calls import RunProgram
 from paceline.services.files.certbot import CERTBOT, CERTBOT_SCRATCH
-from paceline.services.server_text import without_comments
+from paceline.services.server_text import with_definitions, without_comments
 
 _USUAL_USERS = ("www-data", "apache", "wwwrun")
 """PHP-FPM runs as one of these, whichever user the server has."""
@@ -33,7 +33,8 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
     trusted = {path: text for path, text in files.texts.items() if not path.startswith(roots)}
     text = without_comments("\n".join(trusted.values()))
     included = trusted if len(trusted) == len(files.texts) else ()
-    named = (*(x for x in included if not x.startswith("/usr/")), *servers.read_tls_files(text))
+    tls_files = servers.read_tls_files(with_definitions(text))
+    named = (*(x for x in included if not x.startswith("/usr/")), *tls_files)
     paths = map(_with_certbot, named)
     outside = (
         x for x in dict.fromkeys(paths) if x not in files.texts or not x.startswith(folder + "/")
@@ -48,7 +49,7 @@ def synced_files(job: Job, layout: Layout, files: ServerFiles, *, is_unit: bool)
         content=tuple(content)[:PATHS_MAX],
         guessed=(*content, *(x for x in included if not x.startswith("/etc/"))),
         used=tuple(x for x in servers.read_other_paths(text) if x not in content)[:PATHS_MAX],
-        certificates=tuple(dict.fromkeys(map(_with_certbot, servers.read_tls_files(text)))),
+        certificates=tuple(dict.fromkeys(map(_with_certbot, tls_files))),
         is_off=is_turned_off(job),
         excludes=(STATUS_FILE, *CERTBOT_SCRATCH, *_EDITORS),
         test=replace(files.command, argv=(program, test, *options)),
