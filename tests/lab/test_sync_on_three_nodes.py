@@ -93,7 +93,9 @@ def test_live_database_is_not_replaced(lab):
     run(one, "touch /root/go-on; setsid -f python3 /root/rows.py 9 </dev/null >/root/result 2>&1")
     wait_for(one, f"ls {ROOT}", "debug.log")
     assert f"{SYNC} --from worker2 --dry-run" in run(one, OVERVIEW)
-    assert "open for writing" in run(one, f"{SYNC} --from worker2 --yes --force", is_ok=False)
+    forced = f"{SYNC} --from worker2 --yes --force"
+    assert f"conflict {ROOT}/site.sqlite\n" in run(one, forced, is_ok=False)
+    assert "open for writing" in run(one, f"{forced} --overwrite", is_ok=False)
 
 
 def test_growing_log_stops_neither_a_sync_nor_a_new_node(lab):

@@ -279,7 +279,8 @@ def test_folder_swapped_for_a_link_during_a_sync_is_not_written_through(
             (target.root / "srv/www/up").symlink_to(outside)
 
     cluster.before_call = swap
-    assert "cannot write /srv/www/up/new" in cluster.sync("a").failures["b"].message
+    assert not cluster.sync("a").failures
+    assert "skip     /srv/www/up/new" in cluster.warnings[-1]
     assert os.listdir(outside) == ["old"]
 
 
@@ -377,7 +378,8 @@ def test_file_that_appears_after_the_plan_stays(cluster: FolderCluster) -> None:
     cluster.nodes["a"].write("srv/www/new", "a")
     site, prepared = cluster.site(), cluster.prepare("a")
     cluster.nodes["b"].write("srv/www/new", "b")
-    assert "was changed during the sync" in carry_out(site, prepared)["b"].message
+    assert not carry_out(site, prepared)
+    assert "skip     /srv/www/new" in cluster.warnings[-1]
     assert texts(cluster, "srv/www/new") == ["a", "b", "a"]
 
 

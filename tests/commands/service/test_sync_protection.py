@@ -10,10 +10,11 @@ from tests.commands.service.synced_nodes import ACTIVATION, WRITER, FolderCluste
 from tests.commands.service.test_sync import MAIN, PAGE, as_root, texts
 
 from paceline.adapters.service_files.store import Store
-from paceline.commands.service.sync.syncing import carry_out
+from paceline.commands.service.sync.syncing import carry_out, prepare
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.file_tree import ACL_USER, Entry, Harm, Kind
-from paceline.ports.file_calls import Apply, Examine, Read, Restore, Shelf
+from paceline.ports.file_calls import Apply, Examine, Read, Restore, Shelf, Usage
+from paceline.services.files.merge import Choice
 from paceline.services.files.protection import Application
 
 DATA, LOG = "srv/www/site.sqlite", "srv/www/debug.log"
@@ -170,6 +171,43 @@ def test_file_that_changes_on_the_receiver_meanwhile_is_skipped(cluster):
     cluster.before_call = lambda _, x: isinstance(x, Apply) and b.write(LOG, "own")
     assert not cluster.sync("a").failures
     assert (b.tree()[PAGE], b.tree()[LOG]) == ("new", "own")
+
+
+CACHE_CHANGES = {
+    "purge": shutil.rmtree,
+    "chmod": lambda cache: (cache / "old").chmod(0o400),
+    "create": lambda cache: (cache / "new").write_text("own"),
+    "link": lambda cache: (cache / "new").symlink_to("old"),
+}
+
+
+@pytest.mark.parametrize("change", CACHE_CHANGES)
+@pytest.mark.parametrize("node", "ab")
+def test_cache_that_changes_meanwhile_stops_no_other_file(cluster, node, change):
+    """The page has the same content as the files of the cache, and comes after them."""
+    a, b = cluster.nodes.values()
+    a.write("srv/www/cache/old", "old")
+    cluster.sync("a")
+    for path in ("srv/www/cache/old", "srv/www/cache/new", PAGE):
+        a.write(path, "new")
+    site, prepared = cluster.site(), cluster.prepare("a")
+    if (node, change) == ("a", "link"):
+        (a.root / "srv/www/cache/new").unlink()
+    CACHE_CHANGES[change](cluster.nodes[node].root / "srv/www/cache")
+    assert not carry_out(site, prepared)
+    assert b.tree()[PAGE] == "new"
+
+
+def test_configuration_is_not_skipped_with_a_folder_that_changes_meanwhile(cluster):
+    a, b = cluster.nodes.values()
+    for path in (MAIN, "srv/www/conf/included"):
+        a.write(path, "new")
+    site = replace(cluster.site(), usage=Usage(configuration=("/srv/www/conf/included",)))
+    prepared = prepare(site, "a", Choice(), is_dry_run=False, is_forced=False)
+    b.write("srv/www/conf/own", "own")
+    before = b.tree()
+    assert "changed during the sync" in carry_out(site, prepared)["b"].message
+    assert b.tree() == before
 
 
 def test_open_database_of_the_source_is_not_copied_in_part(cluster):

@@ -59,6 +59,8 @@ from paceline.services.files.scope import Coverage, Regions
 
 WATCH_S = 1.0
 """How long the source looks for files that keep changing, before a conflict stops the sync."""
+RETRIES_MAX = 8
+"""A missing content is looked for in so many other files that had it. Each takes a round trip."""
 _BLOCK_BYTES = 4096
 """A file takes up to this much more room than its size."""
 _PIECE_OVERHEAD = 100
@@ -78,6 +80,8 @@ class Plan(Struct, frozen=True, kw_only=True):
     harm: dict[bytes, Harm] = {}
     """What the user is asked about."""
     changing: tuple[bytes, ...] = ()
+    retries: int = 0
+    """How often contents were missing."""
 
     def can_skip(self, path: bytes) -> bool:
         """Say whether the other files can do without this one. Configuration is all or nothing."""
@@ -263,9 +267,11 @@ def plan_without(store: Store, plan: Plan, missing: Collection[str]) -> FilesHan
     """Skip the files that have these contents. If some cannot be skipped, name only those."""
     steps = (x for x in plan.merge.steps if x.new and x.new.content.hex() in missing)
     paths = [each.path for each in steps]
+    if plan.retries < RETRIES_MAX:  # Only one file was asked for each content.
+        paths = [each.path for each in _lacking(store, plan) if each.digest in missing] or paths
     if essential := [each for each in paths if not plan.can_skip(each)]:
         return FilesHandled(planned=Planned(changing=names_of(essential)))
-    plan = plan.skipping(paths)
+    plan = replace(plan.skipping(paths), retries=plan.retries + 1)
     return replace(find_needed(store, plan), planned=Planned(id=_keep(store, plan)))
 
 

@@ -102,6 +102,15 @@ class Replacement:
             message = f"{path_text(path)} was {what} after the sync began; {advice}"
             raise refusal("not-mounted", message)
 
+    def find_outdated(self, steps: Sequence[Step]) -> Iterator[bytes]:
+        """Yield the paths that no longer have the old version of their step, or no folder."""
+        folders = {b"", *(each.path for each in steps if is_folder(each.new))}
+        for step in steps:
+            folder = parent_of(step.path)
+            has_folder = folder in folders or is_folder(self._tree.find(folder))
+            if not (has_folder and self._has_old_version(step)):
+                yield step.path
+
     def commit(self) -> None:
         """Keep the new files."""
         (self._store.folder / JOURNAL).unlink()
@@ -232,6 +241,8 @@ class Replacement:
             with self._tree.folder(parent_of(path)) as folder:
                 yield folder
         except OSError as error:
+            if error.errno in GONE:
+                raise _changed_meanwhile(path) from error
             message = f"cannot write {path_text(path)}: {error.strerror}"
             raise refusal("file-not-written", message) from error
 

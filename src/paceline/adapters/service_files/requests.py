@@ -269,10 +269,12 @@ class _Service:
             except InvalidRequestError as error:
                 if error.reports[0].code != CHANGED_MEANWHILE or self._standing().is_interrupted:
                     raise
-                content = ((x.path, x.old) for x in plan.merge.steps if plan.can_skip(x.path))
-                if not (changed := list(find_changed(self._tree, content))):
+                steps = plan.merge.steps
+                written = find_changed(self._tree, ((x.path, x.old) for x in steps))
+                found = {*written, *self._replacement.find_outdated(steps)}
+                plan = plan.skipping(found)
+                if not (found and all(map(plan.can_skip, plan.changing))):
                     raise
-                plan = plan.skipping(changed)
         return self._apply_once(plan, request)
 
     def _apply_once(self, plan: planning.Plan, request: calls.Apply) -> FilesHandled:
