@@ -52,6 +52,8 @@ from paceline.ports.file_calls import Shelf
 from paceline.services.files.scope import TEMPORARY_PREFIX
 
 JOURNAL = "journal"
+UNRELOADED = "unreloaded"
+"""The journal's name after a rollback, while a server may still use the files that were undone."""
 CHANGED_MEANWHILE = "changed-meanwhile"
 
 
@@ -100,15 +102,25 @@ class Replacement:
             message = f"{path_text(path)} was {what} after the sync began; {advice}"
             raise refusal("not-mounted", message)
 
+    def find_outdated(self, steps: Sequence[Step]) -> Iterator[bytes]:
+        """Yield the paths that no longer have the old version of their step, or no folder."""
+        folders = {b"", *(each.path for each in steps if is_folder(each.new))}
+        for step in steps:
+            folder = parent_of(step.path)
+            has_folder = folder in folders or is_folder(self._tree.find(folder))
+            if not (has_folder and self._has_old_version(step)):
+                yield step.path
+
     def commit(self) -> None:
         """Keep the new files."""
         (self._store.folder / JOURNAL).unlink()
         sync_folder(self._store.folder)
 
-    def roll_back(self) -> bool:
+    def roll_back(self, *, owes_reload: bool = False) -> bool:
         """Go back to the old files, if there is a journal; say whether there was one.
 
         A file that somebody has changed since stays. This can be interrupted and repeated.
+        With `owes_reload`, it leaves `UNRELOADED` for whoever reloads the server.
         """
         if not (self._store.folder / JOURNAL).exists():
             return False
@@ -122,7 +134,11 @@ class Replacement:
             self._carry_out(list(self._reversed(journal.steps)), journal.token)
             if self._store.state() != journal.state:  # The disk may be full.
                 self._store.save("state", journal.state)
-        self.commit()
+        if owes_reload:  # Renaming needs no room on the disk.
+            (self._store.folder / JOURNAL).replace(self._store.folder / UNRELOADED)
+            sync_folder(self._store.folder)
+        else:
+            self.commit()
         if journal and journal.backup and all(map(self._has_old_version, journal.steps)):
             (self._store.folder / f"backup/{journal.backup}").unlink(missing_ok=True)
         return True
@@ -225,6 +241,8 @@ class Replacement:
             with self._tree.folder(parent_of(path)) as folder:
                 yield folder
         except OSError as error:
+            if error.errno in GONE:
+                raise _changed_meanwhile(path) from error
             message = f"cannot write {path_text(path)}: {error.strerror}"
             raise refusal("file-not-written", message) from error
 

@@ -19,7 +19,12 @@ from paceline.adapters.service_files.assessment import (
 )
 from paceline.adapters.service_files.left_out import choose_roots, find_left_out
 from paceline.adapters.service_files.mounts import read_mount_table
-from paceline.adapters.service_files.replacement import CHANGED_MEANWHILE, JOURNAL, Replacement
+from paceline.adapters.service_files.replacement import (
+    CHANGED_MEANWHILE,
+    JOURNAL,
+    UNRELOADED,
+    Replacement,
+)
 from paceline.adapters.service_files.scanner import resolve_roots
 from paceline.adapters.service_files.store import (
     BUSY,
@@ -181,11 +186,11 @@ class _Service:
                 assert_never(request)
 
     def _standing(self) -> FilesHandled:
-        state, has_journal = self._state(), (self._store.folder / JOURNAL).exists()
+        state = self._state()
         return FilesHandled(
             generation=state.generation,
             rejected=state.rejected,
-            is_interrupted=has_journal,
+            is_interrupted=any((self._store.folder / x).exists() for x in (JOURNAL, UNRELOADED)),
             has_protection=True,
         )
 
@@ -264,10 +269,12 @@ class _Service:
             except InvalidRequestError as error:
                 if error.reports[0].code != CHANGED_MEANWHILE or self._standing().is_interrupted:
                     raise
-                content = ((x.path, x.old) for x in plan.merge.steps if plan.can_skip(x.path))
-                if not (changed := list(find_changed(self._tree, content))):
+                steps = plan.merge.steps
+                written = find_changed(self._tree, ((x.path, x.old) for x in steps))
+                found = {*written, *self._replacement.find_outdated(steps)}
+                plan = plan.skipping(found)
+                if not (found and all(map(plan.can_skip, plan.changing))):
                     raise
-                plan = plan.skipping(changed)
         return self._apply_once(plan, request)
 
     def _apply_once(self, plan: planning.Plan, request: calls.Apply) -> FilesHandled:
@@ -341,8 +348,9 @@ class _Service:
     def _roll_back(self, trial: Trial) -> None:
         if self._standing().is_interrupted:
             forget_summary(self._store)
-            self._replacement.roll_back()
+            self._replacement.roll_back(owes_reload=True)
             trial.reload()
+            (self._store.folder / UNRELOADED).unlink()
 
     def _undo(self, request: calls.Undo) -> FilesHandled:
         plan, activation = planning.get_plan(self._store, request.plan), request.activation
