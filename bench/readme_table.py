@@ -1,4 +1,7 @@
-"""Generate the README's table of downtimes from bench/results. Each row can be read alone."""
+"""Generate the README's table of downtimes from bench/results. One command measures all its rows:
+
+./dev bench web_service stateless virtual keepalived --pairs 3
+"""
 
 import re
 import statistics
@@ -7,10 +10,17 @@ from collections.abc import Sequence
 import msgspec
 from alternatives import Series
 from origin import RESULTS, Origin
-from results import SIDES, Measured
 from scenarios import Row
 
-HEAD = "| what fails | Paceline | compared with | measured on |\n|---|---|---|---|\n"
+HEAD = "| what happens to the active node | set-up | Paceline | keepalived |\n|---|---|---|---|\n"
+PEER = "keepalived"
+ROWS = (
+    ("It loses power, together with its BMC", "stateless", "stateless", "plug"),
+    ("It hangs", "stateless", "stateless", "hang_first"),
+    ("It hangs, and must be fenced first", "fenced, with `--warm`", "virtual", "hang_first"),
+    ("You move the service away from it", "stateless", "stateless", "move"),
+)
+"""The event and the set-up as the README names them, and their contender and figure."""
 
 
 class NotMeasuredError(Exception):
@@ -20,66 +30,31 @@ class NotMeasuredError(Exception):
 def with_table(readme: str) -> str:
     """Return the README with its table up to date. Raises NotMeasuredError."""
     try:
-        rows = _rows()
+        table = _table()
     except (FileNotFoundError, KeyError) as error:
         raise NotMeasuredError(f"the README's table needs a missing result: {error}") from error
     before, rest = readme.split(HEAD)
-    return before + HEAD + "".join(rows) + re.sub(r"\A(\|.*\n)*", "", rest)
+    return before + HEAD + table + re.sub(r"\A(\|.*\n)*(\nMeasured .*\n)?", "", rest)
 
 
-def _rows() -> list[str]:
-    web, address, database = map(_series, ("web_service", "keepalived", "patroni"))
-    fenced = msgspec.json.decode((RESULTS / "crash-fenced-tuned.json").read_bytes(), type=Measured)
-    ours, pacemaker = (_median(fenced.rows[side], "worker2") for side in SIDES)
-    return [
-        _row(
-            "A web server's node and its BMC lose power",
-            f"{_median(web['stateless'].rows, 'plug')} with the three commands above",
-            f"{_peer('keepalived', web['keepalived'], 'plug')} with its defaults",
-            web["stateless"],
-        ),
-        _row(
-            "A web server's node hangs, and must be fenced first",
-            f"{_median(web['virtual'].rows, 'hang_first')} with `--warm` in place of"
-            " `--stateless`, on the node that takes longer to fence",
-            f"{_peer('keepalived', web['keepalived'], 'hang_first')} with its defaults,"
-            " and no fencing",
-            web["virtual"],
-        ),
-        _row(
-            "The node with a virtual IP loses power",
-            f"{_median(address['paceline-tuned'].rows, 'power_cut')} with fencing,"
-            " after `paceline tune`",
-            f"{_peer('keepalived', address['keepalived-tuned'], 'power_cut')} with its fastest"
-            " settings",
-            address["paceline-tuned"],
-        ),
-        _row(
-            "A node with Apache hangs, and is fenced",
-            f"{ours} after `paceline tune`",
-            f"{pacemaker} for {_with_version('Pacemaker', fenced)} with the same timers",
-            fenced,
-        ),
-        _row(
-            "A PostgreSQL primary loses power",
-            f"{_median(database['paceline'].rows, 'power_cut')} with its defaults",
-            f"{_peer('Patroni', database['patroni'], 'power_cut')} with its defaults,"
-            " and no fencing",
-            database["paceline"],
-        ),
-    ]
+def _table() -> str:
+    found = msgspec.json.decode((RESULTS / "web_service.json").read_bytes(), type=dict[str, Series])
+    peer, lines = found[PEER], []
+    for event, set_up, contender, figure in ROWS:
+        ours, theirs = _median(found[contender].rows, figure), _median(peer.rows, figure)
+        lines.append(f"| {event} | {set_up} | {ours} | {theirs} |\n")
+    shown = [found[contender] for _, _, contender, _ in ROWS]
+    return "".join(lines) + f"\n{_describe_origin(shown, peer)}\n"
 
 
-def _series(name: str) -> dict[str, Series]:
-    return msgspec.json.decode((RESULTS / f"{name}.json").read_bytes(), type=dict[str, Series])
-
-
-def _row(event: str, ours: str, theirs: str, origin: Origin) -> str:
-    return f"| {event} | {ours} | {theirs} | Paceline {origin.code.partition('+')[0]} |\n"
-
-
-def _peer(product: str, series: Series, figure: str) -> str:
-    return f"{_median(series.rows, figure)} for {_with_version(product, series)}"
+def _describe_origin(ours: Sequence[Origin], peer: Origin) -> str:
+    """Say what was measured. It must not claim one run after only some were measured again."""
+    runs = {each.sentence for each in (*ours, peer)}
+    versions = " and ".join(sorted({each.code.partition("+")[0] for each in ours}))
+    return (
+        f"Measured in {'one run' if len(runs) == 1 else 'several runs'}, with Paceline {versions}"
+        f" and {_with_version(PEER, peer)}."
+    )
 
 
 def _with_version(product: str, origin: Origin) -> str:

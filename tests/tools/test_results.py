@@ -122,7 +122,8 @@ def test_part_that_fails_keeps_its_old_results(tmp_path: Path) -> None:
     [
         ("rm crash* stop* move* kill.json coldstart.json", "the section of 'failover' is empty"),
         ("rm ring.json", "the section of 'ring' is empty"),
-        ("rm patroni.json", "the README's table needs a missing result"),
+        ("rm web_service.json", "the README's table needs a missing result"),
+        ("sed -i '0,/--pairs 3/s//--pairs 4/' web_service.json", "README.md: its table does not"),
         ("sed -i 's/\"plug\": /&1/' web_service.json", "README.md: its table does not match"),
     ],
 )
