@@ -10,6 +10,7 @@ import pytest
 
 from paceline.adapters.clients.peer_https import (
     LinkError,
+    NodeLink,
     _why_broken,
     client_context,
     decode_answer,
@@ -79,6 +80,27 @@ def test_who_hangs_up_in_the_handshake_may_have_refused_the_certificate() -> Non
     with socket.create_server(("127.0.0.1", 0)) as listener:
         threading.Thread(target=lambda: listener.accept()[0].close(), daemon=True).start()
         assert _failure(listener, 20_000) == (Trouble.NO_SPEAKER, True)
+
+
+class _AfterHandshake(socket.socket):
+    def getpeercert(self, binary_form: bool) -> bytes:
+        return b""
+
+
+@pytest.mark.parametrize(
+    ("hangs_up", "expected"), [(False, (Trouble.SILENT, False)), (True, (Trouble.BROKEN, True))]
+)
+def test_only_a_hang_up_after_the_handshake_is_a_refused_certificate(
+    hangs_up: bool, expected: tuple[Trouble, bool]
+) -> None:
+    """A slow node would refuse the repeated call, and ask the user to authenticate again."""
+    near, far = socket.socketpair()
+    with far, _AfterHandshake(fileno=near.detach()) as connection:
+        if hangs_up:
+            far.close()
+        with pytest.raises(LinkError) as failed:
+            NodeLink(PLACE, "127.0.0.1", connection).confirm(wait_ms_max=20)
+    assert (failed.value.problem.trouble, failed.value.is_handshake) == expected
 
 
 def test_body_of_a_call_does_not_wait_for_an_acknowledgement() -> None:

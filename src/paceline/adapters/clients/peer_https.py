@@ -35,6 +35,7 @@ kernel is asked, so many times, whether it still knows the connection."""
 
 AnswerT = TypeVar("AnswerT", bound=NodeAnswer)
 
+_NO_RESPONSE = "the connection was accepted, but no response followed"
 _UNREACHED = {
     errno.ECONNREFUSED: Trouble.REFUSED,
     errno.EHOSTUNREACH: Trouble.REJECTED,
@@ -95,11 +96,13 @@ class NodeLink:
         """Say hello, to learn whether the certificate that we showed was accepted.
 
         With TLS 1.3 the handshake is over for us before the other side has judged it, and a refusal
-        may come as nothing but an end of the connection. Raises LinkError, `is_handshake`.
+        may come as nothing but an end of the connection. Silence is no refusal. Raises LinkError.
         """
         try:
             self.call("hello", b"{}", token="", wait_ms_max=wait_ms_max)
         except LinkError as error:
+            if isinstance(error.__cause__, TimeoutError):
+                raise self._error(Trouble.SILENT, _NO_RESPONSE) from error
             raise LinkError(error.problem, is_handshake=True) from error
 
     def close(self) -> None:
@@ -159,11 +162,7 @@ def open_link(
         plain.close()
         is_silent = isinstance(error, TimeoutError)
         trouble = Trouble.SILENT if is_silent else Trouble.NO_SPEAKER
-        detail = (
-            "the connection was accepted, but no response followed"
-            if is_silent
-            else f"TLS handshake failed: {error}"
-        )
+        detail = _NO_RESPONSE if is_silent else f"TLS handshake failed: {error}"
         found = _problem(trouble, problem, detail)
         raise LinkError(found, is_handshake=not is_silent) from error
 
