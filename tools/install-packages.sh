@@ -190,6 +190,10 @@ missing_extra() {
     have libvirtd || say libvirt-daemon - "a hypervisor that fences its guests"
     have virsh || say libvirt-clients - "fence_virsh calls it"
     have qemu-system-x86_64 || say qemu-system-x86 - "its guests"
+    have qemu-system-aarch64 || say qemu-system-arm - "a node with an ARM64 kernel"
+    have aarch64-linux-gnu-gcc || say gcc-aarch64-linux-gnu - "it compiles the launcher in that node's package"
+    [ -e /usr/aarch64-linux-gnu/include/stdio.h ] || say libc6-dev-arm64-cross - "the launcher's headers for ARM64"
+    have cpio || say cpio - "that node's initramfs"
 }
 
 # What `./dev bench failover`, `scale` and `cli` need.
