@@ -71,12 +71,22 @@ RELEASE_API = f"""\
 # the service is told beforehand: it takes the changed file for a replaced one, and from then on
 # runs only the commands that it has loaded. The others get time to end. One may be this upgrade.
 COMMANDS_WAIT_SECONDS = 15
+# apt may set the package up much later, and rpm runs no script after a failure. So a unit makes
+# the link again when the daemon's pause is over too, or at a shutdown.
+HOLD_UNIT, HOLD_SECONDS_MAX = "paceline-api-hold.service", 120
+END_HOLD = f"systemctl stop {HOLD_UNIT} 2>/dev/null || true"
 RETIRE_API = f"""\
 have_ended() {{ for each; do [ ! -e /proc/$each ] || return 1; done; }}
 if [ -d /run/systemd/system ] && systemctl -q is-active paceline-api.service &&
     [ "$(systemctl show --value -p KillMode paceline-api.service)" = process ]; then
+    {END_HOLD}
     {HOLD_API}
-    [ -e /{API_LINK} ] || touch -c /opt/paceline/libraries/paceline/__init__.py
+    if [ ! -e /{API_LINK} ]; then
+        touch -c /opt/paceline/libraries/paceline/__init__.py
+        systemd-run -q --collect --unit={HOLD_UNIT} \\
+            --property='ExecStopPost=/bin/ln -sf {API_PROGRAM} /{API_LINK}' \\
+            sleep {HOLD_SECONDS_MAX} || true
+    fi
     children=$(pgrep -l -P "$(systemctl show --value -p MainPID paceline-api.service)" || true)
     wait_until {COMMANDS_WAIT_SECONDS} have_ended \\
         $(echo "$children" | sed -E '/ ({HTTPS_PROCESS}|{WATCH_PROCESS})$/d; s/ .*//') || true
@@ -184,6 +194,7 @@ if ! /opt/paceline/bin/paceline install; then
 fi
 {RELEASE_API}
 if [ -d /run/systemd/system ]; then
+    {END_HOLD}
 {RESTART_API}
     # It may have restarted, and given up, while the files of two releases were there.
     if systemctl -q is-failed paceline-api && systemctl -q is-enabled paceline-api; then
@@ -197,6 +208,7 @@ BEFORE_REMOVAL = f"""\
 [ ! -d /run/systemd/system ] ||
     systemctl -q disable --now paceline-api.service paceline.service paceline-remote.service || true
 {END_STAND_IN}
+{END_HOLD}
 {REMOVE_COMPILED}
 rm -f /opt/paceline/bin/python"""
 
@@ -291,6 +303,7 @@ case $1 in
     abort-upgrade)
         [ ! -e /opt/paceline/bin/python ] ||
             /opt/paceline/bin/python -m compileall -q /opt/paceline/libraries || true
+        {END_HOLD}
         {RELEASE_API}
         if [ -e {OLD_LIBRARIES} ]; then
 {END_STAND_IN}
