@@ -18,6 +18,8 @@ _CONDITIONAL = re.compile(
     r"<(IfDefine|IfFile|Macro)\b.*?</\1>|^[ \t]*\.if\b.*?^[ \t]*\.endif", re.I | re.M | re.S
 )
 """One configuration can serve all nodes that way. The text does not say which part counts."""
+_SECTION = re.compile(r"^[ \t]*listen[ \t]+[^\s;]+[ \t]*$(?=.*?^[ \t]*bind[ \t])", re.M | re.S)
+"""In haproxy this only names a section, and the name may look like `example.com:443`."""
 _ADDRESS = re.compile(r"(?:\w+@)?(?:\[(.+)\]|([\d.]+)|(.+)(?=:\d))(?::[\d-]+)?")
 _HOST_NAME = re.compile(r"[a-zA-Z][\w.-]*")
 
@@ -34,7 +36,7 @@ def find_server_faults(
                 text=f"the certificate {certificate} on {node} does not match the key {key}",
                 advice="Install both together, or copy both from the node that serves the clients",
             )
-    for host in dict.fromkeys(_read_bound_hosts(text)):
+    for host in dict.fromkeys(_read_bound_hosts(_SECTION.sub("", text))):
         addresses = _resolve(host, query)
         if addresses and not any(str(x) in virtual_ips or _may_bind(x, query) for x in addresses):
             yield Obstacle(
