@@ -135,7 +135,6 @@ def test_daemon_takes_a_configuration_keeps_it_and_leaves_cleanly(node: Node) ->
     assert node.run(again) == 0
 
 
-@pytest.mark.long
 def test_only_the_service_whose_files_are_being_rolled_back_cannot_start(
     node: Node, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -106,8 +106,7 @@ def test_disabled_timer_prevents_no_failover(cluster, timer):
     assert cluster.run("pcs status query resource web-server is-state started").strip() == "True"
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("options", ["", "--warm"])
+@pytest.mark.parametrize("options", ["", pytest.param("--warm", marks=pytest.mark.long)])
 def test_disabled_timer_keeps_no_other_service_from_starting(cluster, options):
     cluster.run(f"{WEB} --timer cron {options}")
     cluster.run(f"{DB} --needs web")

@@ -105,6 +105,8 @@ def test_daemon_of_a_mixed_cluster_refuses_new_features_by_any_route(
     after = cluster.replicas.pcs.read().document
     for accepted in ((before, after, 7), (after, after, 6), (after, before, 6)):
         assert not check_services_known(*accepted)
+    changed = after.replace(b"prefer=node1", b"prefer=node2")
+    assert bool(check_services_known(after, changed, 6)) == (what == "--prefer")
     cluster.run("paceline cluster export > saved.yaml")
     cluster.run("cibadmin -Q -o configuration > saved.xml")
     cluster.run(f"paceline service remove {'web' if line.startswith(WEB) else 'vip'} --yes")
