@@ -102,6 +102,14 @@ def test_user_who_may_not_write_secrets_is_refused(cluster: Cluster) -> None:
     assert cluster.stored() == ["old"] * 2 and not cluster.shows("n3w-one")
 
 
+def test_tool_that_acts_for_another_user_changes_no_secret(cluster: Cluster) -> None:
+    ports_for = cluster._tool_ports
+    cluster._tool_ports = lambda *given: ports_for(*given)._replace(user="alice")  # CIB_user
+    said = cluster.run("crm_resource -r bmc -p password -v n3w-one", 1)
+    assert "acts for user 'alice'" in said
+    assert cluster.stored() == ["old"] * 2 and not cluster.shows("n3w-one")
+
+
 def test_secret_that_may_identify_a_running_copy_is_configured_with_a_warning(cluster: Cluster) -> None:
     cluster.run("cibsecret set app fake old")
     assert "cibsecret stash app fake" in cluster.run("pcs resource update app fake=n3w")

@@ -1,6 +1,7 @@
 """Run a tool; what went wrong becomes a message and an exit status."""
 
 from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING
 
 from paceline.commands.request.design_warning import DesignWarning
 from paceline.commands.request.fencing_switch import FencingSwitch
@@ -21,9 +22,12 @@ from paceline.commands.tools.forcing import Forcing
 from paceline.commands.tools.options import HelpAsked, ToolError
 from paceline.commands.tools.output import with_output_options
 from paceline.commands.tools.table import TOOLS, tells_waits
-from paceline.model.errors import InvalidRequestError, UnreachableError
+from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.text.safe_output import safe_output
 from paceline.ports.cib_store import CibStore, VersionMovedError
+
+if TYPE_CHECKING:
+    from paceline.ports.node import Node
 
 STATUS_OF_CODE = {
     "not-permitted": EXIT_NOT_PERMITTED,
@@ -103,6 +107,12 @@ def _with_checked_stores(name: str, words: Sequence[str], ports: ToolPorts) -> T
         if name in TOOLS and tells_waits(name, words, ports.environment):
             ports.write_err(f"{name}: {label}{text}")
 
+    def open_own_node() -> "Node":
+        # The daemon checks only the configuration for that user, and a new secret changes none.
+        if ports.user not in ("", "root"):
+            raise refusal("not-permitted", f"this command acts for user '{ports.user}'")
+        return ports.open_node()
+
     def switched(store: CibStore) -> CibStore:
         if store.is_live:
             store = FencingSwitch(Forcing(store, name, words), timer_ports)
@@ -114,7 +124,7 @@ def _with_checked_stores(name: str, words: Sequence[str], ports: ToolPorts) -> T
         return SecretKeeper(
             store,
             is_typed=lambda _parameter: name == "crm_resource",
-            open_node=ports.open_node,
+            open_node=open_own_node,
             open_peers=ports.open_peers,
             inform=lambda text: warn(text, ""),
             warn=lambda text: ports.write_err(f"{name}: warning: {text}"),
