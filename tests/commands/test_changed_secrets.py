@@ -12,6 +12,7 @@ from paceline.commands.request.contract import Ports
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.ports.node_calls import FileName
+from paceline.ports.peers import PeerProblem, Trouble
 from paceline.runtime.user_ports import CheckedPeers
 
 RESOURCES = (
@@ -76,10 +77,26 @@ def test_node_that_is_down_is_named(cluster: Cluster) -> None:
     assert cluster.stored() == ["n3w-one", "old"]
 
 
-def test_refused_change_keeps_the_old_password(cluster: Cluster) -> None:
+def test_password_that_this_node_cannot_store_is_taken_back(cluster: Cluster) -> None:
+    ports_for = cluster._ports
+
+    def with_full_disk(places: Places) -> Ports:
+        ports = ports_for(places)
+        peers = ports.open_peers()
+        ask, failure = peers.ask, ("node1", PeerProblem(trouble=Trouble.REFUSED_CALL))
+        peers.ask = lambda asked, kind: [failure, *ask([x for x in asked if x[0] != "node1"], kind)]
+        return replace(ports, open_peers=lambda: peers)
+
+    cluster._ports = with_full_disk
+    assert "this node did not store it" in cluster.run(UPDATE, 1)
+    assert cluster.stored() == ["old"] * 2
+
+
+@pytest.mark.parametrize("code", ["refused", "version-moved"])
+def test_refused_change_keeps_the_old_password(cluster: Cluster, code: str) -> None:
     ask = cluster.ask
     cluster.ask = lambda request, **_: (
-        {"ok": False, "code": "refused", "message": "no"}
+        {"ok": False, "code": code, "message": "no"}
         if request["do"] == "configure"
         else ask(request)
     )
@@ -110,7 +127,9 @@ def test_tool_that_acts_for_another_user_changes_no_secret(cluster: Cluster) -> 
     assert cluster.stored() == ["old"] * 2 and not cluster.shows("n3w-one")
 
 
-def test_secret_that_may_identify_a_running_copy_is_configured_with_a_warning(cluster: Cluster) -> None:
+def test_secret_that_may_identify_a_running_copy_is_configured_with_a_warning(
+    cluster: Cluster,
+) -> None:
     cluster.run("cibsecret set app fake old")
     assert "cibsecret stash app fake" in cluster.run("pcs resource update app fake=n3w")
     assert cluster.stored("app:fake") == ["old"] * 2 and cluster.shows("n3w")

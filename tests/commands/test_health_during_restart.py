@@ -14,7 +14,8 @@ import pytest
 
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clients.restart_file import RestartFile
-from paceline.commands.dispatch.run import Session, run_words
+from paceline.commands.dispatch.run import Places, Session, run_words
+from paceline.commands.request.contract import Ports
 from paceline.model.errors import UnreachableError
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus
 from paceline.runtime.wiring import make_ports
@@ -49,14 +50,21 @@ def quorum_text(flags: str, *members: int) -> str:
     )
 
 
-def promoted(folder: Path, corosync: str) -> list[str]:
+def promoted(folder: Path, corosync: str, *, is_running: bool = False) -> list[str]:
+    def ports_for(places: Places) -> Ports:
+        ports = replace(make_ports(places), open_engine_tools=lambda: tools)
+        if not is_running:
+            return ports
+        daemon = SimpleNamespace(is_live=True, read=ports.read_during_restart)
+        return replace(ports, cib=daemon, read_during_restart=lambda: None)
+
     tools, out = SimpleNamespace(quorum_text=lambda: corosync), []
     environment = {"PACELINE_RUNTIME_DIR": str(folder)}
     run_words(
         ("monitoring", "health", "--output-format=json"),
         session=Session(program="pcs", user="root", cwd="/", environment=environment),
         terminal=SimpleNamespace(out=out.append, err=print),
-        make_ports=lambda places: replace(make_ports(places), open_engine_tools=lambda: tools),
+        make_ports=ports_for,
     )
     return json.loads("".join(out))["promoted"]
 
@@ -92,6 +100,7 @@ def test_last_state_names_no_primary_that_a_fabric_device_may_have_fenced(folder
     <nvpair id="u" name="provides" value="unfencing"/></meta_attributes></primitive></resources>"""
     store_state(folder, CIB.replace("</resources>", device))
     assert promoted(folder, quorum_text("Quorate", 1, 2)) == []
+    assert promoted(folder, quorum_text("Quorate", 1, 2), is_running=True)
 
 
 def test_overdue_restart_counts_for_nothing(folder: Path) -> None:

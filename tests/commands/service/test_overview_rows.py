@@ -10,7 +10,7 @@ from tests.commands.service.test_add import NODES, Cluster
 from paceline.cli.top import FRAME_LINES
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.overview import text
-from paceline.display.overview.records import Overview
+from paceline.display.overview.records import Level, Overview
 from paceline.display.status.view import view_of
 from paceline.foresight.failover import foresee_failovers
 from paceline.model.corosync.votes import Votes
@@ -86,6 +86,14 @@ def test_eight_healthy_services_fit_into_top(eight):
     assert len(text.overview_lines(found, text.Shown(), 80, 0, height)) <= height
 
 
+def test_history_is_cut_to_the_screen_only_while_all_is_well(eight):
+    found = msgspec.json.decode(eight.run("paceline overview --json"), type=Overview)
+    assert found.happenings
+    for level in (Level.WELL, Level.WARNING):
+        lines = text.overview_lines(replace(found, level=level), text.Shown(), 80, 0, height=1)
+        assert ("Recent history" in str(lines)) == (level is Level.WARNING)
+
+
 def test_resources_of_services_are_in_the_full_overview_and_in_json(eight):
     assert "dns-ip started" in said(eight, "paceline overview --full")
     found = json.loads(eight.run("paceline overview --json"))
@@ -110,6 +118,11 @@ def test_resource_in_trouble_is_shown_below_its_service(pair):
     pair.run("pcs resource unmanage web-ip")
     shown = said(pair)
     assert "! web-ip started, unmanaged" in shown and "dns-ip started" not in shown
+
+
+def test_resource_with_a_fail_count_is_shown_below_its_service(pair):
+    assert pair.set_attributes({"fail-count-web-ip#monitor_10000": "1"}, node="node1").is_ok
+    assert "web-ip started" in said(pair)
 
 
 def test_row_of_a_service_that_does_not_answer_is_an_error(pair):

@@ -104,3 +104,16 @@ def test_failback_soon_after_a_fencing_is_no_second_outage():
         assert cluster.nodes_of("x") == ["node1"]
         assert alerts_during(cluster, "pcs resource meta x resource-stickiness=0", 7) == ""
         assert cluster.nodes_of("x") == ["node2"]
+
+
+def test_service_that_waited_for_its_fenced_node_is_down_until_it_has_started(monkeypatch):
+    # The simulator keeps no history, which has the beginning of an outage.
+    monkeypatch.setattr("paceline.problems.beginnings.find_down_since_ms", lambda *_, **__: 1)
+    with calm_cluster(is_empty=True, nodes=2) as cluster:
+        with_slow_service(cluster)
+        cluster.do("pcs constraint location x avoids node1", "pcs stonith fence node2")
+        for _ in range(50):
+            if "Starting" in cluster.do("pcs status resources x"):
+                break
+            cluster.wait(1)
+        assert "x is DOWN" in cluster.do("pcs monitoring troubles")

@@ -112,6 +112,8 @@ def test_failed_primary_is_not_promoted_again_by_clearing_its_history(clearing: 
         assert not promoted_after_clearing()
         cluster.wait(30)
         assert promoted_after_clearing()
+        machine.agents.troubles["P", "monitor"] = Trouble("hang", 1)
+        assert promoted_after_clearing()  # The failure is over, so the record counts again.
 
 
 def test_restart_that_takes_too_long_is_reported_before_the_node_is_fenced() -> None:
