@@ -98,7 +98,7 @@ def test_entries_come_to_all_in_one_order_large_ones_too(play: Play) -> None:
     async def story(corosync: CorosyncInMemory, member: Member) -> None:
         other = Member()
         other.engine.start()
-        await until(lambda: len(member.told(GroupChanged)) == 2)
+        await until(lambda: len(member.told(GroupChanged)) == 2 and bool(other.told(GroupChanged)))
         for payload in (b"before", LARGE, b"after"):
             assert member.engine.send(payload)
             assert other.engine.send(payload + b"!")
