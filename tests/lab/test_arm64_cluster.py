@@ -47,8 +47,8 @@ SET_UP = (
     "paceline cluster setup mixed worker1 worker2 totem token=20000 --enable --start --wait=600"
     " --request-timeout 600",
     "paceline property set stonith-enabled=false",
-    "pcs resource defaults update resource-stickiness=100",
-    f"pcs resource create ip ocf:heartbeat:IPaddr2 ip={ADDRESS} cidr_netmask=24"
+    "paceline resource defaults update resource-stickiness=100",
+    f"paceline resource create ip ocf:heartbeat:IPaddr2 ip={ADDRESS} cidr_netmask=24"
     " op monitor interval=300s timeout=600s op start timeout=600s op stop timeout=600s",
 )
 """A stateless address would add its own timers, which are too short for emulation."""
@@ -76,7 +76,7 @@ class Nodes:
             seconds=WAIT_S,
             pause_s=5,
         )
-        run_long(self.x86, f"pcs status wait {WAIT_S}")
+        run_long(self.x86, f"paceline status wait {WAIT_S}")
 
 
 def run_long(node: SystemdNode, line: str) -> None:
