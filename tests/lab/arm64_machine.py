@@ -27,7 +27,7 @@ TAP = "arm0"
 COMMAND_S_MAX = 1800
 PACKAGES = (
     "linux-image-arm64,busybox-static,systemd-sysv,dbus,openssh-server,"
-    "python3,corosync,resource-agents,iproute2,kmod,procps,psmisc,mawk"
+    "python3,corosync,resource-agents,iproute2,kmod,procps,psmisc"
 )
 REGISTER = (
     'mkdir -p "$1/var/lib/dpkg/info"; cd "$1/var/lib/dpkg"; echo 1 >info/format; '
@@ -45,7 +45,7 @@ pwconv --root "$PWD"
 for kind in auth account password session; do
     echo "$kind required pam_unix.so" >etc/pam.d/common-$kind
 done
-ln -s mawk usr/bin/awk
+ln -s gawk usr/bin/awk
 ln -s which.debianutils usr/bin/which
 systemd-machine-id-setup --root "$PWD"
 echo {NAME} >etc/hostname
