@@ -1,5 +1,6 @@
 """Rules for the whole suite: timeouts, no skips in CI, and reports for tools/run_tests.py."""
 
+import gc
 import json
 import os
 from collections.abc import Generator
@@ -13,11 +14,17 @@ TIMEOUTS_S = {"machines": 1800, "lab": 1200, "large": 1200, "long": 1200, "seeds
 They include the fixtures, and only end a test that hangs: it is no failure to be slow.
 """
 REASON_CHARACTERS_MAX = 200
+GARBAGE_THRESHOLD = 50_000
+"""With Python's default of 700, the garbage collector takes a twentieth of the tests' time."""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--cases-to", type=Path, help="write the collected tests as JSON lines")
     parser.addoption("--reports-to", type=Path, help="append each test's phases as JSON lines")
+
+
+def pytest_configure() -> None:
+    gc.set_threshold(GARBAGE_THRESHOLD)
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

@@ -482,6 +482,7 @@ def test_installation_links_the_launchers(launchers: Path) -> None:
     assert not is_our_program(Path("/bin/sh"))
 
 
+@pytest.mark.long
 def test_two_builds_give_the_same_launchers(tmp_path: Path) -> None:
     first = (copy_with_launchers(tmp_path / "prefix") / "pcs").read_bytes()
     shutil.rmtree(tmp_path / "prefix")

@@ -197,7 +197,6 @@ def test_release_lets_a_resource_start_that_a_stopped_node_left(
     run(one, "pcs cluster start worker2 --wait")
 
 
-@pytest.mark.smoke
 def test_one_of_two_nodes_starts_alone_and_the_other_rejoins(cluster: Lab, guide: Reader) -> None:
     one = cluster.node("worker1")
     run(one, "pcs cluster stop --all")

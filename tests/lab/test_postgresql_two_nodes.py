@@ -8,7 +8,6 @@ from paceline.lab.postgresql.database import wait_for
 pytestmark = [pytest.mark.lab, pytest.mark.large]
 
 
-@pytest.mark.smoke
 def test_survivor_goes_on_alone_and_the_other_node_rejoins_with_every_commit() -> None:
     with service(2, "--mode=adaptive", "--rejoin=auto") as database, database.clients():
         lab = database.lab

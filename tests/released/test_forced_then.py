@@ -39,7 +39,10 @@ def run_all(release: Release, folder: Path, file: str, *lines: str) -> None:
         assert said.status == 0, f"{line}\n{said.err}"
 
 
-@pytest.mark.parametrize(("commit", "lines"), [("a33746a", BOTH + FIRST_ONLY), ("57e2e32d", BOTH)])
+@pytest.mark.parametrize(
+    ("commit", "lines"),
+    [("a33746a", BOTH + FIRST_ONLY), pytest.param("57e2e32d", BOTH, marks=pytest.mark.long)],
+)
 def test_configuration_and_exports_are_accepted_whole(
     tmp_path: Path, commit: str, lines: tuple[str, ...]
 ) -> None:

@@ -42,6 +42,7 @@ def test_seed_that_found_a_wrong_forecast_passes(seed: int) -> None:
     assert not violations(str(seed))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", FORECAST_PLANTS)
 def test_injected_bug_is_found(name: str) -> None:
     rule, seed = FOUND_BY[name]

@@ -33,6 +33,7 @@ def test_same_seed_gives_same_digest_when_run_twice(seed: int) -> None:
     assert first.digest != run(seed + 100, options).digest
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("nodes", [2, 3, 5])
 def test_naive_manager_runs_a_resource_twice_when_the_network_is_cut(nodes: int) -> None:
     assert breaks("S1", "cut", nodes=nodes)

@@ -117,6 +117,7 @@ def test_part_that_fails_keeps_its_old_results(tmp_path: Path) -> None:
     assert [path.read_text() == "[]" for path in paths] == [True, False, False]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("spoil", "problem"),
     [

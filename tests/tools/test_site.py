@@ -13,6 +13,8 @@ from pathlib import Path
 import pytest
 from tests.lab.browser import Browser
 
+pytestmark = pytest.mark.long
+
 CHECKOUT = Path(__file__).resolve().parents[2]
 FIRST_RESULTS = {
     "failover": "guide/concepts",

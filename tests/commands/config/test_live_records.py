@@ -80,6 +80,9 @@ def cluster(tmp_path):
 
 
 SIMILAR_WAYS = (
+    "pcs config checkpoint restore CHECKPOINT",
+    "pcs config undo",
+    "cibadmin --replace --scope configuration --xml-file then.xml",
     "pcs cluster apply old.pcs --force",
     "pcs config batch 'config checkpoint restore CHECKPOINT'",
     "pcs cluster cib-push then.xml scope=nodes",
@@ -93,13 +96,14 @@ SIMILAR_WAYS = (
     "line",
     [
         "pcs cluster apply then.yaml",
-        "pcs config checkpoint restore CHECKPOINT",
         "pcs config restore then.tar.bz2",
-        "pcs config undo",
         "pcs cluster cib-push then.xml --config",
-        "cibadmin --replace --scope configuration --xml-file then.xml",
         pytest.param(OLD_EXPORT[0], id="an old export in a shell"),
-        pytest.param(f"pcs config batch {shlex.quote(OLD_EXPORT[0])}", id="in a batch"),
+        pytest.param(
+            f"pcs config batch {shlex.quote(OLD_EXPORT[0])}",
+            id="in a batch",
+            marks=pytest.mark.long,
+        ),
         *(pytest.param(line, marks=pytest.mark.long) for line in SIMILAR_WAYS),
     ],
 )
@@ -108,6 +112,7 @@ def test_setting_comes_back_and_the_records_stay(cluster, line):
     assert attributes(cib(cluster)) == NOW | {SETTING: "then"}
 
 
+@pytest.mark.long
 def test_patch_towards_an_old_file_keeps_the_records_and_says_so(cluster):
     for name in ("now.xml", "then.xml"):
         root = parse_cib(cluster.files.read(name).encode())
@@ -118,6 +123,7 @@ def test_patch_towards_an_old_file_keeps_the_records_and_says_so(cluster):
     assert attributes(cib(cluster)) == NOW | {SETTING: "then"}
 
 
+@pytest.mark.long
 def test_old_text_in_the_editor_keeps_the_records(cluster):
     old = cluster.run("pcs -f then.xml cluster cib scope=nodes")
     cluster.editor.edit = lambda *_, **__: old
@@ -125,6 +131,7 @@ def test_old_text_in_the_editor_keeps_the_records(cluster):
     assert attributes(cib(cluster)) == NOW | {SETTING: "then"}
 
 
+@pytest.mark.long
 def test_old_file_on_a_stopped_node_keeps_the_records(cluster):
     now, then = (cluster.files.read(name).encode() for name in ("now.xml", "then.xml"))
     later = {("node1", "master-pg"): "10"}
@@ -133,6 +140,7 @@ def test_old_file_on_a_stopped_node_keeps_the_records(cluster):
     assert attributes(merged) == NOW | later | {SETTING: "then"}
 
 
+@pytest.mark.long
 def test_file_that_lacks_the_last_primarys_node_keeps_its_records(cluster):
     root = parse_cib(cluster.files.read("then.xml").encode())
     remove(root.find("configuration/nodes/node[@uname='node2']"))
@@ -148,6 +156,7 @@ def test_records_of_a_database_outlast_restores_without_it(cluster):
         assert all(found.get(x) == NOW.get(x) for x in THEN | NOW if x[1] != "master-other")
 
 
+@pytest.mark.long
 def test_resource_that_returns_finds_the_promotion_score_that_it_has_left(cluster):
     score = {("node1", "master-other"): "7"}
     record(cluster, score)
@@ -156,6 +165,7 @@ def test_resource_that_returns_finds_the_promotion_score_that_it_has_left(cluste
     assert attributes(cib(cluster)) == NOW | score | {SETTING: "then"}
 
 
+@pytest.mark.long
 def test_record_that_differs_in_both_files_and_the_cluster_is_no_conflict(cluster):
     later = {("node1", "master-pg"): "10"}
     record(cluster, later)
@@ -163,6 +173,7 @@ def test_record_that_differs_in_both_files_and_the_cluster_is_no_conflict(cluste
     assert attributes(cib(cluster)) == NOW | later | {SETTING: "then"}
 
 
+@pytest.mark.long
 def test_undo_withdraws_a_permission_and_nothing_brings_one_back(cluster):
     cluster.run("pcs node attribute node2 pg-replace-data=yes")
     cluster.run("pcs config undo")
@@ -181,6 +192,7 @@ def test_resources_decide_which_names_are_records():
     assert live_record_names(root) & {"master-site", "old-may-rejoin"} == {"old-may-rejoin"}
 
 
+@pytest.mark.long
 def test_new_cluster_takes_only_the_records_of_other_projects_agents(cluster, tmp_path):
     new = Cluster(tmp_path / "new")
     new.files.write("then.xml", cluster.files.read("then.xml"))
@@ -208,6 +220,7 @@ def test_exports_and_comparisons_have_the_setting_and_no_record(cluster):
         assert [name for _, name in THEN if name in text] == []
 
 
+@pytest.mark.long
 def test_change_of_a_record_cannot_be_undone_and_has_no_command_for_that(cluster):
     epoch = parse_cib(cib(cluster)).get("epoch")
     assert "only records" in cluster.run(f"pcs config undo {epoch}")
@@ -216,6 +229,7 @@ def test_change_of_a_record_cannot_be_undone_and_has_no_command_for_that(cluster
     assert [each.get("undo", "") for each in change["things"]] == [""]
 
 
+@pytest.mark.long
 def test_record_can_still_be_changed_on_purpose(cluster):
     cluster.run("pcs node attribute node1 master-pg=5")
     assert attributes(cib(cluster))["node1", "master-pg"] == "5"

@@ -81,7 +81,7 @@ def prepare(cluster: CalmCluster, form: str) -> None:
         cluster.do("pcs resource disable d")
 
 
-@pytest.mark.seeds
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("entry", "forms"),
     [pytest.param(*case, id=case[1][0][:70]) for case in CASES if not is_file_edit(*case)],
