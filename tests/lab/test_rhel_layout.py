@@ -95,13 +95,15 @@ def test_readmes_commands_make_a_site_that_survives_a_power_cut(rack: Rack) -> N
         run(node, "modprobe --use-blacklist softdog; test ! -e /run/softdog-loaded")
         sudo(node, "systemctl enable --now paceline-watchdog@softdog")
     sudo(one, f"paceline service add web --address {VIRTUAL_ADDRESS}/24 --stateless --open-ports")
+
+    # NetworkManager removes the addresses that are not its own. The node adds the virtual IP
+    # again, unless it is silent for so long that the standby takes over.
+    sudo(rack.nodes[run(rack.client, FETCH).strip()], "nmcli connection up ens33")
+    wait_for(rack.client, FETCH, "worker")
+    sudo(one, "pcs status wait")
+
     lost = rack.nodes[run(rack.client, FETCH).strip()]
     other = rack.other(lost)
-
-    # NetworkManager removes the addresses that are not its own.
-    sudo(lost, "nmcli connection up ens33")
-    wait_for(rack.client, FETCH, lost.name)
-
     rack.cut_power(lost)
     wait_for(rack.client, FETCH, other.name)
     rack.boot_fenced(lost)
