@@ -307,7 +307,7 @@ def test_top_has_all_its_keys(shop: Lab) -> None:
         top.press("rftn")
         top.sees(r"Web +started on worker2 since \w+ \d\d [\d:]+ fails=0", but_not="Not running")
         top.press("?")
-        top.sees("move the selected resource")
+        top.sees("move the selected service or resource")
         top.press("qm")
         top.sees("Select a running resource")
         top.press("qjjjjjw")
