@@ -189,6 +189,16 @@ def unnoticed(site: Site, what: str) -> Iterator[None]:
     assert of_kind(period.lines, "alert") == []
 
 
+def wait_for_upgrade_event(node: SystemdNode, known: set[str]) -> str:
+    """Return the node's new events. A busy machine writes its history late."""
+
+    def find() -> str:
+        new = "\n".join(x for x in run(node, "paceline events").splitlines() if x not in known)
+        return new if "after its upgrade" in new else ""
+
+    return wait_until(find, f"the upgrade in the history of {node.name}")
+
+
 @pytest.mark.parametrize("role", ["standby", "primary"])
 def test_upgrade_is_not_noticed(site: Site, role: str) -> None:
     nodes = (site.primary, site.standby)
@@ -196,8 +206,7 @@ def test_upgrade_is_not_noticed(site: Site, role: str) -> None:
     with unnoticed(site, role):
         site.upgrade(getattr(site, role))
     for each, known in zip(nodes, earlier, strict=True):
-        history = "\n".join(x for x in run(each, "paceline events").splitlines() if x not in known)
-        assert "after its upgrade" in history
+        history = wait_for_upgrade_event(each, known)
         assert "not responding" not in history
         assert "is down" not in history
 
