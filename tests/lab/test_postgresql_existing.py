@@ -102,6 +102,8 @@ def test_accepted_loss_promotes_and_the_others_rejoin_by_command(database: Datab
     lab.cut("worker1", "worker3", device="ens33")
     database.ask("insert into commits default values")
     succeed(stale, "pcs node standby worker2 --wait && pcs node standby worker1")
+    # After the network is healed, worker3 would catch up from a server that still runs.
+    wait_for("worker1's stop", lambda: not run(lab.node("worker1"), "pgrep -x postgres || true"))
     wait_until_shown(stale, "--accept-data-loss")
     lab.heal()
     succeed(stale, "paceline service switchover db worker3 --accept-data-loss")
