@@ -142,6 +142,7 @@ def test_services_stop_when_the_daemon_comes_back_and_corosync_does_not(lab: Lab
     settle(lab)
 
 
+@pytest.mark.smoke
 def test_nothing_starts_before_both_were_seen_when_nodes_start_apart(lab: Lab) -> None:
     pcs(lab, "worker1", "cluster stop --all")
     assert owners(lab) == []

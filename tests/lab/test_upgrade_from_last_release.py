@@ -83,6 +83,7 @@ def test_upgrade_moves_nothing_fails_no_request_and_sends_no_alert(
     time.sleep(AFTERWARDS_S)
     lines = read_observations(client)[skipped:]
     assert {line.split(maxsplit=2)[2] for line in of_kind(lines, "request")} == {"ok"}
+    assert {line.split()[4] for line in of_kind(lines, "route")} == {"200"}
     assert of_kind(lines, "alert") == []
     assert [run(node, UNTOUCHED) for node in (active, standby)] == before
 
