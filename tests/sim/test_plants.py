@@ -28,7 +28,7 @@ FOUND_BY = {
     "lone-majority": ("S4", 8),
     "lost-answers": ("L5", 2),
     "moody-planner": ("S6", 3),
-    "new-names": ("S9", 8),
+    "new-names": ("S9", 1),
     "new-tongue": ("L1", 2),
     "no-compare": ("S4", 1),
     "no-fence": ("S13", 2),
