@@ -1,6 +1,7 @@
 """What a sync does to real files: conflicts, attributes, links, and nodes that were away."""
 
 import dataclasses
+import hashlib
 import os
 import pwd
 import shutil
@@ -348,6 +349,18 @@ def test_backups_are_bounded(cluster: FolderCluster, monkeypatch: pytest.MonkeyP
         cluster.sync("a")
     kept = cluster.nodes["b"].state.glob("files/web/content/*")
     assert sorted(each.read_text() for each in kept) == ["1", "3", "4"]  # "1" is the configuration.
+
+
+@pytest.mark.parametrize("remains", [b"", b"\0"], ids=["emptied", "zeroed"])
+def test_received_contents_that_a_power_cut_has_damaged_are_sent_again(
+    cluster: FolderCluster, remains: bytes
+) -> None:
+    kept = cluster.nodes["b"].state / "files/web/content"
+    for name in "xyz":
+        cluster.nodes["a"].write(f"srv/www/{name}", name)
+        (kept / hashlib.sha256(name.encode()).hexdigest()).write_bytes(remains)
+    assert not cluster.sync("a").failures
+    assert cluster.nodes["b"].tree() == cluster.nodes["a"].tree()
 
 
 def test_contents_are_in_no_repr(cluster: FolderCluster) -> None:

@@ -224,6 +224,7 @@ def _complete(
         mounts=tuple(sorted({*plan.mounts, *scanned.listing.mounts} - {*unmounted})),
         mounts_written=find_mounts_written(tree, merged.steps, scanned.mount_points),
     )
+    store.remove_damaged(x.new for x in merged.steps if x.new and x.new.kind is Kind.FILE)
     needed = [each.size for each in _lacking(store, plan)]
     _check_room(store, needed, merged.steps)
     plan_id = _keep(store, plan)

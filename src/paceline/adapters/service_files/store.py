@@ -236,6 +236,15 @@ class Store:
             path.unlink()
         return False
 
+    def remove_damaged(self, entries: Iterable[Entry]) -> None:
+        """Verify those of these contents that are here. They may not have survived a power cut."""
+        here = os.listdir(self.folder / Shelf.CONTENT)
+        for digest in {each.content.hex() for each in entries}.intersection(here):
+            path = self.path_of(Shelf.CONTENT, digest)
+            with opened(path, os.O_RDONLY) as file:
+                if _digest_of(file) != digest:
+                    path.unlink()
+
     def copy_in(self, entry: Entry, source: int, flusher: Flusher) -> bool:
         """Keep the content of an open file. Return False if it is not the entry's."""
         self._check_space(entry.size)
