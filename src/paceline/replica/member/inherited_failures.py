@@ -36,6 +36,9 @@ class InheritedFailures:
         self._seen: dict[NodeName, tuple[int, int]] = {}
         """The versions of each node's history and of the flights that `_rows` was made from."""
         self._has_failures: dict[NodeName, bool] = {}
+        self._kept: Kept = ()
+        self._kept_at: tuple[int, int, int] | None = None
+        """The versions of all histories, the flights and the remote nodes that `_kept` is for."""
         self._last_call_ids = {identity.node: _last_call_id(self._inherited or ())}
 
     @property
@@ -45,6 +48,14 @@ class InheritedFailures:
 
     def to_keep(self) -> Kept:
         """Return the rows for the next daemon. A remote node out of reach keeps its last."""
+        state = self._state
+        histories = sum([table.changes for table in state.history.values()])
+        versions = histories, state.flights.changes, state.remotes.changes
+        if versions != self._kept_at:
+            self._kept, self._kept_at = self._find_rows(), versions
+        return self._kept
+
+    def _find_rows(self) -> Kept:
         remotes = self._state.remotes
         for node in (self._identity.node, *(x for x, row in remotes.items() if row.holder)):
             self._look_at(node)
