@@ -23,7 +23,13 @@ from paceline.model.health.node_report import (
 from paceline.model.health.problem import Problem
 from paceline.model.service.readiness import Obstacle, Readiness
 from paceline.model.snapshot import Snapshot
-from paceline.model.status import ClusterStatus, FencingRecord, HistoryEntry, NodeStatus
+from paceline.model.status import (
+    ClusterStatus,
+    FencingRecord,
+    HistoryEntry,
+    NodeStatus,
+    OperationOutcome,
+)
 from paceline.problems.finder import find_problems
 from paceline.problems.known import Known
 
@@ -220,6 +226,30 @@ def test_failed_address_is_listed_under_its_dead_interface() -> None:
     (problem,) = problems_of([{}, dead("eth0", CLIENTS)], nodes=(member(1), member(2, failure)))
     assert problem.id == "interface-down:n2:eth0"
     assert "resource-failed:vip" in [each.id for each in problem.consequences]
+
+
+START_BEGUN = HistoryEntry(
+    entry_id="vip_last_0", resource="vip", task="start", call_id=-1,
+    outcome=OperationOutcome.PENDING, **AGENTS["vip"],
+)  # fmt: skip
+OTHER_NODE = {
+    "has started it": (member(1), True),
+    "is starting it": (replace(member(1), history=(START_BEGUN,)), False),
+    "is lost": (replace(member(1), is_member=False, is_online=False), False),
+}
+
+
+@pytest.mark.parametrize(("other", "is_running"), OTHER_NODE.values(), ids=OTHER_NODE)
+def test_failed_resource_is_called_running_only_if_it_serves(other, is_running) -> None:
+    failure = HistoryEntry(
+        entry_id="vip_last_failure_0", resource="vip", task="start", call_id=2, rc=1,
+        **AGENTS["vip"],
+    )  # fmt: skip
+    stop = replace(failure, entry_id="vip_last_0", task="stop", call_id=3, rc=0)
+    nodes = (other, replace(member(2), history=(failure, stop)))
+    found = [x for root in problems_of([{}, {}], nodes=nodes) for x in (root, *root.consequences)]
+    (problem,) = (each for each in found if each.id == "resource-failed:vip")
+    assert ("It is running now." in problem.cause) == is_running
 
 
 @pytest.mark.parametrize(("ip", "at_risk"), [("10.0.0.1", ["gw"]), ("192.0.2.1", ["shop", "gw"])])

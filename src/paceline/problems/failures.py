@@ -13,6 +13,7 @@ from paceline.history.changes import find_change_before
 from paceline.model.agents.diagnosis import Diagnosis, FailureKind
 from paceline.model.health.problem import Problem, Remedy, Severity, problem_id, resource
 from paceline.model.identifiers import base_name
+from paceline.model.serving import is_serving
 from paceline.model.state import FailedOperation, ResourceState
 from paceline.model.values.scores import INFINITY
 from paceline.problems.design import CAUSES_OF_FAILURES
@@ -71,7 +72,9 @@ def _problem(
     if others := sorted({each.node for each in failures} - {main.node}):
         cause += f" It also failed on {names_text(others)}."
     is_blocked = any(each.is_blocked and not each.is_frozen for each in instances)
-    running = {on.node for each in instances if not each.is_failed for on in places(each)}
+    running = {
+        on.node for x in instances for on in places(x) if is_serving(x, on, as_promoted=False)
+    }
     # Another instance of a clone says nothing about the one that failed.
     is_running = main.node in running if len(instances) > 1 else bool(running)
     if 1 < (count := _count(known, name)) < INFINITY:
