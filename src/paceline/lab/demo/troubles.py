@@ -29,7 +29,7 @@ def play_broken_apache(scene: Scene) -> None:
     stage.until(
         ACTIVE,
         "pcs status",
-        expect=(r"WebService\s+.*(FAILED|Stopped)", r"WebService_start_0 on worker\d"),
+        expect=(r"WebService\s+.*Stopped", *(f"WebService_start_0 on {node}" for node in NODES)),
         seconds=RECOVERED_SECONDS,
     )
     stage.shell(
