@@ -1,6 +1,7 @@
 """Lifetimes of addresses, with the real kernel in network namespaces."""
 
 import os
+import re
 import shutil
 import signal
 from ipaddress import ip_address
@@ -19,6 +20,16 @@ from paceline.model.client_network import VirtualAddress
 __all__ = ["net"]
 pytestmark = pytest.mark.lab
 ONLY_IPV4 = pytest.mark.parametrize("net", [("198.51.100.", 24)], indirect=True, ids=["IPv4"])
+ONLY_IPV6 = pytest.mark.parametrize("net", [("fd00::", 64)], indirect=True, ids=["IPv6"])
+ROUTE = "ip route add fd07::/64 dev eth0 metric 100"
+OWN_SETTINGS = {
+    "NetworkManager": f"ip address add fd07::1/64 dev eth0 noprefixroute; {ROUTE} proto kernel",
+    "DHCPv6": f"ip address add fd07::1/128 dev eth0; {ROUTE} proto kernel",
+    "advertised": f"{ROUTE} proto ra expires 900 pref high",
+    "static": f"{ROUTE} proto static mtu 1400",
+    "SLAAC": f"ip address add fd07::1/64 dev eth0 valid_lft 900 preferred_lft 900; {ROUTE}",
+}
+"""Ways in which a node gets its own route to the network of a virtual IP."""
 
 
 def shown(net):
@@ -36,6 +47,41 @@ def test_address_expires_without_the_route_of_its_network(net):
     limit(net, 1)
     wait_until(lambda: not shown(net), "the address to expire")
     assert net.node.run("ip route; ip -6 route") == routes
+
+
+def own_route(net):
+    """Return the route with metric 100, without the seconds that it has left."""
+    return re.sub(r"expires \d\d\dsec", "expires", net.node.run("ip -6 route show metric 100"))
+
+
+@ONLY_IPV6
+@pytest.mark.parametrize("lifetimes_s", [(8, 8), (8, FOREVER), (FOREVER,)], ids=str)
+@pytest.mark.parametrize("metric", [100, 256])
+@pytest.mark.parametrize("setting", OWN_SETTINGS)
+def test_lifetime_changes_no_route_that_the_node_had_before(net, setting, metric, lifetimes_s):
+    """IPaddr2 gives the address the metric of that route, from resource-agents 4.15 on."""
+    net.node.run(f"{OWN_SETTINGS[setting]}; ip address add fd07::30/64 dev eth0 metric {metric}")
+    before = own_route(net)
+    for lifetime_s in lifetimes_s:
+        limit(net, lifetime_s, "fd07::30")
+    assert before.startswith("fd07::/64") and own_route(net) == before
+
+
+@ONLY_IPV6
+def test_route_stops_expiring_when_the_node_gets_an_address_of_its_own(net):
+    net.give(net.node, "fd07::30")
+    limit(net, 8, "fd07::30")
+    net.node.run("ip address add fd07::1/64 dev eth0 noprefixroute")
+    limit(net, 8, "fd07::30")
+    route = net.node.run("ip -6 route show fd07::/64")
+    assert route and "expires" not in route
+
+
+@ONLY_IPV6
+def test_route_that_only_the_virtual_ip_needs_expires_with_it(net):
+    net.give(net.node, "fd07::30")
+    limit(net, 1, "fd07::30")
+    assert "expires" in net.node.run("ip -6 route show fd07::/64")
 
 
 def test_deprecated_address_stays_deprecated(net):
@@ -101,7 +147,7 @@ def test_renewal_keeps_labels_routes_and_the_same_address_with_another_mask(net)
     assert (shown(net), net.node.run("ip route show table all root 198.51.100.0/24")) == before
 
 
-@pytest.mark.parametrize("net", [("fd00::", 64)], indirect=True, ids=["IPv6"])
+@ONLY_IPV6
 @pytest.mark.parametrize(("staying", "leaving"), list(permutations(("fd07::1", "fd07::2"))))
 def test_route_of_two_virtual_ips_is_renewed_by_the_one_that_stays(net, staying, leaving):
     for each in (staying, leaving):

@@ -2,17 +2,18 @@
 
 import socket
 import struct
-from collections.abc import Set
+from collections.abc import Sequence, Set
 from contextlib import suppress
 
 from paceline.adapters.host import netlink
 from paceline.adapters.host.network_tables import Address, LocalAddress, Network, read_address_rows
+from paceline.adapters.host.prefix_routes import read_routes, restore_route
 
 FOREVER = 0xFFFFFFFF
 _NEW_ADDRESS, _DELETE_ADDRESS = 20, 21
 _FIXED_BYTES = 8
 _IFA_CACHEINFO, _IFA_FLAGS = 6, 8
-_IFA_F_DEPRECATED, _IFA_F_NOPREFIXROUTE = 0x20, 0x200
+_IFA_F_DEPRECATED, _IFA_F_PERMANENT, _IFA_F_NOPREFIXROUTE = 0x20, 0x80, 0x200
 _TIMES = struct.Struct("4I")
 """The preferred and the valid lifetime, and the times of the creation and of the last change."""
 
@@ -24,19 +25,14 @@ def set_lifetimes(addresses: Set[Address], lifetime_s: int) -> None:
     expired. Such an address is removed again.
     """
     rows = _read_rows(addresses)
-    # An IPv6 route would expire with our address, although another address needs it.
-    shared_routes = {
-        (other.device, other.network)
-        for other, row in rows
-        if other.address.version == 6 and other.address not in addresses
-        if lifetime_s != FOREVER and not _read_flags(row) & _IFA_F_NOPREFIXROUTE
-    }
+    others = [other for other, _ in rows if other.address not in addresses]
     created, errors = {}, []
     for own, row in rows:
-        if own.address in addresses:
+        is_permanent = _read_flags(row) & _IFA_F_PERMANENT
+        if own.address in addresses and not (is_permanent and lifetime_s == FOREVER):
             created[_identify(own)] = _read_created(row)
             try:
-                _change(row, lifetime_s, shares_route=(own.device, own.network) in shared_routes)
+                _set_lifetime(own, row, lifetime_s, others)
             except OSError as error:  # The others must not expire for it.
                 errors.append(error)
     for own, row in _read_rows(addresses):
@@ -47,12 +43,41 @@ def set_lifetimes(addresses: Set[Address], lifetime_s: int) -> None:
         raise errors[0]
 
 
-def _change(row: bytes, lifetime_s: int, *, shares_route: bool) -> None:
-    values, flags = netlink.attributes(row, _FIXED_BYTES), _read_flags(row)
+def _set_lifetime(
+    own: LocalAddress, row: bytes, lifetime_s: int, others: Sequence[LocalAddress]
+) -> None:
+    """Change one address. If its network's route is not only its own, detach it from that first.
+
+    The kernel takes any IPv6 route to the network for the address's own, whoever has added it. It
+    lets that route expire with the address, and may delete it when the address is detached.
+    """
+    flags = _read_flags(row)
+    if own.address.version == 4 or flags & _IFA_F_NOPREFIXROUTE:
+        _change(row, lifetime_s, flags)
+        return
+    is_needed = any(_needs_route(other, own) for other in others)
+    if is_needed and not flags & _IFA_F_PERMANENT:
+        _change(row, FOREVER, flags)  # So far, the route was to expire with it.
+    routes = read_routes(own.network, own.device) if is_needed or flags & _IFA_F_PERMANENT else []
+    if not is_needed and all(each.is_from_kernel for each in routes):
+        _change(row, lifetime_s, flags)
+        return
+    _change(row, lifetime_s, flags | _IFA_F_NOPREFIXROUTE)
+    for route in routes:
+        restore_route(route)
+
+
+def _needs_route(other: LocalAddress, own: LocalAddress) -> bool:
+    """An address from DHCPv6 has no network of its own."""
+    is_alone = other.network.num_addresses == 1 and other.address in own.network
+    return other.device == own.device and (is_alone or other.network == own.network)
+
+
+def _change(row: bytes, lifetime_s: int, flags: int) -> None:
+    values = netlink.attributes(row, _FIXED_BYTES)
     preferred_s = 0 if flags & _IFA_F_DEPRECATED else lifetime_s
     values[_IFA_CACHEINFO] = _TIMES.pack(preferred_s, lifetime_s, 0, 0)
-    if shares_route:
-        values[_IFA_FLAGS] = struct.pack("I", flags | _IFA_F_NOPREFIXROUTE)
+    values[_IFA_FLAGS] = struct.pack("I", flags)
     request = row[:_FIXED_BYTES] + netlink.pack_attributes(values)
     netlink.change(socket.NETLINK_ROUTE, _NEW_ADDRESS, request, flags=netlink.REPLACE)
 

@@ -9,7 +9,7 @@ ROWS_MAX = 5_000
 """A longer table is cut off: all routes of a router would take seconds to read."""
 DATAGRAM_BYTES = 65_536
 _HEADER, _ATTRIBUTE = struct.Struct("IHH8x"), struct.Struct("HH")
-REPLACE = 0x100
+REPLACE, CREATE = 0x100, 0x400
 _REQUEST, _ACKNOWLEDGE, _DUMP = 0x1, 0x4, 0x300
 _ERROR, _DONE = 2, 3
 _TYPE_BITS = 0x3FFF
