@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from typing import TypeVar
 
+from paceline.display.problems import ALL_IS_WELL
 from paceline.lab import cluster
 from paceline.lab.lab import Lab, LabError
 from paceline.lab.layout import PUBLIC
@@ -19,6 +20,7 @@ TOKEN_MS = 5000
 DATA = f"/var/lib/postgresql/*/{SERVICE}"
 DISK_MIB = 3072
 WAIT_S = 300
+_PAIR_WARNING = "it cannot fail over: commits wait, because they need 2 nodes and 1 would be left"
 _PASSWORD = "campaign"
 _TCP = "connect_timeout=3 tcp_user_timeout=3000 keepalives_idle=2 keepalives_interval=1"
 _SCHEMA = f"""
@@ -123,8 +125,14 @@ class Database:
             self.shell(node, f"rm -rf {DATA}.diverged-* {DATA}.replaced-*")
 
     def is_green(self, node: str) -> bool:
-        """Say whether a node's overview has no problem."""
-        return "No problems found" in self.lab.node(node).shell("paceline overview").out
+        """Say whether a node's overview has no problem, apart from a synchronous pair's warning."""
+        try:
+            shown = json.loads(self.lab.node(node).shell("paceline overview --json").out)
+        except ValueError:
+            return False
+        titles = [each["title"] for each in shown["concerns"] if each["level"] != "off"]
+        is_strict_pair = self.mode == "synchronous" and len(self.lab.nodes) == 2
+        return ALL_IS_WELL in shown["headline"] or (is_strict_pair and titles == [_PAIR_WARNING])
 
     def judge_overview(self, primary: str) -> list[str]:
         """Return a violation if the overview is green, and a commit reaches no standby."""
