@@ -71,6 +71,17 @@ def test_bad_options_and_a_cluster_without_fencing_are_refused(cluster: Cluster)
     assert "pcs resource create pg" in cluster.run(f"{ADD} --without-fencing --dry-run")
 
 
+def test_adaptive_pair_is_warned_that_a_standby_can_take_its_bmc_with_it(cluster: Cluster) -> None:
+    def is_warned(options: str) -> bool:
+        return "if the standby loses power" in cluster.run(f"{ADD} {options} --dry-run")
+
+    pair = "--nodes node1,node2"
+    assert is_warned(f"{pair} --mode adaptive")
+    assert not is_warned(f"{pair} --mode asynchronous") and not is_warned("--mode adaptive")
+    cluster.run("paceline stonith create pdu fence_apc pcmk_host_list=node1,node2 --force")
+    assert not is_warned(f"{pair} --mode adaptive")
+
+
 def test_existing_data_is_used_or_replaced_only_by_option(cluster: Cluster) -> None:
     cluster.give_database("node2")
     cluster.give_database("node3")

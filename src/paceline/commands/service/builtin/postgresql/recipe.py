@@ -20,6 +20,7 @@ from paceline.commands.service.builtin.postgresql.selinux import (
     WRONG_LABEL,
     check_selinux,
 )
+from paceline.commands.service.builtin.postgresql.standby_power import warn_of_shared_power
 from paceline.commands.service.builtin.postgresql.survey import Survey, survey
 from paceline.commands.service.builtin.postgresql.timeouts import (
     TIMEOUT_OPTIONS,
@@ -161,7 +162,10 @@ def _check_mode(job: Job) -> None:
         job.error("too-few-nodes", "a replicated database needs at least two nodes")
     if _mode(job) is Mode.SYNCHRONOUS and len(job.nodes) == 2:
         message = "with two nodes in synchronous mode, commits wait while either node is down"
-        job.request.findings.warn("two-nodes", f"{message}. With --mode adaptive they do not")
+        advice = "With --mode adaptive they go on once that node is fenced"
+        job.request.findings.warn("two-nodes", f"{message}. {advice}")
+    if _mode(job) is Mode.ADAPTIVE and len(job.nodes) == 2:
+        warn_of_shared_power(job)
     limit = _lag_bytes(job)
     if not (job.is_configured or job.answers["mode"] or job.answers["synchronous"]):
         job.request.findings.warn(
