@@ -76,9 +76,11 @@ def test_device_is_unreachable_only_if_it_is_local_and_silent(net):
 @pytest.mark.smoke
 @pytest.mark.parametrize("net", [("198.51.100.", 24)], indirect=True, ids=["IPv4"])
 def test_daemon_tells_the_replica_what_it_has_found(net):
-    async def ask():
+    async def ask(**more):
         events = asyncio.Queue()
-        probe = ProbeNetwork(operation_id="1", addresses=(), target="n", devices=(net.address,))
+        probe = ProbeNetwork(
+            operation_id="1", addresses=(), target="n", devices=(net.address,), **more
+        )
         with net.node.entered():
             StatelessAddresses(events.put_nowait, FakeClock(), net.networks, print).carry_out(probe)
         return await asyncio.wait_for(events.get(), 60)
@@ -86,6 +88,8 @@ def test_daemon_tells_the_replica_what_it_has_found(net):
     net.node.run(f"ip route add default via {net.gateway}")
     found = asyncio.run(ask())
     assert (found.connection, found.is_device_unreachable) == (Connection.NO_GATEWAY, True)
+    found = asyncio.run(ask(is_for_clients=False))
+    assert (found.connection, found.is_device_unreachable) == (Connection.CONNECTED, True)
 
 
 def judge(net):

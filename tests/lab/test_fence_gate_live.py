@@ -51,13 +51,39 @@ def test_device_that_takes_25_s_for_each_call_fences(lab):
     assert "NOT able" not in lab.node("worker2").shell("pcs stonith history").out
 
 
-def test_node_that_stalls_again_is_fenced_although_it_is_back(lab):
-    def history():
-        return lab.node("worker2").shell("pcs stonith history").out
+def history(lab, node="worker2"):
+    return lab.node(node).shell("pcs stonith history").out
 
-    for outcome in ("cancelled the reboot", "worker1 was lost twice"):
+
+def test_node_is_fenced_at_its_third_stall_although_it_is_back(lab):
+    for _ in range(3):
+        wait_until(lambda: "will reboot" not in history(lab), "the end of the last fencing")
+        assert not lab.ledger()
         lab.freeze("worker1")
-        wait_until(lambda: "will reboot" in history(), "a pending fencing")
+        wait_until(lambda: "will reboot" in history(lab), "a pending fencing")
         lab.thaw("worker1")
-        wait_until(lambda outcome=outcome: outcome in history(), outcome)
     wait_for_failover(lab)
+    wait_until(lambda: "worker1 stalled 3 times" in history(lab), "the reason")
+
+
+def test_node_whose_cable_keeps_failing_fences_nobody(lab):
+    for _ in range(3):
+        lab.cut("worker1", device=PUBLIC.device)
+        wait_until(lambda: "will reboot" in history(lab), "a pending fencing")
+        wait_until(lambda: "will reboot" in history(lab, "worker1"), "one on the other side")
+        lab.heal()
+        wait_until(lambda: "will reboot" not in history(lab), "the end of the fencing")
+    assert not lab.ledger()
+
+
+def test_node_that_wakes_up_before_its_link_does_not_fence_the_other(lab):
+    one = lab.node("worker1")
+    one.shell("pcs stonith update power pcmk_delay_base=worker1:60s; pcs status wait 60").check()
+    lab.freeze("worker1")
+    wait_until(lambda: "will reboot" in history(lab), "a pending fencing")
+    lab.cut("worker2", "worker1")
+    lab.thaw("worker1")
+    wait_until(lambda: "will reboot" in history(lab, "worker1"), "its own fencing")
+    lab.heal()
+    wait_until(lambda: "will reboot" not in history(lab), "the end of both")
+    assert not lab.ledger()

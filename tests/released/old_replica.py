@@ -50,6 +50,11 @@ class OldReplica:
         status: ClusterStatus = self._today.take(self._replica.status())
         return status
 
+    def __getattr__(self, name: str) -> Any:
+        """Pass on the questions that commands ask, if the old release has them."""
+        question = getattr(self._replica, name)
+        return lambda **arguments: self._today.take(question(**arguments))
+
     @property
     def configuration(self) -> bytes:
         """The `<cib>` document without status."""

@@ -76,13 +76,11 @@ def test_node_that_is_only_cut_off_adds_the_time_of_one_call():
     assert [x.after_answer_ms(**times, **facts) for x in (FIRST, SECOND)] == [25_000, 31_000]
 
 
-def unanswered_ms(delays, *, has_failed_test=False):
+def unanswered_ms(delays, *, failed_test_ms=None):
     """Return the ages at which a node may send a command without an answer."""
     ages_ms = range(0, 900_000, 500)
     return [
-        x
-        for x in ages_ms
-        if delays.next_turn_ms(x, used_ms=0, has_failed_test=has_failed_test) <= x
+        x for x in ages_ms if delays.next_turn_ms(x, used_ms=0, failed_test_ms=failed_test_ms) <= x
     ]
 
 
@@ -92,11 +90,9 @@ def test_unanswered_commands_of_two_nodes_never_overlap(pair):
     assert min(apart_ms) > TIMEOUT_MS + 2000
 
 
-def test_node_that_has_lost_its_network_sends_no_unanswered_command_for_ten_minutes():
-    assert (unanswered_ms(FIRST)[0], unanswered_ms(FIRST, has_failed_test=True)[0]) == (
-        70_000,
-        630_000,
-    )
+def test_turns_begin_a_whole_round_after_the_test_of_the_network_has_last_failed():
+    firsts_ms = [unanswered_ms(FIRST, failed_test_ms=x)[0] for x in (None, 1000, 69_000, 71_000)]
+    assert firsts_ms == [70_000, 210_000, 210_000, 350_000]
 
 
 def test_leader_with_an_answer_waits_for_an_unanswered_command_of_the_other_to_arrive():

@@ -168,6 +168,7 @@ def test_node_without_a_carrier_tries_no_command_on_a_device_that_refuses():
     bus.plan(fence(1, "worker2"))
     bus.tick(30_000)
     assert (asked(bus), states(bus)) == ([], ["failed"])
+    assert bus.status().fencing[0].exit_reason.endswith("while this node has no carrier")
 
 
 def test_leader_asks_no_question_although_it_has_another_level():
@@ -355,18 +356,6 @@ def test_node_that_is_lost_again_in_the_same_boot_is_a_new_incident():
     bus.plan(fence(1, "worker3"))
     answer(bus, 0)
     assert asked(bus) == ["power reboot"]
-
-
-@pytest.mark.parametrize(("later_s", "expected"), [(590, ["power reboot"]), (610, [])])
-def test_return_is_forgiven_once_in_ten_minutes(later_s, expected):
-    bus = cut_off()
-    rejoin(bus)
-    bus.tick(later_s * 1000)
-    bus.split(list(NAMES[:2]), [NAMES[2]])
-    bus.plan(fence(1, "worker3"))
-    rejoin(bus)
-    answer(bus, 0)
-    assert asked(bus) == expected
 
 
 def test_cancelled_fencing_leaves_no_record_below_its_feature_level(monkeypatch):

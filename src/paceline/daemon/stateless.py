@@ -66,7 +66,8 @@ class StatelessAddresses:
     def _probe_network(self, probe: ProbeNetwork) -> None:
         connection, is_silent = Connection.CONNECTED, False
         try:
-            connection = self._networks.test(probe.addresses)
+            if probe.is_for_clients:
+                connection = self._networks.test(probe.addresses)
             is_silent = any(is_unreachable(each, probe.addresses) for each in probe.devices)
         finally:  # A fencing waits for the answer.
             self._from_thread(

@@ -138,12 +138,14 @@ class ProbeNetwork(Struct, frozen=True, gc=False, kw_only=True):
     """Test the carrier and the gateway on the clients' networks; `NetworkProbed` follows.
 
     `devices` are the addresses of the fence devices for `target`, to be asked by ARP or NDP.
+    Without `is_for_clients`, only they are tested.
     """
 
     operation_id: str
     addresses: tuple[VirtualAddress, ...]
     target: NodeName
     devices: tuple[str, ...]
+    is_for_clients: bool = True
 
 
 class ProbeAddress(Struct, frozen=True, gc=False, kw_only=True):

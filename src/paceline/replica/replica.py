@@ -399,6 +399,7 @@ class Replica:
                 self._execution.hold_starts(event)
             case LoopStalled():
                 self._membership.stalled(event)
+                self._fencing.stalled(event)
             case _:
                 assert_never(event)
 

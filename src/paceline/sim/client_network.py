@@ -57,8 +57,8 @@ class ClientNetwork:
         """Without one, a test of the network notices no outage: the carrier always stays."""
         self.has_corosync_link = True
         """A second link of Corosync runs over it. The ring never depends on that link."""
-        self.reaches_device_of: Callable[[NodeName], bool] = lambda node: True
-        """Whether the fence device of a node answers ARP. Only one with an address is asked."""
+        self.reaches_device_of: Callable[[NodeName, NodeName], bool] = lambda node, target: True
+        """Whether a target's fence device answers a node's ARP, if the device has an address."""
         self._outages: Counter[NodeName] = Counter()
         self._repaired_us: dict[NodeName, int] = {}
         self._claims_us: dict[tuple[NodeName, str], int] = {}
@@ -138,11 +138,12 @@ class ClientNetwork:
         answer: Callable[[NetworkProbed], None],
     ) -> None:
         """Ask for the gateway and the fence devices; `after` is the asking daemon's timer."""
-        if not self.has_gateway or (self.is_connected(name) and self.is_connected(GATEWAY)):
+        is_gateway_asked = self.has_gateway and probe.is_for_clients
+        if not is_gateway_asked or (self.is_connected(name) and self.is_connected(GATEWAY)):
             connection = Connection.CONNECTED
         else:
             connection = Connection.NO_GATEWAY
-        is_silent = bool(probe.devices) and not self.reaches_device_of(probe.target)
+        is_silent = bool(probe.devices) and not self.reaches_device_of(name, probe.target)
         event = NetworkProbed(
             operation_id=probe.operation_id, connection=connection, is_device_unreachable=is_silent
         )

@@ -97,6 +97,8 @@ class FenceDevices:
         """Until then the network switch is down."""
         self.unplugged: set[NodeName] = set()
         """The machines whose BMCs have lost power with them."""
+        self.cut_off: set[NodeName] = set()
+        """The machines that reach no device, because their own cable is out."""
         self.retry_gaps_ms = RETRY_GAPS_MS["ipmitool"]
         self.ledger: list[LedgerEntry] = []
         self.lied_about: set[NodeName] = set()
@@ -144,11 +146,12 @@ class FenceDevices:
     def _is_reachable(self, entry: LedgerEntry) -> bool:
         if entry.task == "metadata" or self.runs_sbd is not None:
             return True
-        return self.is_connected(entry.target)
+        return self.is_connected(entry.executor, entry.target)
 
-    def is_connected(self, target: NodeName) -> bool:
-        """Say whether the device of a node is on the network."""
-        return self._clock.now_us >= self.outage_ends_us and target not in self.unplugged
+    def is_connected(self, executor: NodeName, target: NodeName) -> bool:
+        """Say whether a node can reach the device of another."""
+        is_cable_out = executor in self.cut_off or target in self.unplugged
+        return self._clock.now_us >= self.outage_ends_us and not is_cable_out
 
     def _log_in(
         self, entry: LedgerEntry, is_alive: Callable[[], bool], end: Callable[[str], None]

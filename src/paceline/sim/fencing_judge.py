@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from paceline.model.identifiers import NodeName
 from paceline.model.operation import FenceOperation
 from paceline.replica.effects import Effect, ExecuteFence, Note
-from paceline.replica.events import Event, Submitted
+from paceline.replica.events import Event, LoopStalled, Submitted
 from paceline.replica.requests import FenceNode
 from paceline.sim.cibs import BMC_DELAY_MS
 from paceline.sim.client_network import GATEWAY, ClientNetwork
@@ -24,8 +24,8 @@ REJOINED_MS = 3_000
 """After this time in one ring, the daemons have agreed on a view."""
 COMMAND_MS_MAX = BMC_DELAY_MS + 2_000
 """The longest delay that a run configures, and the time to ask a healthy device a question."""
-FORGIVEN_MS = 600_000
-"""A node whose return has cancelled a fencing is not spared again for so long."""
+STALLS_MIN, STALLS_MS = 3, 600_000
+"""A node that was really frozen so often within this time may be fenced after its return."""
 BY_HAND_MS = 600_000
 """A request by hand may go from node to node for so long, each with its timeouts."""
 
@@ -52,20 +52,20 @@ class FencingJudge:
         """When each node last began a fencing that has sent no command, and in which ring."""
         self._attempts_us: list[int] = []
         """When all fencings began, also those that failed without asking a device."""
-        self._cancelled_us: dict[NodeName, int] = {}
-        """When each node last ended a fencing because that had become needless."""
+        self._thawed_us: dict[NodeName, list[int]] = {}
+        """When the daemon of each node went on after it was frozen."""
         devices.on_off = self._check_survivor
 
     def saw_event(self, machine: Machine, event: Event, effects: tuple[Effect, ...]) -> None:
-        """Note requests by hand, and check each command."""
+        """Note requests by hand and stalls, and check each command."""
         if isinstance(event, Submitted) and isinstance(event.request, FenceNode):
             self._requested_us[event.request.target] = self._clock.now_us
+        if isinstance(event, LoopStalled):
+            self._thawed_us.setdefault(machine.name, []).append(self._clock.now_us)
         for effect in effects:
             if isinstance(effect, Note) and effect.code == "fencing-began":
                 self._began[machine.name] = (self._clock.now_us, self._ring_of(machine))
                 self._attempts_us.append(self._clock.now_us)
-            elif isinstance(effect, Note) and effect.code == "fencing-needless":
-                self._cancelled_us[machine.name] = self._clock.now_us
             elif isinstance(effect, ExecuteFence) and effect.operation.task in OFF_TASKS:
                 self._check_command(machine, effect.operation)
 
@@ -74,9 +74,8 @@ class FencingJudge:
         began_us, ring = self._began.pop(executor.name, (0, None))
         if target is None or self._is_requested(target.name):
             return
-        cancelled_us = self._cancelled_us.get(executor.name)
-        is_repeat = cancelled_us is not None and began_us < cancelled_us + FORGIVEN_MS * MS
-        if self._has_rejoined(executor, target) and not is_repeat:
+        stalls = sum(x > began_us - STALLS_MS * MS for x in self._thawed_us.get(target.name, ()))
+        if self._has_rejoined(executor, target) and stalls < STALLS_MIN:
             self._judge.accuse("N6", target.name, f"fenced by {executor.name} after it rejoined")
         is_undisturbed = ring is self._ring_of(executor) and self._harm.is_sound(executor)
         is_undisturbed &= not any(

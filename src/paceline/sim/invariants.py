@@ -26,7 +26,7 @@ N2  no node is fenced or reset without a reason (`harm_judge`)
 C1  no temporary change outlives its command (`admins.operators`)
 N4  clean stops alone never get a node reset while it stops a service (`harm_judge`)
 N5  two nodes do not fence each other after an outage of the fence devices (`fencing_judge`)
-N6  a lost node is not fenced after it has rejoined, unless it was lost twice (`fencing_judge`)
+N6  a lost node is not fenced after it has rejoined, unless it keeps stalling (`fencing_judge`)
 N7  a fencing does not wait because of an earlier incident (`fencing_judge`)
 A1  a stateless address gets a second holder only behind a pause or a pulled cable
 A2  only an address that nothing depends on is treated as stateless

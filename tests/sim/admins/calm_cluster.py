@@ -11,6 +11,7 @@ from paceline.sim.admins.drawing import Line
 from paceline.sim.admins.shell import Exit
 from paceline.sim.admins.world import CommandWorld
 from paceline.sim.cibs import SHAPES, STATELESS
+from paceline.sim.daemon import ReplicaMaker
 from paceline.sim.machine import Machine
 from paceline.sim.planner import Planner
 from paceline.sim.wiring import KEEPS_ALL, Wiring
@@ -99,6 +100,7 @@ def calm_cluster(
     quorum_device: str = "none",
     remotes: int = 0,
     wiring: Wiring = KEEPS_ALL,
+    make: ReplicaMaker = Replica,
 ) -> Iterator[CalmCluster]:
     """With `is_empty` it has only a fence device, and otherwise resources of every shape.
 
@@ -115,7 +117,7 @@ def calm_cluster(
         has_watchdogs=has_watchdogs,
         quorum_device=quorum_device,
     )
-    world = CommandWorld(seed, options, make=Replica, planner=Planner(schedule, explain), faults=())
+    world = CommandWorld(seed, options, make=make, planner=Planner(schedule, explain), faults=())
     try:
         assert world.begin()
         world.clients.set_ticket("grant")

@@ -57,6 +57,24 @@ def test_device_whose_questions_hang_gets_the_command(nodes, hung, wait_s):
         assert seconds_until_fenced(cluster) <= OVERHEAD_S + wait_s
 
 
+def test_device_whose_questions_hang_gets_the_command_once_the_gateway_is_back():
+    with cluster_with() as cluster:
+        cluster.world.devices.hanging = ("status", "monitor")
+        cluster.world.network.disconnect(GATEWAY, 800_000)
+        cluster.machine("node2").freeze()
+        cluster.wait(800)
+        assert cluster.fenced() == []
+        assert "does not hear the gateway" in cluster.do("pcs stonith history")
+        assert seconds_until_fenced(cluster) <= 360
+
+
+def test_silent_gateway_does_not_delay_a_majority():
+    with cluster_with("local", nodes=3) as cluster:
+        cluster.world.network.disconnect(GATEWAY, FOR_GOOD_MS)
+        cluster.machine("node3").freeze()
+        assert seconds_until_fenced(cluster) <= OVERHEAD_S
+
+
 @pytest.mark.parametrize("seed", [1, *(pytest.param(x, marks=long) for x in range(2, 21))])
 def test_leader_wins_although_the_device_varies_by_more_than_the_delay(seed):
     with cluster_with(seed=seed) as cluster:
@@ -123,19 +141,6 @@ def test_node_with_the_vote_of_a_quorum_device_gives_way_to_nobody():
         seconds_until_fenced(cluster)
         history = cluster.do("pcs stonith history")
         assert "was able to reboot" in history and "waited longer" not in history
-
-
-def test_node_that_stalls_again_is_fenced_although_it_is_back():
-    with cluster_with() as cluster:
-        cluster.change("pcs stonith update bmc pcmk_delay_base=node1:15s --force")
-        for expected in ([], ["node1"]):
-            cluster.machine("node1").freeze()
-            cluster.wait(12)
-            cluster.machine("node1").thaw()
-            cluster.wait(10)
-            assert cluster.fenced() == expected
-        assert "node1 was lost twice" in cluster.do("pcs stonith history", on="node2")
-        assert (cluster.nodes_of("R"), cluster.violations()) == (["node2"], [])
 
 
 def test_device_that_lost_power_with_its_node_is_recorded_as_silent():

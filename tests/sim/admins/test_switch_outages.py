@@ -35,8 +35,12 @@ NOTICED_S = 3
 long = pytest.mark.long
 
 
-def set_up(cluster, setup, *, call_s=0, has_gateway=True):
-    cluster.change("pcs resource create R ocf:heartbeat:Dummy", *SETUPS[setup])
+def set_up(cluster, setup, *, call_s=0, has_gateway=True, is_local=False):
+    """With `is_local`, the devices have an address in the nodes' own network."""
+    lines = SETUPS[setup]
+    if is_local:
+        lines = [each.replace("fence_ipmilan", "fence_ipmilan ip=192.0.2.9") for each in lines]
+    cluster.change("pcs resource create R ocf:heartbeat:Dummy", *lines)
     cluster.change("pcs stonith delete power", "pcs property set stonith-timeout=")
     cluster.world.devices.switching_ms = (2_000, 2_000)
     cluster.world.devices.login_ms = (call_s * 1000, call_s * 1000)
@@ -78,7 +82,7 @@ def lengths(*short):
 @pytest.mark.parametrize("setup", ["base", "local"])
 def test_switch_that_restarts_reboots_nobody(setup, outages, agent):
     """The nodes miss either their gateway, or the BMCs in their local network."""
-    for seconds in outages:  # A second outage of the same cluster would not be forgiven.
+    for seconds in outages:
         with calm_cluster(seconds, nodes=2, is_empty=True) as cluster:
             set_up(cluster, setup, has_gateway=setup == "base")
             events = cluster.events("R")
@@ -160,6 +164,17 @@ def test_survivor_is_left_if_the_bmcs_return_between_the_retries_of_two_agents(s
         set_up(cluster, "local", has_gateway=False)
         cluster.world.devices.late_ms["node2"] = 1800
         assert partition_after_outage(cluster, seconds, "ipmitool") == ["node2"]
+
+
+@pytest.mark.parametrize(
+    "seconds", [16.5, *(pytest.param(x / 2, marks=long) for x in range(6, 48))]
+)
+def test_delay_of_10_s_leaves_a_survivor_with_bmcs_behind_a_router(seconds):
+    with calm_cluster(nodes=2, is_empty=True) as cluster:
+        set_up(cluster, "base", has_gateway=False)
+        cluster.change("pcs stonith update bmc pcmk_delay_base=node1:10s --force")
+        cluster.world.devices.late_ms["node2"] = 1000
+        assert len(partition_after_outage(cluster, seconds, "ipmitool")) == 1
 
 
 def test_three_nodes_that_return_one_by_one_are_not_fenced():

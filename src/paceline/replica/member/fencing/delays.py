@@ -10,11 +10,14 @@ device needs to act. Each node computes the other's delays from the configuratio
    The leader begins without a question, so its lead grows with the slowness of the devices.
 2. A node without the clients' network gives way: it lets the other's delay and the lead pass.
 3. A node gives way after an outage too, because the other may not have noticed that, or may rejoin.
-   An outage is a failed test of the network, or questions that fail for longer than the delays.
+   An outage is a failed test of the network, questions that fail for longer than the delays,
+   or a stall of this node.
 4. If both have noticed it, their agents can get through a whole gap between two retries apart.
    So the node that is to lose adds that gap.
 5. A device that answers no question still gets the command. The nodes take turns at that, and a
    turn is longer than a command. From the second turn on, a node with an answer waits one more gap.
+6. Such a command would arrive just when an outage ends, and hit a node that is about to rejoin.
+   So a node takes no turn until its test of the network has passed for a whole round of turns.
 
 An outage that neither node notices can use up the lead. The ADR has the cases.
 """
@@ -47,8 +50,6 @@ TURN_START_MS = 7000
 """A command must start so early in its turn. That covers a pause and a test of the network."""
 TURN_MARGIN_MS = 10_000
 """A turn is this much longer than a command, which may start late and take a moment to act."""
-SWITCH_RESTART_MS = 600_000
-"""For so long, a failed test of the network explains a device's silence, and it gets no turn."""
 BACKOFF_MS = 1000
 BACKOFF_MS_MAX = 60_000
 
@@ -58,7 +59,6 @@ class Race(Struct, frozen=True, gc=False, kw_only=True):
 
     `own_ms` and `other_ms` are their delays without `priority-fencing-delay`, which is
     `priority_ms`. `default_ms` is the part of this node's delays that nobody has configured.
-    `addresses` are the virtual IPs, whose networks the winner should have.
     """
 
     own_ms: int
@@ -67,7 +67,6 @@ class Race(Struct, frozen=True, gc=False, kw_only=True):
     has_priority_delay: bool
     has_higher_id: bool
     default_ms: int = 0
-    addresses: tuple[VirtualAddress, ...] = ()
 
     @property
     def is_second(self) -> bool:
@@ -80,6 +79,7 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
 
     `usual_ms` applies if nothing has failed. `timeout_ms` is how long an agent of either node may
     retry, and `patience_ms` is how long a failed question is repeated in place of a backoff.
+    `addresses` are the virtual IPs, whose networks the winner of a race should have.
     """
 
     usual_ms: int
@@ -87,6 +87,7 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
     patience_ms: int = 0
     rejoin_ms: int = REJOIN_MS_MIN
     race: Race | None = None
+    addresses: tuple[VirtualAddress, ...] = ()
 
     @property
     def place(self) -> int:
@@ -148,13 +149,16 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
             wait_ms += gap_ms
         return wait_ms
 
-    def next_turn_ms(self, age_ms: int, *, used_ms: int, has_failed_test: bool) -> int:
+    def next_turn_ms(self, age_ms: int, *, used_ms: int, failed_test_ms: int | None) -> int:
         """Return the age from which a device may get the command without having answered.
 
         That is the start of this node's next turn after `used_ms`. It may just have passed.
+        `failed_test_ms` is the age until which the test of the network has failed, if it ever has.
         """
         start_ms = self._turn_ms if self.race is None else TURN_START_MS
-        barred_ms = max(used_ms, self.usual_ms, SWITCH_RESTART_MS if has_failed_test else 0)
+        barred_ms = max(used_ms, self.usual_ms)
+        if failed_test_ms is not None:
+            barred_ms = max(barred_ms, failed_test_ms + self.round_ms)
         turn = max(age_ms - start_ms, barred_ms) // self._turn_ms + 1
         if self.race is not None and self.race.is_second != (turn % 2 == 0):
             turn += 1

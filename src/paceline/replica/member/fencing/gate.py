@@ -8,8 +8,10 @@
 - If the network fails during the delay, all begins again.
 - The command needs no answer if this node leads a race, in a silent level's turn,
   and once for an agent that refuses all questions.
+- No such command is sent while the test of the network fails.
 
-The network is tested only in a race: the clients' carrier and gateway, and the devices' addresses.
+In a race, that test covers the clients' carrier and gateway, and the devices' addresses. Otherwise
+quorum shows that this node is not cut off, and only the devices' addresses are tested.
 Until "go", no device has received anything that could switch the target, so the fencing can still
 be cancelled.
 """
@@ -26,7 +28,7 @@ from paceline.model.operation import FenceOperation
 from paceline.replica.effects import Effect, HoldDeviceChecks, Note, ProbeNetwork, WaitFenceDelay
 from paceline.replica.events import FenceEvent, FenceFinished, NetworkProbed
 from paceline.replica.member.fencing.delays import BUSY_PAUSE_MS, OUTAGE_PAUSE_MS, Delays
-from paceline.replica.member.fencing.incident import Incident, Silence
+from paceline.replica.member.fencing.incident import Incident, Level, Silence
 from paceline.replica.member.fencing.question import Question, Response
 
 HOLD_MS_MIN, HOLD_MS_MAX = 1000, 30_000
@@ -51,23 +53,24 @@ class Gate:
 
     def __init__(
         self,
-        level: tuple[FenceDevice, ...],
+        level: Level,
         delays: Delays,
         incident: Incident,
         *,
         target: NodeName,
-        is_last: bool,
+        next_level: Level,
         make_question: Callable[[FenceDevice, str], FenceOperation],
         next_id: Callable[[], OperationId],
         now_ms: Callable[[], int],
     ) -> None:
-        """Prepare; `advance` takes the first step. `is_last`: no other level follows."""
+        """Prepare; `advance` takes the first step. `next_level` is empty for the last one."""
         self.verdict = Verdict.WAIT
-        self._level, self._target = level, target
+        self._level, self._next_level, self._target = level, next_level, target
+        self._tested = level
         self._devices = [each for each in level if each.switches_power]
         self._delays, self._incident = delays, incident
         self._make_question, self._next_id, self._now_ms = make_question, next_id, now_ms
-        self._patient_until_ms = self._age_ms() + (delays.patience_ms if is_last else 0)
+        self._patient_until_ms = self._age_ms() + (0 if next_level else delays.patience_ms)
         self._connection = Connection.CONNECTED
         self._has_passed_test = True
         """The last test of the network has found neither clients nor devices unreachable."""
@@ -76,12 +79,15 @@ class Gate:
         self._awaited = ""
         self._next_step: Step = self._begin
         if level in incident.silences:
-            self._note_silence()  # An unanswered command may have failed only now.
+            self._note_silence(level)  # An unanswered command may have failed only now.
 
     @property
     def failures(self) -> tuple[str, ...]:
         """Why the level was skipped, as text for the record."""
-        return tuple(self._question.failures.values())
+        failures = tuple(self._question.failures.values())
+        if not self._connection.is_lost:
+            return failures
+        return *failures, f"no command is sent without an answer while this node {self._connection}"
 
     def hear(self, event: FenceEvent) -> Effects | None:
         """Take the end of what a step has started; None if the event is not the gate's."""
@@ -104,7 +110,14 @@ class Gate:
     # The steps, in their order
 
     def _begin(self) -> Effects:
-        return self._test_network(then=self._give_way)
+        return self._test_network(then=self._test_next_level)
+
+    def _test_next_level(self) -> Effects:
+        """An outage may be over when the next level is reached, which must still know of it."""
+        level = self._next_level
+        if self._has_passed_test or level in self._incident.repaired_ms or not _addresses_of(level):
+            return self._give_way()
+        return (self._probe(level, is_for_clients=False, then=self._give_way),)
 
     def _give_way(self) -> Effects:
         delays = self._delays
@@ -129,7 +142,8 @@ class Gate:
             return self._go()
         if response is Response.ANSWERS:
             return self._wait() if self._has_passed_test else self._test_network(then=self._wait)
-        is_untried = self._note_silence().commanded_ms is None and not self._has_failed_test()
+        silence = self._note_silence(self._level)
+        is_untried = silence.commanded_ms is None and not self._is_in_doubt()
         if response is Response.REFUSES and is_untried and self._age_ms() >= self._delays.trial_ms:
             return self._go_unanswered()
         if self._next_turn_ms() <= self._age_ms():
@@ -147,7 +161,7 @@ class Gate:
             asking_ms=self._age_ms() - (silence.began_ms if silence else self._asked_ms),
             call_ms=self._question.took_ms,
             has_device_outage=self._has_device_outage(),
-            was_cut_off=self._incident.was_cut_off,
+            was_cut_off=self._incident.may_be_own_fault,
             is_cut_off=self._connection.is_lost,
         )
         if not wait_ms or not self._has_passed_test:
@@ -163,7 +177,7 @@ class Gate:
         return ()
 
     def _go_unanswered(self) -> Effects:
-        self._note_silence().commanded_ms = self._age_ms()
+        self._note_silence(self._level).commanded_ms = self._age_ms()
         self.verdict = Verdict.GO_UNANSWERED
         return ()
 
@@ -178,7 +192,7 @@ class Gate:
     def _is_leading(self) -> bool:
         """Say whether this node is to win a race without a delay, and nothing has failed so far."""
         has_wait = self._delays.place or self._delays.usual_ms
-        has_trouble = self._incident.failures or self._has_failed_test()
+        has_trouble = self._incident.failures or self._is_in_doubt()
         return self._delays.race is not None and not has_wait and not has_trouble
 
     def _has_device_outage(self) -> bool:
@@ -188,9 +202,9 @@ class Gate:
         lasted_ms = silence.failed_ms - silence.began_ms
         return silence.was_unreachable or lasted_ms >= self._delays.longest_ms
 
-    def _has_failed_test(self) -> bool:
-        silence = self._incident.silences.get(self._level)
-        return self._incident.was_cut_off or (silence is not None and silence.was_unreachable)
+    def _is_in_doubt(self) -> bool:
+        """Say whether something else than a failure of the target can explain its loss."""
+        return self._incident.may_be_own_fault or self._level in self._incident.repaired_ms
 
     def _is_owed_a_turn(self) -> bool:
         """Say whether to stay for the next turn, because other levels have used up the last one."""
@@ -198,17 +212,18 @@ class Gate:
         is_overdue = self._age_ms() >= (silence.commanded_ms or 0) + round_ms
         return is_overdue and self._next_turn_ms() <= self._age_ms() + round_ms
 
-    def _note_silence(self) -> Silence:
+    def _note_silence(self, level: Level) -> Silence:
         fresh = Silence(began_ms=self._asked_ms, failed_ms=0)
-        silence = self._incident.silences.setdefault(self._level, fresh)
+        silence = self._incident.silences.setdefault(level, fresh)
         silence.failed_ms = self._age_ms()
         return silence
 
     def _next_turn_ms(self) -> int:
+        age_ms = self._age_ms()
         return self._delays.next_turn_ms(
-            self._age_ms(),
+            age_ms,
             used_ms=self._incident.silences[self._level].commanded_ms or 0,
-            has_failed_test=self._has_failed_test(),
+            failed_test_ms=self._incident.find_failed_test_ms(self._level, age_ms),
         )
 
     def _operation(self, device: FenceDevice, task: str) -> FenceOperation:
@@ -233,24 +248,36 @@ class Gate:
         return (HoldDeviceChecks(lasts_ms=min(delay_ms, HOLD_MS_MAX)), *effects)
 
     def _test_network(self, *, then: Step) -> Effects:
-        if self._delays.race is None:
+        is_race = self._delays.race is not None
+        if not is_race and not _addresses_of(self._level):
             return then()
-        self._awaited, self._next_step = self._next_id(), then
-        probe = ProbeNetwork(
-            operation_id=self._awaited,
-            addresses=self._delays.race.addresses,
-            target=self._target,
-            devices=tuple(each.address for each in self._devices if each.address),
-        )
+        probe = self._probe(self._level, is_for_clients=is_race, then=then)
         return HoldDeviceChecks(lasts_ms=HOLD_MS_MIN), probe
 
+    def _probe(self, level: Level, *, is_for_clients: bool, then: Step) -> ProbeNetwork:
+        self._awaited, self._next_step, self._tested = self._next_id(), then, level
+        return ProbeNetwork(
+            operation_id=self._awaited,
+            addresses=self._delays.addresses,
+            target=self._target,
+            devices=_addresses_of(level),
+            is_for_clients=is_for_clients,
+        )
+
     def _take_test(self, event: NetworkProbed) -> Effects:
-        self._connection = connection = event.connection
-        self._has_passed_test = not connection.is_lost and not event.is_device_unreachable
+        connection, level = event.connection, self._tested
+        has_passed = not connection.is_lost and not event.is_device_unreachable
+        self._incident.note_test(level, self._age_ms(), has_passed=has_passed)
         if event.is_device_unreachable:
-            self._note_silence().was_unreachable = True
+            self._note_silence(level).was_unreachable = True
+        if level == self._level:
+            self._connection, self._has_passed_test = connection, has_passed
         if not connection.is_lost or self._incident.was_cut_off:
             return ()
         self._incident.was_cut_off = True
         text = f"this node {connection} on the clients' network, so the other node may fence first"
         return (Note(level="warning", code="fencing-gives-way", message=text),)
+
+
+def _addresses_of(level: Level) -> tuple[str, ...]:
+    return tuple(each.address for each in level if each.switches_power and each.address)

@@ -16,7 +16,13 @@ from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import UNFENCED_BY_ATTRIBUTE
 from paceline.replica.effects import Effect, Note
-from paceline.replica.events import FenceEvent, FenceFinished, NetworkProbed, NodesConfigured
+from paceline.replica.events import (
+    FenceEvent,
+    FenceFinished,
+    LoopStalled,
+    NetworkProbed,
+    NodesConfigured,
+)
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_activations import activations_on
 from paceline.replica.log.apply_fencing import NO_NODE_ID, OFF_TASKS, find_present
@@ -25,10 +31,11 @@ from paceline.replica.log.happenings import FlightBegan, PlanBegan, ViewEstablis
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence
 from paceline.replica.log.views import View
-from paceline.replica.member.fencing.incident import PROBATION_MS, Incident
+from paceline.replica.member.fencing.incident import Incident
 from paceline.replica.member.fencing.power_on import PowerReturns
 from paceline.replica.member.fencing.rejoin import is_termination_requested, may_stay
 from paceline.replica.member.fencing.run import FenceRun
+from paceline.replica.member.fencing.stalls import Stalls
 from paceline.replica.member.fencing.steps import Life
 from paceline.replica.member.fencing.timing import FenceTiming, is_by_hand
 from paceline.replica.member.fencing.watchdog_fencing import excludes_others, why_not_counted
@@ -50,8 +57,7 @@ class FenceOrders:
         self._settings = settings
         self._timing = FenceTiming(identity, log, outlet, settings)
         self._incidents: dict[tuple[NodeName, bool], Incident] = {}
-        self._forgiven: dict[NodeName, tuple[Life, int]] = {}
-        """The last life of each node whose return has cancelled a fencing, and when."""
+        self._stalls = Stalls()
         self._runs: dict[str, FenceRun] = {}
         self._reports: dict[str, tuple[FenceRun, int]] = {}
         self._sent: dict[str, str] = {}
@@ -113,7 +119,7 @@ class FenceOrders:
             target_id=row.node_id if row is not None else None,
             # A test must take the steps that a failover would.
             is_urgent=dict(flight.action.meta).get("client", TEST_CLIENT) == TEST_CLIENT,
-            incident=self._incident_of(flight.action, life, is_lost=is_lost),
+            incident=self._incident_of(flight.action, life),
             is_for_loss=is_lost and not is_by_hand(flight.action),
             reset_ms=0 if why_no_reset else settings.watchdog_timeout_ms,
             why_no_reset=why_no_reset if is_explained else "",
@@ -130,16 +136,14 @@ class FenceOrders:
         )
         self._outlet.emit(began, *self._timing.begin(run, self._levels(run)))
 
-    def _incident_of(self, action: PlannedAction, life: Life, *, is_lost: bool) -> Incident:
+    def _incident_of(self, action: PlannedAction, life: Life) -> Incident:
         """Return the incident that an attempt belongs to. A request by hand is one of its own."""
         fresh = Incident(life=life, began_ms=self._outlet.now_ms)
         if is_by_hand(action):
             return fresh
         known = self._incidents.get(_subject(action))
         if known is None or known.life != life:
-            forgiven, at_ms = self._forgiven.get(action.node, (None, 0))
-            is_recent = forgiven == life and fresh.began_ms < at_ms + PROBATION_MS
-            fresh.is_repeat = is_lost and is_recent
+            fresh.has_stalled = self._timing.has_just_stalled
             known = self._incidents[_subject(action)] = fresh
         return known
 
@@ -156,6 +160,10 @@ class FenceOrders:
     def nodes_configured(self, event: NodesConfigured) -> None:
         """Note Corosync's token timeout."""
         self._timing.token_ms = event.token_ms
+
+    def stalled(self, event: LoopStalled) -> None:
+        """Note that this member has stood still."""
+        self._timing.stalled(event.stalled_ms)
 
     def may_shut_out(self, target: NodeName) -> bool:
         """Say whether a node's device may only have shut it out of something, and left it on."""
@@ -296,7 +304,6 @@ class FenceOrders:
     def _abandon(self, run: FenceRun, why_moot: str) -> tuple[Effect, ...]:
         run.is_paused = False
         run.abandon(why_moot, is_needless=not run.is_committed)
-        self._forgiven[run.target] = (run.life, self._outlet.now_ms)
         ended = "was not continued" if run.is_committed else "was cancelled"
         text = f"fencing of {run.target} {ended}: {why_moot}"
         position = self._state.core.value.position
@@ -391,6 +398,8 @@ class FenceOrders:
         view = happening.view
         self._sent.clear()
         self._timing.view_established(view)
+        losses = {x.target: x.incident for x in self._runs.values() if x.is_for_loss}
+        self._stalls.view_established(view, losses)
         for ref, run in list(self._runs.items()):
             if ref not in self._state.flights and (run.is_delayed or not run.is_committed):
                 del self._runs[ref]

@@ -276,7 +276,7 @@ class FenceRun:
             replace(delays, usual_ms=delays.usual_ms + own_ms),
             self.incident,
             target=self.target,
-            is_last=len(self._levels) == 1,
+            next_level=self._levels[1] if self._levels[1:] else (),
             make_question=self._question,
             next_id=self._next_id,
             now_ms=self._now_ms,

@@ -42,6 +42,7 @@ class FenceTiming:
         self.token_ms = 0
         """Corosync's token timeout; 0 if it is not known."""
         self._had_no_quorum = False
+        self._stall_counts_until_ms = 0
         self._awaited_until_ms: dict[NodeName, int] = {}
         """The nodes that are expected back, and until when they are not fenced for being lost."""
 
@@ -53,6 +54,19 @@ class FenceTiming:
             until = dict.fromkeys(self._state.nodes.keys(), end_ms)
         self._awaited_until_ms = {name: at for name, at in until.items() if self._is_lost(name)}
         self._had_no_quorum = not view.is_quorate
+
+    def stalled(self, stalled_ms: int) -> None:
+        """Note a stall of this member that is long enough for the others to have lost it.
+
+        Its Corosync may then form a ring alone before its links are up again.
+        """
+        if stalled_ms >= self.token_ms > 0:
+            self._stall_counts_until_ms = self._outlet.now_ms + rejoin_ms(self.token_ms)
+
+    @property
+    def has_just_stalled(self) -> bool:
+        """Whether such a stall can explain a loss that is noticed now."""
+        return self._outlet.now_ms < self._stall_counts_until_ms
 
     def await_reboot(self, run: FenceRun) -> None:
         """Give a target that has booted during its fencing the same time to boot again.
@@ -89,6 +103,7 @@ class FenceTiming:
             patience_ms=patience_ms,
             rejoin_ms=rejoin_ms(self.token_ms),
             race=race if self._may_others_fence() else None,
+            addresses=find_active_addresses(self._state),
         )
         return run.begin(levels, delay_ms=waited_ms - patience_ms, gate_delays=delays)
 
@@ -135,7 +150,6 @@ class FenceTiming:
             priority_ms=priority_ms,
             has_priority_delay=has_priority_delay,
             has_higher_id=rank > 0,
-            addresses=find_active_addresses(self._state),
         )
 
 
