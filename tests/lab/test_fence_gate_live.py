@@ -67,10 +67,13 @@ def test_node_is_fenced_at_its_third_stall_although_it_is_back(lab):
 
 
 def test_node_whose_cable_keeps_failing_fences_nobody(lab):
-    for _ in range(3):
+    def count_failed_tests():
+        return lab.logs("worker1")["paceline/paceline.log"].count("fencing-gives-way")
+
+    for number in range(3):
         lab.cut("worker1", device=PUBLIC.device)
         wait_until(lambda: "will reboot" in history(lab), "a pending fencing")
-        wait_until(lambda: "will reboot" in history(lab, "worker1"), "one on the other side")
+        wait_until(lambda x=number: count_failed_tests() > x, "a failed test of the network")
         lab.heal()
         wait_until(lambda: "will reboot" not in history(lab), "the end of the fencing")
     assert not lab.ledger()

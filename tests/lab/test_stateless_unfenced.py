@@ -139,3 +139,31 @@ def test_address_leaves_frozen_programs_and_does_not_return(lab):
         assert at_rest(lab)[0].name == other.name
     print(probe.outages, other.shell("paceline overview").out)
     assert is_served(lab) and [count(lab, node) for node in lab.nodes] == starts
+
+
+def test_former_holder_keeps_the_route_that_networkmanager_would_add(lab):
+    """The metric is the address's own, as it is with IPaddr2 from resource-agents 4.15 on."""
+    six, route = "fd00:88::30", "ip -6 route show fd00:88::/64"
+
+    def find_holder(flag=""):
+        line = f"ip -o address show to {six} {flag}"
+        return next((each for each in lab.nodes if each.shell(line).out), None)
+
+    for number, node in enumerate(lab.nodes, 1):
+        node.shell(
+            f"ip address add fd00:88::{number}/64 dev {PUBLIC.device} noprefixroute nodad"
+            f" && ip route add fd00:88::/64 dev {PUBLIC.device} proto kernel metric 256"
+        ).check()
+    before = lab.nodes[0].shell(route).out
+    lab.nodes[0].shell(
+        f"paceline service add address six --address {six}/64 --stateless"
+        " --check-command 'test ! -e /run/broken'",
+        timeout_s=200,
+    ).check()
+    holder = wait_until(lambda: find_holder("dynamic"), "a lifetime")
+    holder.shell("touch /run/broken").check()
+    wait_until(lambda: find_holder() not in (None, holder), "the failover")
+    holder.shell("rm /run/broken").check()
+    time.sleep(LIFETIME_S + 1)
+    assert [each.shell(route).out for each in lab.nodes] == [before, before]
+    holder.shell("paceline service remove six --yes", timeout_s=200).check()

@@ -20,7 +20,6 @@ NOTICED_S = 12
 
 @pytest.fixture
 def lab():
-    """Each test has its own cluster, because a second loss within minutes is not forgiven."""
     with CheckedLab("switch", nodes=2, token_ms=3000, controllers=True, bmcs=BMCS) as lab:
         set_up(lab, print)
         lab.node("worker1").shell(
@@ -63,6 +62,21 @@ def test_outage_leaves_a_survivor(lab, seconds, has_gateway):
     rebooted = switched_off(lab, since)
     print(f"outage of {seconds} s: rebooted {', '.join(rebooted) or 'nobody'}")
     assert rebooted in ([[]] if seconds >= NOTICED_S else [[], ["worker2"]])
+
+
+@pytest.mark.parametrize("outages_s", [(14, 14, 14), (645,)], ids=["repeated", "long"])
+def test_node_that_is_unplugged_with_its_bmc_switches_nobody_off(lab, outages_s):
+    lab.shell_everywhere(f"ip route replace default via {address(CLIENT, PUBLIC)}")
+    for seconds in outages_s:
+        wait_until(lambda: is_calm(lab), "a calm cluster")
+        lab.cut("worker1")
+        lab.cut("bmc1")
+        time.sleep(seconds)
+        lab.heal()
+        time.sleep(20)  # An agent that is still retrying would get through by then.
+    wait_until(lambda: is_calm(lab), "a calm cluster")
+    assert switched_off(lab, 0) == []
+    assert "cancelled" in lab.node("worker2").shell("pcs stonith history").out
 
 
 def test_favoured_node_survives_if_only_the_bmcs_come_back(lab):
