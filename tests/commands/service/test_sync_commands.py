@@ -264,10 +264,20 @@ def test_sync_without_quorum_says_that_the_files_are_in_use_and_how_to_finish(cl
     assert "nothing was changed" not in said
 
 
+def test_unchanged_page_of_the_application_is_synced_and_restored_without_a_code(cluster):
+    for name in NODES:
+        page(cluster, name).chmod(0o666)
+    cluster.run(SYNC)
+    page(cluster, "node2").write_text("second")
+    cluster.run(f"{SYNC} --from node2 --yes", is_terminal=False)
+    assert page(cluster, "node1").read_text() == "second"
+    cluster.run("paceline service files restore web 1", is_terminal=False)
+    assert page(cluster, "node1").read_text() == "first"
+
+
 def test_service_that_was_stopped_for_a_deployment_needs_no_code(cluster):
-    page(cluster, "node2").chmod(0o666)
+    page(cluster, "node1").chmod(0o666)
     line = f"{SYNC} --from node2 --yes"
-    cluster.run(line)
     page(cluster, "node2").write_text("second")
     assert "--confirm=" in cluster.run(line, 1)
     cluster.run("paceline resource disable web --wait")

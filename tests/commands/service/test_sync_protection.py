@@ -30,8 +30,9 @@ def cluster(tmp_path, monkeypatch):
     return made
 
 
-def harm(cluster):
-    return {why: x.count for why, x in cluster.prepare("a").plans["b"].planned.harm.items()}
+def harm(cluster, **options):
+    planned = cluster.prepare("a", **options).plans["b"].planned
+    return {why: x.count for why, x in planned.harm.items()}
 
 
 def keep_writing(cluster, names, path):
@@ -84,13 +85,50 @@ def test_user_of_a_running_service_is_a_writer_but_not_of_configuration(cluster,
     ("files", "lost", "is_deleted", "is_large"),
     [(27, 10, False, True), (28, 10, True, False), (9, 9, True, False), (40, 12, True, True)],
 )
-def test_large_part_of_a_tree_is_protected(cluster, monkeypatch, files, lost, is_deleted, is_large):
+def test_large_part_of_a_tree_is_protected_only_if_it_was_changed_there(
+    cluster, monkeypatch, files, lost, is_deleted, is_large
+):
     monkeypatch.setattr("paceline.services.files.protection.DELETED_MANY", 12)
     made = [cluster.nodes["a"].write(f"srv/www/{number}", "1") for number in range(files)]
     cluster.sync("a")
     for each in made[:lost]:
         each.unlink() if is_deleted else each.write_text("2")
-    assert harm(cluster) == ({Harm.MANY: lost} if is_large else {})
+    assert not harm(cluster)
+    for each in made[:lost]:
+        cluster.nodes["b"].write(f"srv/www/{each.name}", "own")
+    assert harm(cluster, overwrites=True) == ({Harm.MANY: lost} if is_large else {})
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "is_protected"),
+    [("page", "1", False), ("shop.db", "1", True), ("store", "SQLite format 3\0", True)],
+)
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_unchanged_file_of_the_application_is_protected_only_as_a_database(
+    cluster, name, text, is_protected, is_deleted
+):
+    file = cluster.nodes["a"].write(f"srv/www/{name}", text)
+    file.chmod(0o666)
+    cluster.sync("a")
+    file.unlink() if is_deleted else file.write_text("2")
+    assert harm(cluster) == ({Harm.WRITTEN: 1} if is_protected else {})
+
+
+def test_file_that_only_the_active_node_has_is_protected(cluster):
+    a, b = cluster.nodes.values()
+    b.write("srv/www/upload", "own").chmod(0o666)
+    assert harm(cluster, overwrites=True) == {Harm.WRITTEN: 1}
+    a.is_up = False
+    cluster.sync("b")
+    a.is_up, cluster.current = True, None
+    assert harm(cluster, overwrites=True) == {Harm.WRITTEN: 1}, "the source has missed that sync"
+
+
+def test_first_sync_replaces_no_file_of_the_application_unasked(tmp_path, monkeypatch):
+    cluster = FolderCluster(tmp_path, monkeypatch, "ab")
+    for name in "ba":
+        cluster.nodes[name].write(PAGE, name).chmod(0o666)
+    assert harm(cluster) == {Harm.WRITTEN: 1}
 
 
 @pytest.mark.parametrize("has_consent", [False, True])
@@ -108,7 +146,7 @@ def test_node_that_has_become_active_since_the_plan_refuses(cluster, has_consent
 @pytest.mark.parametrize("winner", "ab")
 def test_active_node_catches_up_except_for_protected_files(cluster, winner):
     a, b = cluster.nodes.values()
-    upload = "srv/www/uploads/one"
+    upload = "srv/www/uploads/index.db"
     shutil.chown(a.write(upload, "upload"), WRITER)
     cluster.sync("a")
     b.is_up = False
@@ -129,16 +167,16 @@ def test_active_node_catches_up_except_for_protected_files(cluster, winner):
     assert (upload in a.tree()) == (winner == "b")
 
 
-def test_active_node_does_not_catch_up_to_half_of_a_release(cluster):
+def test_active_node_catches_up_to_a_whole_release(cluster):
     a, b = cluster.nodes.values()
-    b.is_up, before = False, b.tree()
+    b.is_up = False
     shutil.rmtree(a.root / "srv/www")
     for path in ("srv/www/other", MAIN):
         a.write(path, "new")
     cluster.sync("a")
     b.boot()
     cluster.catch_up("b")
-    assert b.tree() == before | {MAIN: "new"}
+    assert b.tree() == a.tree()
 
 
 def test_restore_needs_the_same_consent(cluster):

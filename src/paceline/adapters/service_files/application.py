@@ -5,6 +5,7 @@ import pwd
 import stat
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from paceline.adapters.service_files.scanner import resolve_roots
@@ -13,6 +14,9 @@ from paceline.model.service.file_tree import ACL_GROUP, ACL_USER, Entry, Harm, K
 from paceline.ports.file_calls import Usage
 from paceline.services.files.protection import Application, find_harm, main_file_of
 from paceline.services.files.scope import Regions
+
+_SQLITE_HEADER = b"SQLite format 3\0"
+"""Source: sqlite.org/fileformat.html."""
 
 
 def find_configuration(tree: Tree, usage: Usage) -> Regions:
@@ -23,7 +27,9 @@ def find_configuration(tree: Tree, usage: Usage) -> Regions:
     return Regions(dict.fromkeys(content, False) | dict.fromkeys((b"/etc", *configuration), True))
 
 
-def assess(tree: Tree, usage: Usage, steps: Sequence[Step], listing: Listing) -> dict[bytes, Harm]:
+def assess(
+    tree: Tree, usage: Usage, steps: Sequence[Step], unsynced: Iterable[bytes], listing: Listing
+) -> dict[bytes, Harm]:
     """Return the steps that would need the user's consent now, if this node is the active one."""
     if not steps:
         return {}
@@ -33,8 +39,19 @@ def assess(tree: Tree, usage: Usage, steps: Sequence[Step], listing: Listing) ->
             numbers = os.getgrouplist(user, pwd.getpwnam(user)[3])
             groups.update(tree.accounts.name_of(ACL_GROUP, each) for each in numbers)
     paths = {path for each in steps for path in (each.path, main_file_of(each.path))}
-    application = Application(users=users, groups=groups, open_files=find_open(tree, paths))
-    return find_harm(steps, listing, application, find_configuration(tree, usage))
+    application = Application(
+        users=users,
+        groups=groups,
+        open_files=find_open(tree, paths),
+        is_database=partial(_is_sqlite, tree),
+    )
+    return find_harm(steps, {*unsynced}, listing, application, find_configuration(tree, usage))
+
+
+def _is_sqlite(tree: Tree, path: bytes) -> bool:
+    with suppress(OSError), tree.file(path) as file:
+        return os.read(file, len(_SQLITE_HEADER)) == _SQLITE_HEADER
+    return False
 
 
 def find_changed(tree: Tree, files: Iterable[tuple[bytes, Entry | None]]) -> Iterator[bytes]:

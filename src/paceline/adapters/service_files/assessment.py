@@ -13,7 +13,7 @@ from paceline.model.errors import refusal
 from paceline.model.service.file_tree import Harm, Kind, Listing, Step, path_text
 from paceline.ports.file_calls import PROTECTED, Apply, Assess, FilesHandled, Restore, Shelf, Usage
 from paceline.ports.host_calls import HostSystem
-from paceline.services.files.merge import Verdict, decide
+from paceline.services.files.merge import Merge, Verdict, decide, find_unsynced
 
 
 def check_unshared(tree: Tree, store: Store, steps: Sequence[Step]) -> None:
@@ -30,12 +30,14 @@ def check_unshared(tree: Tree, store: Store, steps: Sequence[Step]) -> None:
 
 
 def find_harm_now(
-    tree: Tree, store: Store, usage: Usage, steps: Sequence[Step], request: Apply | Restore
+    tree: Tree, store: Store, usage: Usage, merged: Merge, request: Apply | Restore
 ) -> dict[bytes, Harm]:
     """Return the steps of a request that need the user's consent."""
     # The command of 0.5.0 does not say which node is active, but gives excuses only to standbys.
     is_active = not request.activation.excuses if request.is_active is None else request.is_active
-    return assess(tree, usage, steps, _listing(store)) if steps and is_active else {}
+    if not (merged.steps and is_active):
+        return {}
+    return assess(tree, usage, merged.steps, merged.unsynced, _listing(store))
 
 
 def refuse_harm(paths: Collection[bytes], request: Apply | Restore) -> None:
@@ -54,9 +56,11 @@ def assess_difference(
     tree: Tree, store: Store, system: HostSystem, request: Assess
 ) -> FilesHandled:
     """Judge the steps to another node's files. A sync would leave this node's own changes."""
-    base, writers = store.base(store.state()).entries, request.usage.writers
-    steps = [x for x in request.steps if decide(base.get(x.path), x.new, x.old) is not Verdict.KEEP]
-    harm = assess(tree, request.usage, steps, _listing(store)) if steps else {}
+    base, writers = store.base(store.state()), request.usage.writers
+    old = base.entries
+    steps = [x for x in request.steps if decide(old.get(x.path), x.new, x.old) is not Verdict.KEEP]
+    unsynced = find_unsynced(steps, base)
+    harm = assess(tree, request.usage, steps, unsynced, _listing(store)) if steps else {}
     files = (
         x.path
         for x in request.steps

@@ -194,14 +194,15 @@ def _protect(
     if request.usage is None:
         return plan, []
     steps, configuration = plan.merge.steps, find_configuration(tree, request.usage)
-    harm = assess(tree, request.usage, steps, listing) if request.is_active else {}
+    unsynced = plan.merge.unsynced
+    harm = assess(tree, request.usage, steps, unsynced, listing) if request.is_active else {}
     is_attended = isinstance(request, Propose) or request.replaces_older
     asked = {each.path for each in steps if is_attended and choice.selects(each.path)}
     unasked = {path: why for path, why in harm.items() if path not in asked}
     withheld = sorted(find_withheld(unasked, steps, listing, configuration) - asked)
     merged = postpone(plan.merge, withheld)
     if withheld:
-        harm = assess(tree, request.usage, merged.steps, listing)
+        harm = assess(tree, request.usage, merged.steps, unsynced, listing)
     tops = dict(configuration.tops)
     return replace(plan, merge=merged, usage=request.usage, configuration=tops, harm=harm), withheld
 

@@ -50,7 +50,7 @@ from paceline.model.service.file_tree import Scope, Step, is_same, is_within, pa
 from paceline.ports import file_calls as calls
 from paceline.ports.file_calls import Activation, FilesHandled, Piece, Shelf
 from paceline.ports.host_calls import HostSystem
-from paceline.services.files.merge import Choice
+from paceline.services.files.merge import Choice, Merge, find_unsynced
 from paceline.services.files.scope import Regions
 
 LOCK_S_MAX = 30.0
@@ -255,7 +255,7 @@ class _Service:
             steps, usage = plan.merge.steps, plan.usage or calls.Usage()
             self._replacement.check_mounts(steps, plan.mounts_written, "repeat it")
             check_unshared(self._tree, self._store, steps)
-            harm = find_harm_now(self._tree, self._store, usage, steps, request)
+            harm = find_harm_now(self._tree, self._store, usage, plan.merge, request)
             refuse_harm(harm.keys() - (plan.harm if request.has_consent else ()), request)
             return self._apply_skipping(plan, request)
         except (OSError, InvalidRequestError):
@@ -418,7 +418,9 @@ class _Service:
         ]
         trial, failure = self._trial(request.activation, steps), ""
         check_unshared(self._tree, self._store, steps)
-        harm = find_harm_now(self._tree, self._store, request.usage, steps, request)
+        base = self._store.base(self._state())
+        merged = Merge(steps=steps, unsynced=find_unsynced(steps, base))
+        harm = find_harm_now(self._tree, self._store, request.usage, merged, request)
         planned = planning.describe_steps(steps, harm)
         if steps and not request.is_dry_run:
             refuse_harm(() if request.consent == planned.harm_code else harm, request)

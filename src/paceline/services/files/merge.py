@@ -92,6 +92,8 @@ class Merge(Struct, kw_only=True):
     conflicts: list[bytes] = []
     unproven: list[bytes] = []
     """The steps that replace a file only because it is older."""
+    unsynced: list[bytes] = []
+    """The steps that replace or delete a version which no other node has got."""
     emptied: list[bytes] = []
     """The roots that lose all their files."""
     shared: list[bytes] = []
@@ -106,6 +108,20 @@ def decide(base: Entry | None, wanted: Entry | None, found: Entry | None) -> Ver
     if is_same(found, base):
         return Verdict.TAKE
     return Verdict.KEEP if is_same(base, wanted) else Verdict.CONFLICT
+
+
+def find_unsynced(steps: Iterable[Step], base: Base) -> list[bytes]:
+    """Return the paths of the steps that would take a version which only this node has.
+
+    That is a change of its own, or a file that an earlier sync has deleted on all other nodes.
+    """
+    entries = base.entries
+    return [
+        x.path
+        for x in steps
+        if not is_same(x.old, entries.get(x.path))
+        or (x.new is None and x.path not in base.manifest.entries)
+    ]
 
 
 def find_deviations(base: Base, listing: Listing) -> dict[bytes, Verdict]:
@@ -241,6 +257,7 @@ def merge(
     _spare_folders(steps, result)
     result.held |= {path: old.get(path) for path in result.conflicts}
     result.steps = [steps[path] for path in sorted(steps)]
+    result.unsynced = find_unsynced(result.steps, base)
     # Somebody else writes a shared folder, and the server here must be reloaded all the same.
     unchanged = result.held.keys() - result.shared
     result.changed = [

@@ -3,7 +3,7 @@
 import hashlib
 import re
 import stat
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import islice
 
@@ -28,6 +28,7 @@ LOST_FEW, SHARE_DIVISOR = 10, 3
 _CODE_LENGTH = 8
 _JOURNAL = re.compile(rb"(?<=[^/])-(wal|shm|journal)\Z")
 """SQLite's. Source: sqlite.org/howtocorrupt.html, "Mispairing database files and hot journals"."""
+_DATABASE = re.compile(rb"\.(sqlite\d?|db3?|[bgm]?dbm?|duckdb|fdb|rdb)\Z", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -38,6 +39,8 @@ class Application:
     groups: Collection[str]
     open_files: Collection[bytes]
     """Those that are open for writing."""
+    is_database: Callable[[bytes], bool] = lambda _path: False
+    """Looks into a file."""
 
     def may_write(self, entry: Entry | None) -> bool:
         """Say whether this is a file that one of its users owns, or is allowed to write."""
@@ -64,25 +67,45 @@ def with_journals(paths: Iterable[bytes], among: Iterable[bytes]) -> set[bytes]:
 
 
 def find_harm(
-    steps: Sequence[Step], listing: Listing, application: Application, configuration: Regions
+    steps: Sequence[Step],
+    unsynced: Collection[bytes],
+    listing: Listing,
+    application: Application,
+    configuration: Regions,
 ) -> dict[bytes, Harm]:
-    """Return the paths of the steps that the active node makes only with the user's consent."""
-    harm = dict.fromkeys(_large_parts(steps, listing), Harm.MANY)
+    """Return the paths of the steps that the active node makes only with the user's consent.
+
+    `unsynced` are the paths whose present version only this node has. Any other file is as a sync
+    has left it, and needs consent only if it is open or a database.
+    """
+    own = [each for each in steps if each.path in unsynced]
+    renewed = {archive_of(each.path) for each in steps if not each.old} - {b""}
+    harm = dict.fromkeys(_large_parts(own, listing, renewed), Harm.MANY)
     for step in steps:
         main = main_file_of(step.path)
         if step.path in application.open_files or main in application.open_files:
             harm[step.path] = Harm.OPEN
         # A key often belongs to the server's user, and its renewal must arrive unattended.
-        elif step.path not in configuration and (
-            application.may_write(step.old) or application.may_write(listing.entries.get(main))
+        elif (
+            step.path not in configuration
+            and any(map(application.may_write, (step.old, listing.entries.get(main))))
+            and (step.path in unsynced or _is_database(step.path, listing, application))
         ):
             harm[step.path] = Harm.WRITTEN
     return harm
 
 
-def _large_parts(steps: Sequence[Step], listing: Listing) -> Iterator[bytes]:
+def _is_database(path: bytes, listing: Listing, application: Application) -> bool:
+    """An application such as PHP opens its database only for the moment of a request."""
+    main = main_file_of(path)
+    is_journal = main != path and main in listing.entries
+    return is_journal or bool(_DATABASE.search(main)) or application.is_database(main)
+
+
+def _large_parts(
+    steps: Sequence[Step], listing: Listing, renewed: Collection[bytes]
+) -> Iterator[bytes]:
     # At a renewal, certbot deletes all but the last few versions of that certificate.
-    renewed = {archive_of(each.path) for each in steps if not each.old} - {b""}
     losing = [
         x
         for x in steps

@@ -207,8 +207,8 @@ COMMANDS = (
         "If the paths have only certificates, their source reloads first, whatever follows. "
         "A file that was also changed on another node is a conflict, and nothing is copied. "
         "--overwrite discards the other nodes' changes; see 'service files restore'. "
-        "On the active node, it replaces or deletes the application's own files, or a large part "
-        "of a folder, only if you enter the code that it shows, or pass that with --confirm. "
+        "On the active node, it replaces or deletes open files, databases, and the application's "
+        "unsynced files only if you enter the code that it shows, or pass that with --confirm. "
         "--yes agrees to replace older files that were never synced. --force accepts a source that "
         "is empty, no longer mounted, or cannot catch up. --catch-up only fetches the last synced "
         "files to this node, which each node also does by itself.",

@@ -9,8 +9,8 @@ SHOWN_MAX = 20
 """Of each kind, outside a dry run."""
 _HARM = {
     Harm.OPEN: "files that a program has open for writing",
-    Harm.WRITTEN: "files that the application can write",
-    Harm.MANY: "a large part of a folder",
+    Harm.WRITTEN: "databases, or unsynced files that the application can write",
+    Harm.MANY: "unsynced files in a large part of a folder",
     Harm.UNKNOWN: "files that may be in use (its older release cannot tell)",
 }
 
