@@ -4,6 +4,7 @@ import os
 import subprocess
 
 import pytest
+from msgspec.structs import replace
 from tests.commands.service.synced_nodes import ACTIVATION, FolderCluster, PowerCut
 from tests.commands.service.test_sync import MAIN, PAGE
 from tests.harness.disks import bind, unmount
@@ -38,6 +39,24 @@ def test_missing_bind_mount_deletes_nothing(cluster):
     assert examine(cluster, "a").state.unmounted == ("/srv/www/my media",)
     assert not cluster.sync("a", overwrites=True, is_forced=True, has_consent=True).failures
     assert (b.tree()["var/data/one"], b.tree()["var/own"]) == ("1", "b")
+
+
+def test_bind_mount_that_an_older_release_has_synced_stays_synced(cluster):
+    a, b = cluster.nodes.values()
+    old = a.write("srv/www/media/one", "1")
+    cluster.sync("a")
+    for node in (a, b):  # Release 0.5.0 has left these records, with or without the mounts.
+        store = Store(node.state, "web")
+        store.save("state", replace(store.state(), configuration={}))
+        bind(node.write("var/data/one", "1").parent, node.root / "srv/www/media")
+    a.write(MAIN, "renewed")
+    cluster.sync("a", "/etc/site")
+    for text in "23":
+        old.write_text(text)
+        cluster.sync("a")
+        assert b.tree()["var/data/one"] == text
+    unmount(a.root / "srv/www/media")
+    assert cluster.sync("a").plans["a"].planned.unmounted.first == ("/srv/www/media",)
 
 
 def test_own_mounts_are_synced_also_where_they_hide_another(cluster):

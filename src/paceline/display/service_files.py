@@ -54,10 +54,12 @@ def left_out_of(states: Iterable[FileState]) -> list[LeftOut]:
 
 
 def left_out_remedies(service: str, left_out: Sequence[LeftOut]) -> Iterator[Remedy]:
-    """Yield the two commands that settle it."""
+    """Yield the commands that settle it."""
+    whole = [escape(each.path) for each in left_out if not each.synced]
     for verb, text, paths in (
         ("add", "To sync it too", [each.addition for each in left_out if each.addition]),
-        ("exclude", "If it gets to the nodes in another way", [escape(x.path) for x in left_out]),
+        ("exclude", "If it gets to the nodes in another way", whole),
+        ("add", "If the document root is enough", [x.synced for x in left_out if x.synced]),
     ):
         # A name with a backslash is not the file's own.
         if words := dict.fromkeys("PATH" if "\\" in each else each for each in paths):

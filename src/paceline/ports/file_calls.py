@@ -23,6 +23,8 @@ BROKEN_BEFORE = "invalid-before-sync"
 """The code of a refusal by a node whose configuration fails its test without the sync too."""
 PROTECTED = "files-protected"
 """The code of a refusal because the user has not agreed to what the active node would lose."""
+GIT = ".git"
+"""Excluded by default. Even `git status` writes there, which makes a conflict at the next sync."""
 
 
 class Declared(Struct, frozen=True, kw_only=True):
@@ -31,9 +33,11 @@ class Declared(Struct, frozen=True, kw_only=True):
     paths: tuple[str, ...] = ()
     excludes: tuple[str, ...] = ()
     guessed: tuple[str, ...] = ()
-    """Those of `paths` that are left to the user if they seem to be part of something larger."""
+    """Those of `paths` that the user has not chosen, and that may be part of something larger."""
     used: tuple[str, ...] = ()
     """Further paths, which are always left to the user."""
+    may_keep_git: bool = False
+    """`GIT` is excluded only by default, which does not hold where it has been synced."""
 
 
 class Examination(Struct, frozen=True, kw_only=True):

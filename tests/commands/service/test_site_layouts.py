@@ -9,12 +9,13 @@ from tests.commands.examples.example_cluster import Terminal
 from tests.commands.service.test_add import NODES, WEB, Cluster
 from tests.commands.service.test_verify import SITE, titles
 
+from paceline.adapters.service_files.earlier_syncs import EarlierSyncs
 from paceline.adapters.service_files.left_out import choose_roots, find_left_out
 from paceline.adapters.service_files.scanner import Scanned, scan
 from paceline.adapters.service_files.tree import Tree
 from paceline.commands.service.builtin.web.servers import read_other_paths
 from paceline.model.service.file_paths import parse_pattern
-from paceline.model.service.file_tree import Scope, path_text
+from paceline.model.service.file_tree import path_text
 from paceline.ports.file_calls import Declared
 
 SYNC, VERIFY = "paceline service sync web", "paceline service verify web"
@@ -53,9 +54,7 @@ def cluster_with(folder: Path, site: str, layout: str) -> Cluster:
         (ROOT, f"{RELEASE.format(1)} srv/app/", "/srv/app"),
         ("/srv/app/current", RELEASE.format(1), "/srv/app"),
         ("/var/www/html", f"{RELEASE.format(1)} var/www/html>{ROOT}", "/srv/app"),
-        ("/var/www/html", "data/www/html/index var/www>/data/www", "/data/www"),
-        ("/srv/app/public", "srv/app/public/index srv/app/composer.json", "/srv/app"),
-        ("/srv/app/dist/web", "srv/app/dist/web/index srv/app/package.json", "/srv/app"),
+        ("/var/www/html", "srv/app/www/index srv/app/.env var/www/html>/srv/app/www", "/srv/app"),
         ("/srv/www", "srv/uploads/a srv/www/storage>../uploads", "/srv/uploads"),
         ("/srv/www", f"{RELEASE.format(1)} srv/www/shop>{ROOT}", "/srv/app"),
         ("/srv/www", "srv/www/composer.json srv/other/.env", ""),
@@ -70,16 +69,46 @@ def test_part_of_a_site_is_named_until_it_is_added_or_excluded(tmp_path, root, l
     def left_out(added=(), excludes=()):
         tree = Tree(tmp_path)
         declared = Declared(paths=(root, *added), guessed=(root,), excludes=excludes)
-        chosen = choose_roots(tree, declared)
-        scope = Scope(roots=chosen.roots, excludes=excludes)
-        assert added or chosen.roots == ((b"/srv/www",) if root == "/srv/www" else ())
-        scanned, _ = scan(tree, scope, Scanned(), reading_s_max=None)
+        chosen = choose_roots(tree, declared, EarlierSyncs())
+        assert added or chosen.scope.roots == ((b"/srv/www",) if root == "/srv/www" else ())
+        scanned, _ = scan(tree, chosen.scope, Scanned(), reading_s_max=None)
         return find_left_out(tree, chosen, scanned.listing)
 
     assert [each.addition for each in left_out()] == addition.split()
     for each in left_out():
         assert not left_out(added=(each.addition,))
         assert not left_out(excludes=(each.path,))
+
+
+@pytest.mark.parametrize(
+    ("root", "layout", "rest"),
+    [
+        ("/srv/app/public", "srv/app/public/index srv/app/composer.json", "/srv/app"),
+        ("/srv/app/dist/web", "srv/app/dist/web/index srv/app/package.json", "/srv/app"),
+        ("/var/www/html", "data/www/html/index var/www>/data/www", ""),
+    ],
+)
+def test_root_without_a_release_link_is_synced_and_the_rest_is_named(tmp_path, root, layout, rest):
+    lay_out(tmp_path, layout)
+
+    def choose(*added):
+        declared = Declared(paths=(root, *added), guessed=tuple({root} - {*added}))
+        return choose_roots(Tree(tmp_path), declared, EarlierSyncs())
+
+    assert f"/{layout.partition('/index')[0]}".encode() in choose().scope.roots
+    assert [each.path for each in choose().left_out] == rest.split()
+    for each in choose().left_out:
+        assert not choose(each.addition).left_out
+        assert not choose(each.synced).left_out
+
+
+@pytest.mark.parametrize("path", ["__DIR__.'/../app/a'", '"../app/a"', "dirname(__DIR__) . '/app'"])
+def test_folder_that_the_index_program_loads_is_named(tmp_path, path):
+    lay_out(tmp_path, "srv/shop/public/index.php srv/shop/app/a srv/shop/other/a")
+    (tmp_path / "srv/shop/public/index.php").write_text(f"<?php require {path}; f('../gone');")
+    declared = Declared(paths=("/srv/shop/public",), guessed=("/srv/shop/public",))
+    chosen = choose_roots(Tree(tmp_path), declared, EarlierSyncs())
+    assert [each.addition for each in chosen.left_out] == ["/srv/shop/app"]
 
 
 def test_release_is_synced_whole_or_not_at_all(tmp_path):
@@ -144,8 +173,9 @@ def test_used_path_counts_only_if_something_is_there(tmp_path):
     lay_out(tmp_path, "etc/users srv/sites/a")
     (tmp_path / "srv/cgi").mkdir()
     declared = Declared(used=("/etc/users", "/srv/sites", "/srv/cgi", "/srv/gone"))
-    chosen = choose_roots(Tree(tmp_path), declared)
-    assert (chosen.roots, [x.path for x in chosen.left_out]) == ((), ["/etc/users", "/srv/sites"])
+    chosen = choose_roots(Tree(tmp_path), declared, EarlierSyncs())
+    assert not chosen.scope.roots
+    assert [each.path for each in chosen.left_out] == ["/etc/users", "/srv/sites"]
 
 
 def test_answer_no_turns_comparison_and_sync_off(tmp_path, monkeypatch):
@@ -217,7 +247,8 @@ def test_layouts_of_packages_leave_nothing_out(tmp_path):
     lay_out(tmp_path, f"{rhel} {debian} {wordpress}")
     roots = ("/var/www/html", "/usr/share/wordpress", "/var/lib/wordpress/wp-content")
     paths, tree = ("/etc/httpd", "/etc/nginx", *roots), Tree(tmp_path)
-    chosen = choose_roots(tree, Declared(paths=paths, guessed=roots, used=("/usr/lib/cgi-bin",)))
-    scanned, _ = scan(tree, Scope(roots=chosen.roots), Scanned(), reading_s_max=None)
-    assert len(chosen.roots) == len(paths)
+    declared = Declared(paths=paths, guessed=roots, used=("/usr/lib/cgi-bin",))
+    chosen = choose_roots(tree, declared, EarlierSyncs())
+    scanned, _ = scan(tree, chosen.scope, Scanned(), reading_s_max=None)
+    assert len(chosen.scope.roots) == len(paths)
     assert find_left_out(tree, chosen, scanned.listing) == ()

@@ -1,10 +1,12 @@
 """Choose the paths to sync, and find what the service uses beside them.
 
-Half of an application is worse than none: with the link `current` and without the rest of its
-release, a standby fails. So in doubt nothing of a path is synced, and the user is asked.
+Half of a release is worse than none: with the link `current` and without the rest of its folder, a
+standby fails. So nothing of such a path is synced, and the user is asked. Any other root is synced,
+and the rest of an application around it is only named.
 """
 
 import os
+import re
 import stat
 from collections.abc import Iterator
 from contextlib import suppress
@@ -12,8 +14,11 @@ from itertools import chain, islice
 from posixpath import join, normpath
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
+from paceline.adapters.service_files.earlier_syncs import EarlierSyncs
 from paceline.adapters.service_files.scanner import resolve_roots
-from paceline.adapters.service_files.tree import Tree, name_of
+from paceline.adapters.service_files.tree import Tree, name_of, read_chunks
 from paceline.model.service.file_paths import why_forbidden
 from paceline.model.service.file_state import LeftOut
 from paceline.model.service.file_tree import (
@@ -24,7 +29,7 @@ from paceline.model.service.file_tree import (
     parents_of,
     path_text,
 )
-from paceline.ports.file_calls import Declared
+from paceline.ports.file_calls import GIT, Declared
 from paceline.services.files.scope import Coverage
 
 LEFT_OUT_MAX, TEXT_LENGTH_MAX = 10, 300
@@ -37,12 +42,14 @@ _APPLICATION_FILES = b"""
     composer.json vendor artisan wp-config.php package.json node_modules Gemfile config.ru manage.py
     pyproject.toml requirements.txt mix.exs go.mod Cargo.toml pom.xml .env .git
 """.split()
+_NEIGHBOUR = re.compile(rb"""(?:["']/?\.\./|dirname\(__DIR__\)\s*\.\s*["']/)(\w[\w.-]*)""")
+"""How PHP names something beside the program's folder."""
 
 
 class Roots(NamedTuple):
     """What a node makes of the declared paths. `notes` also name those that cannot be added."""
 
-    roots: tuple[bytes, ...]
+    scope: Scope
     notes: list[str]
     left_out: list[LeftOut]
 
@@ -53,27 +60,72 @@ class _Doubt(NamedTuple):
     why: str
     whole: bytes
     """The path with all that seems to belong to it."""
-    is_trusted: bool
+    is_trusted: bool = True
+    is_release: bool = False
+    """A link that may lead to another folder after each deployment."""
 
 
-def choose_roots(tree: Tree, declared: Declared) -> Roots:
+def choose_roots(tree: Tree, declared: Declared, earlier: EarlierSyncs) -> Roots:
     """Return the real paths to sync. Raises OSError."""
-    doubts = {x: _find_doubt(tree, x.encode(), x in declared.guessed) for x in declared.paths}
-    plain, notes = resolve_roots(tree, (path for path, doubt in doubts.items() if not doubt))
-    covered = Coverage(Scope(roots=plain, excludes=declared.excludes))
-    roots, withheld, left_out = {*plain}, set[bytes](), list[LeftOut]()
-    for path, doubt in ((path, doubt) for path, doubt in doubts.items() if doubt):
+    keeps_git = declared.may_keep_git and earlier.has_git()
+    excludes = tuple(each for each in declared.excludes if not (keeps_git and each == GIT))
+    found = {x: _find_doubt(tree, x.encode(), x in declared.guessed) for x in declared.paths}
+    doubts = {path: x for path, x in found.items() if x and not _is_synced(tree, path, x, earlier)}
+    plain, notes = resolve_roots(tree, (path for path in declared.paths if path not in doubts))
+    covered = Coverage(Scope(roots=plain, excludes=excludes))
+    roots, links, left_out = {*plain}, set[bytes](), list[LeftOut]()
+    for path, doubt in doubts.items():
         target = _real_path(tree, doubt.links[-1]) if doubt.links else doubt.real
         if doubt.whole in covered or (doubt.is_trusted and target in covered):
             roots.update(x for x in resolve_roots(tree, (path,))[0] if x not in covered)
             continue
-        withheld.update(doubt.links[-1:])
+        links.update(doubt.links[-1:])
         if not any(map(covered.is_excluded, (normpath(path.encode()), doubt.real))):
             left_out.append(_left_out(path.encode(), doubt.why, doubt.whole))
     for used in (x for x in map(str.encode, declared.used) if not _is_empty_folder(tree, x)):
         left_out += _undecided(tree, used, "the server's configuration refers to it", covered)
+    for root in (each.encode() for each in declared.guessed if each not in doubts):
+        left_out += _rest_of_application(tree, root, covered)
     notes += (f"{each.path} is left out: {each.why}" for each in left_out[:LEFT_OUT_MAX])
-    return Roots(tuple(sorted(roots - withheld)), notes, left_out)
+    roots -= links
+    roots.update(earlier.find_bind_mounts(tree, Scope(roots=tuple(roots), excludes=excludes)))
+    withheld = tuple(x.encode() for x, y in doubts.items() if y.is_trusted and not y.is_release)
+    scope = Scope(roots=tuple(sorted(roots)), excludes=excludes, withheld=withheld)
+    return Roots(scope, notes, left_out)
+
+
+def _is_synced(tree: Tree, path: str, doubt: _Doubt, earlier: EarlierSyncs) -> bool:
+    """A root that has been synced stays synced, until its link leads to a part of a new release."""
+    if not doubt.is_trusted:
+        return False
+    if earlier.has_root(doubt.real):
+        return True
+    if not doubt.is_release:
+        return not earlier.has_withheld(path.encode(), doubt.real)
+    is_whole = all(_real_path(tree, each) == doubt.real for each in doubt.links[-1:])
+    is_known = all(map(earlier.has_root, doubt.links))
+    return is_known and is_whole and not _find_application_file(tree, doubt.real)
+
+
+def _rest_of_application(tree: Tree, root: bytes, covered: Coverage) -> Iterator[LeftOut]:
+    """Yield the application around a synced root, or else what its `index.php` loads beside it."""
+    real = _real_path(tree, root)
+    if real not in covered or not stat.S_ISDIR(_mode(tree, real)):
+        return
+    if not (evidence := _find_application_file(tree, real)):
+        program = real + b"/index.php"
+        for name in _find_neighbours(tree, program):
+            why = f"{path_text(program)} refers to it"
+            yield from _undecided(tree, parent_of(real) + b"/" + name, why, covered)
+    elif (whole := parent_of(evidence)) not in covered:
+        why = f"it has {path_text(name_of(evidence))}, and only {path_text(real)} is synced"
+        yield replace(_left_out(whole, why, whole), synced=path_text(root)[:TEXT_LENGTH_MAX])
+
+
+def _find_neighbours(tree: Tree, program: bytes) -> list[bytes]:
+    with suppress(OSError), tree.file(program) as file:
+        return sorted({*_NEIGHBOUR.findall(next(read_chunks(file), b""))})[:LEFT_OUT_MAX]
+    return []
 
 
 def find_left_out(tree: Tree, chosen: Roots, listing: Listing) -> tuple[LeftOut, ...]:
@@ -90,13 +142,15 @@ def _find_doubt(tree: Tree, path: bytes, is_guessed: bool) -> _Doubt | None:
     evidence = b"" if stat.S_ISREG(_mode(tree, real)) else _find_application_file(tree, real)
     if not links:
         why = f"it seems to be part of an application, because there is {path_text(evidence)}"
-        return _Doubt(links, real, why, parent_of(evidence), True) if evidence else None
+        return _Doubt(links, real, why, parent_of(evidence)) if evidence else None
     # A link to something beside it, as from `current` to `releases/2`, changes with each release.
-    beside = (parent_of(x) for x in reversed(links) if is_within(real, parent_of(x)))
+    beside = [parent_of(x) for x in reversed(links) if is_within(real, parent_of(x))]
     wholes = (*beside, parent_of(evidence), _real_path(tree, links[-1]), real)
     why = f"it is reached through the link {path_text(untrusted or links[-1])}"
     why += ", which others than root can change" if untrusted else ""
-    return _Doubt(links, real, why, next(x for x in wholes if not why_forbidden(x)), not untrusted)
+    whole = next(each for each in wholes if not why_forbidden(each))
+    is_release = bool(evidence) or not all(map(why_forbidden, beside))
+    return _Doubt(links, real, why, whole, is_trusted=not untrusted, is_release=is_release)
 
 
 def _find_application_file(tree: Tree, root: bytes) -> bytes:

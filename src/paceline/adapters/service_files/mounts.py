@@ -50,6 +50,12 @@ def find_mounts_written(
     return tuple(each for each in known if each in above and not holds_own_files(each))
 
 
+def has_own_device(tree: Tree, path: bytes) -> bool:
+    """Say whether a path is on another file system than its folder."""
+    inner, outer = tree.find_status(path), tree.find_status(parent_of(path))
+    return bool(inner and outer and inner.st_dev != outer.st_dev)
+
+
 def _visible(tree: Tree, mounts: Iterable[tuple[int, bytes]]) -> tuple[bytes, ...]:
     return tuple(sorted(path for number, path in mounts if _is_reached(tree, number, path)))
 

@@ -26,7 +26,6 @@ from paceline.model.service.file_tree import (
     Harm,
     Kind,
     Listing,
-    Scope,
     Step,
     is_within,
     pack,
@@ -34,6 +33,7 @@ from paceline.model.service.file_tree import (
 )
 from paceline.ports.file_calls import (
     BATCH_BYTES_MAX,
+    GIT,
     NAMES_MAX,
     OVERTAKEN,
     FilesHandled,
@@ -168,10 +168,13 @@ def plan_as_target(tree: Tree, store: Store, state: State, request: Prepare) -> 
         raise refusal(OVERTAKEN, "the list of the files is missing there; repeat the command")
     scanned = store.load(Shelf.LISTING, Scanned) or Scanned()
     scope = scanned.listing.scope
-    is_usable = scanned.is_complete and scope.excludes == request.excludes
+    # The scan has decided whether this node keeps syncing `GIT`.
+    has_same_excludes = {*request.excludes} in ({*scope.excludes}, {*scope.excludes, GIT})
+    is_usable = scanned.is_complete and has_same_excludes
     if not is_usable or not {*manifest.scope.roots} <= {*scope.roots}:
         roots = tuple(sorted({*scope.roots, *manifest.scope.roots}))
-        scope = Scope(roots=roots, excludes=request.excludes)
+        excludes = scope.excludes if has_same_excludes and scope.roots else request.excludes
+        scope = replace(scope, roots=roots, excludes=excludes)
         scanned, _ = update_listing(tree, store, scope, reading_s_max=None)
     choice = Choice(
         only=request.only,

@@ -17,6 +17,7 @@ from paceline.adapters.service_files.assessment import (
     find_harm_now,
     refuse_harm,
 )
+from paceline.adapters.service_files.earlier_syncs import EarlierSyncs
 from paceline.adapters.service_files.left_out import choose_roots, find_left_out
 from paceline.adapters.service_files.mounts import read_mount_table
 from paceline.adapters.service_files.replacement import (
@@ -46,7 +47,7 @@ from paceline.adapters.storage.durable_files import sync_folder
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.service.file_paths import holds_own_files
 from paceline.model.service.file_state import FileState
-from paceline.model.service.file_tree import Scope, Step, is_same, is_within, parents_of, path_text
+from paceline.model.service.file_tree import Step, is_same, is_within, parents_of, path_text
 from paceline.ports import file_calls as calls
 from paceline.ports.file_calls import Activation, FilesHandled, Piece, Shelf
 from paceline.ports.host_calls import HostSystem
@@ -107,9 +108,9 @@ class _Service:
             case calls.Scan():
                 return self._scan(request.declared)
             case calls.Preview():
-                roots, _, left_out = choose_roots(self._tree, request.declared)
-                state = FileState(roots=tuple(map(path_text, roots)), left_out=tuple(left_out))
-                return FilesHandled(state=state)
+                scope, _, left_out = choose_roots(self._tree, request.declared, EarlierSyncs())
+                roots = tuple(map(path_text, scope.roots))
+                return FilesHandled(state=FileState(roots=roots, left_out=tuple(left_out)))
             case calls.Recover():
                 self._roll_back(Trial(self._system, request.activation, is_content=False))
                 return self._standing()
@@ -197,11 +198,10 @@ class _Service:
     def _scan(self, declared: calls.Declared) -> FilesHandled:
         if (standing := self._standing()).is_interrupted:  # Recovery must not need a free disk.
             return replace(standing, is_complete=True)
-        roots, notes, _ = chosen = choose_roots(self._tree, declared)
-        scope = Scope(roots=roots, excludes=declared.excludes)
+        scope, notes, _ = chosen = choose_roots(self._tree, declared, EarlierSyncs(self._store))
         found, _ = update_listing(self._tree, self._store, scope)
         if found.is_complete and (unflushed := self._store.load(UNFLUSHED, list[bytes])):
-            self._replacement.flush_found(unflushed, roots)
+            self._replacement.flush_found(unflushed, scope.roots)
             (self._store.folder / UNFLUSHED).unlink()
         mounts, shared = found.listing.mounts, sharing.find_shared(self._tree, self._store)
         return replace(

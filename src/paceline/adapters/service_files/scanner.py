@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 
 from msgspec import Struct, msgpack
+from msgspec.structs import replace
 
 from paceline.adapters.service_files.mounts import find_mount_points
 from paceline.adapters.service_files.tree import (
@@ -87,9 +88,7 @@ def scan(
     for root in (each for each in scope.roots if each in covered):
         walk.add_root(root)
     listing = Listing(
-        scope=Scope(
-            roots=scope.roots, excludes=scope.excludes, skipped=tuple(sorted(walk.skipped))
-        ),
+        scope=replace(scope, skipped=tuple(sorted(walk.skipped))),
         entries=Entries(walk.folders).changed(walk.roots),
         parents=walk.parents,
         mounts=tuple(sorted(walk.mounts)),

@@ -191,6 +191,12 @@ class Store:
             path.unlink(missing_ok=True)
         return found
 
+    def find_manifests(self) -> Iterator[Manifest]:
+        """Yield the node's own manifest, and the few earlier ones that it still has."""
+        names = (each.name for each in (self.folder / Shelf.MANIFEST).iterdir())
+        found = (self.load(f"{Shelf.MANIFEST}/{name}", Manifest) for name in names)
+        yield from filter(None, found)
+
     def path_of(self, shelf: Shelf, digest: str) -> Path:
         """Return where a content or a manifest is kept."""
         if shelf is Shelf.LISTING:

@@ -8,6 +8,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from paceline.adapters.service_files.earlier_syncs import EarlierSyncs
 from paceline.adapters.service_files.left_out import choose_roots, find_left_out
 from paceline.adapters.service_files.scanner import Scanned, scan
 from paceline.adapters.service_files.sharing import find_shared
@@ -80,15 +81,14 @@ def summarize(tree: Tree, store: Store, state: State, request: Examine) -> Summa
         last = None
     if last and request.is_periodic and 0 <= time.monotonic() - last.made_s < last.rest_s:
         return last
-    roots, notes, _ = chosen = choose_roots(tree, request.declared)
+    scope, notes, _ = chosen = choose_roots(tree, request.declared, EarlierSyncs(store))
     shared = find_shared(tree, store)
     files = FileState(
-        roots=tuple(map(path_text, roots)),
+        roots=tuple(map(path_text, scope.roots)),
         watched_since_ms=store.created_ms(),
-        shared=tuple(map(path_text, shared.meeting(Scope(roots=roots)))),
+        shared=tuple(map(path_text, shared.meeting(Scope(roots=scope.roots)))),
     )
     try:
-        scope = Scope(roots=roots, excludes=request.declared.excludes)
         found, has_changed = update_listing(tree, store, scope)
         notes += describe_skipped(found.listing)
         if last and last.state.digest and not has_changed:

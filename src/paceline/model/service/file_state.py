@@ -51,6 +51,8 @@ class LeftOut(Struct, frozen=True, kw_only=True):
     why: str
     addition: str = ""
     """What to add so that it is synced; empty if nothing would help."""
+    synced: str = ""
+    """The document root in it, if that is synced. Adding the root says that it is enough."""
 
 
 class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):

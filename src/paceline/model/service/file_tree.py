@@ -143,6 +143,8 @@ class Scope(Struct, frozen=True, kw_only=True):
     roots: tuple[bytes, ...] = ()
     excludes: tuple[str, ...] = ()
     skipped: tuple[bytes, ...] = ()
+    withheld: tuple[bytes, ...] | None = None
+    """The declared paths that stay out because 0.6.0 has left them out. None up to 0.6.0."""
 
 
 class Listing(Struct, frozen=True, kw_only=True):

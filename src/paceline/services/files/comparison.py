@@ -67,7 +67,8 @@ def compare(ours: Side, theirs: Side, steps: Sequence[Step]) -> Difference:
 
 def _find_expected(paths: Collection[bytes], *sides: Side) -> set[bytes]:
     """What one node leaves out has its own warning, and no sync would copy it."""
-    left_out = tuple(f"{each.path}/".encode() for side in sides for each in side.state.left_out)
+    named = (each for side in sides for each in side.state.left_out)
+    left_out = tuple(f"{each.path}/".encode() for each in named if not each.synced)
     return {
         path
         for path in paths

@@ -202,9 +202,11 @@ def _next_scope(old: Scope, now: Scope, choice: Choice) -> Scope:
     """A sync of some paths must not cover others: their absence would mean a deletion."""
     if not choice.only:
         return now
-    covered = Coverage(now)
-    roots = (*filter(choice.selects, now.roots), *(x for x in choice.only if x in covered))
-    return Scope(
+    covered, known = Coverage(now), Coverage(old)
+    roots = [each for each in now.roots if choice.selects(each) or each in known]
+    roots += (each for each in choice.only if each in covered)
+    return replace(
+        now,
         roots=tuple(sorted({*old.roots, *roots})),
         excludes=tuple(sorted({*old.excludes, *now.excludes})),
         skipped=tuple(sorted({*old.skipped, *now.skipped})),

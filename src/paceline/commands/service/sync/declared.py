@@ -6,10 +6,7 @@ from paceline.cib.features.synced_files import read_additions
 from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.recipe import Job, SyncedFiles
 from paceline.commands.service.setups import mount_points
-from paceline.ports.file_calls import Declared, Usage
-
-_GIT = ".git"
-"""Even `git status` writes there, so a checkout would be a conflict at each sync."""
+from paceline.ports.file_calls import GIT, Declared, Usage
 
 
 def declare(job: Job, main: str, files: SyncedFiles) -> Declared:
@@ -19,13 +16,15 @@ def declare(job: Job, main: str, files: SyncedFiles) -> Declared:
     added = read_additions(read_configured(job), main)
     paths = {*files.paths, *files.content, *added.paths}
     excludes = {*files.excludes, *added.excludes, *map(escape, mount_points(job))}
-    if not any(_GIT in each.split("/") for each in paths):
-        excludes.add(_GIT)
+    is_default = GIT not in excludes and not any(GIT in each.split("/") for each in paths)
+    if is_default:
+        excludes.add(GIT)
     return Declared(
         paths=tuple(sorted(paths)),
         excludes=tuple(sorted(excludes)),
         guessed=tuple(x for x in files.guessed if x in paths and x not in added.paths),
         used=files.used,
+        may_keep_git=is_default,
     )
 
 
