@@ -70,7 +70,7 @@ def left_out_remedies(service: str, left_out: Sequence[LeftOut]) -> Iterator[Rem
 def left_out_text(service: str, left_out: Sequence[LeftOut]) -> str:
     """Return one warning about all that the nodes leave out, or ""."""
     lines = (
-        f"a part of '{service}' is neither compared nor synced:",
+        f"a part of '{service}' is not synced:",
         *(f"  {each.path}: {each.why}" for each in left_out),
         *(f"  {each.text}: {each.command}" for each in left_out_remedies(service, left_out)),
     )

@@ -9,7 +9,7 @@ from typing import Protocol
 
 from msgspec import Struct
 
-from paceline.model.service.file_state import FileState, Generation
+from paceline.model.service.file_state import FileState, Generation, LeftOut
 from paceline.model.service.file_tree import Harm, Step
 from paceline.ports.host_calls import RunProgram
 
@@ -191,6 +191,12 @@ class Assess(Struct, frozen=True, kw_only=True, tag="assess"):
     """Further ones, whose versions are wanted too."""
 
 
+class Fingerprint(Struct, frozen=True, kw_only=True, tag="fingerprint"):
+    """Read the parts of the site that some node leaves out."""
+
+    parts: tuple[LeftOut, ...]
+
+
 class FindNeeded(Struct, frozen=True, kw_only=True, tag="find-needed"):
     """Name the next contents that a plan needs and the node lacks."""
 
@@ -265,6 +271,7 @@ class Restore(Struct, frozen=True, kw_only=True, tag="restore"):
 FileRequest = (
     Examine | Scan | Recover | Propose | Prepare | FindNeeded | Read | Write | Apply | Undo | Adopt
     | ListBackups | Restore | Preview | Reload | ListMounts | PlaceMarkers | RemoveMarkers | Assess
+    | Fingerprint
 )  # fmt: skip
 
 
@@ -352,6 +359,8 @@ class FilesHandled(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """For `Propose`, the paths of `planned.changing`."""
     packages: dict[str, str] = {}
     """Versions by name."""
+    fingerprints: dict[str, str] = {}
+    """By path: empty for a part that the node lacks. One that it cannot read is not listed."""
 
     def __repr__(self) -> str:
         """Leave the contents out: they may be keys."""

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from tests.commands.examples.example_cluster import Terminal
+from tests.commands.service.synced_nodes import FolderCluster
 from tests.commands.service.test_add import NODES, WEB, Cluster
 from tests.commands.service.test_verify import SITE, titles
 
@@ -14,6 +15,7 @@ from paceline.adapters.service_files.left_out import choose_roots, find_left_out
 from paceline.adapters.service_files.scanner import Scanned, scan
 from paceline.adapters.service_files.tree import Tree
 from paceline.commands.service.builtin.web.servers import read_other_paths
+from paceline.commands.service.sync.left_out import compare_left_out
 from paceline.model.service.file_paths import parse_pattern
 from paceline.model.service.file_tree import path_text
 from paceline.ports.file_calls import Declared
@@ -117,16 +119,45 @@ def test_release_is_synced_whole_or_not_at_all(tmp_path):
     said = cluster.run(WEB)
     assert f"but not {ROOT}" in said
     assert "Warning: a part of 'web'" in said
-    lay_out(tmp_path / "node1/root", RELEASE.format(2))
+    lay_out(tmp_path / "node1/root", f"{RELEASE.format(2)} etc/apache2/new")
     said = cluster.run(SYNC)
     assert (standby / "srv/app/current/code").read_text() == "srv/app/releases/1/code"
-    assert ROOT in cluster.run(VERIFY)
+    assert "It lacks a part of the site" in said
+    assert "Nothing to sync" not in cluster.run(SYNC)
+    assert "node2: ready, but some of its files are not as on node1" in cluster.run(VERIFY)
+    assert "left-out-differs" in cluster.run(f"{VERIFY} --json")
     assert [*titles(cluster)] == ["files-left-out"]
     cluster.run(re.findall("To sync it too: (.*)", said)[0])
     assert "Warning" not in cluster.run(SYNC)
     assert (standby / "srv/app/current/code").read_text() == "srv/app/releases/2/code"
     cluster.run(VERIFY)
     assert titles(cluster) == {}
+
+
+@pytest.mark.parametrize(
+    ("root", "layout", "changed"),
+    [
+        (ROOT, RELEASE.format(1), "srv/app/releases/1/code"),
+        ("/srv/app/public", "srv/app/public/index srv/app/.env", "srv/app/code"),
+        ("/srv/www", "srv/uploads/a srv/www/storage>../uploads", "srv/uploads/b"),
+    ],
+)
+def test_left_out_part_is_compared(tmp_path, monkeypatch, root, layout, changed):
+    cluster = FolderCluster(tmp_path, monkeypatch, "ab")
+    cluster.declared = Declared(paths=(root,), guessed=(root,))
+    for node in cluster.nodes.values():
+        lay_out(node.root, layout)
+
+    def compare():
+        found = compare_left_out(cluster.site().nodes, cluster.sync("a").left_out, "a", "b")
+        return [each.code for each in found["b"]]
+
+    assert compare() == []
+    cluster.nodes["a"].write(changed, "new")
+    assert compare() == ["left-out-differs"]
+    monkeypatch.setattr("paceline.adapters.service_files.fingerprints.READING_S_MAX", 0)
+    cluster.nodes["a"].write(f"{changed}.unread", "new")
+    assert compare() == ["left-out-uncompared"]
 
 
 def test_root_that_was_synced_and_is_now_left_out_loses_no_file(tmp_path):

@@ -39,7 +39,10 @@ def cluster(tmp_path: Path) -> Cluster:
 def test_warning_names_the_file_and_offers_the_sync_from_the_changed_node(cluster):
     cluster.run(SYNC)
     page(cluster, "node2").write_text("second")
-    assert "/srv/www/index.html is not as on node1" in cluster.run(VERIFY)
+    assert "Nothing to sync" not in cluster.run(SYNC)
+    said = cluster.run(VERIFY)
+    assert "/srv/www/index.html is not as on node1" in said
+    assert "node1: ready\n  node2: ready, but some of its files" in said
     assert titles(cluster) == {
         "files-differ": "/srv/www/index.html differs between node1 and node2"
     }
@@ -53,6 +56,7 @@ def test_warning_names_the_file_and_offers_the_sync_from_the_changed_node(cluste
     cluster.run(command)
     assert page(cluster, "node1").read_text() == "second"
     assert titles(cluster) == {}
+    assert "Nothing to sync" in cluster.run(SYNC)
 
 
 def test_first_sync_asks_and_undo_keeps_its_record(cluster):

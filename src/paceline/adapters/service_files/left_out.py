@@ -20,7 +20,7 @@ from paceline.adapters.service_files.earlier_syncs import EarlierSyncs
 from paceline.adapters.service_files.scanner import resolve_roots
 from paceline.adapters.service_files.tree import Tree, name_of, read_chunks
 from paceline.model.service.file_paths import why_forbidden
-from paceline.model.service.file_state import LeftOut
+from paceline.model.service.file_state import LEFT_OUT_MAX, LeftOut
 from paceline.model.service.file_tree import (
     Listing,
     Scope,
@@ -32,7 +32,7 @@ from paceline.model.service.file_tree import (
 from paceline.ports.file_calls import GIT, Declared
 from paceline.services.files.scope import Coverage
 
-LEFT_OUT_MAX, TEXT_LENGTH_MAX = 10, 300
+TEXT_LENGTH_MAX = 300
 """The state must stay one small message."""
 FOLLOWED_MAX = 1000
 """Of the links that lead out of the synced paths, at each scan."""
@@ -132,6 +132,12 @@ def find_left_out(tree: Tree, chosen: Roots, listing: Listing) -> tuple[LeftOut,
     """Return the first of all that is left out, with what the scan has found."""
     found = chain(chosen.left_out, _skipped(tree, listing), _link_targets(tree, listing))
     return tuple({each.path: each for each in found}.values())[:LEFT_OUT_MAX]
+
+
+def find_extent(tree: Tree, left_out: LeftOut) -> bytes:
+    """Return the real path of all that belongs to a part: its release, or its application."""
+    links = tree.resolve(left_out.path.encode(), follows_all=True)[0][:-1]
+    return _real_path(tree, links[-1] if links else (left_out.addition or left_out.path).encode())
 
 
 def _find_doubt(tree: Tree, path: bytes, is_guessed: bool) -> _Doubt | None:

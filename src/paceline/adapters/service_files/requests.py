@@ -18,6 +18,7 @@ from paceline.adapters.service_files.assessment import (
     refuse_harm,
 )
 from paceline.adapters.service_files.earlier_syncs import EarlierSyncs
+from paceline.adapters.service_files.fingerprints import find_fingerprints
 from paceline.adapters.service_files.left_out import choose_roots, find_left_out
 from paceline.adapters.service_files.mounts import read_mount_table
 from paceline.adapters.service_files.replacement import (
@@ -62,6 +63,10 @@ KEPT_FILES_FEW = 100
 """The same, while no node is away."""
 ATTEMPTS_MAX = 4
 """Of applying a plan. Each skips the content that has changed under the one before."""
+_WITHOUT_LOCK = (calls.Read, calls.Preview, calls.ListMounts, calls.Assess, calls.Fingerprint)
+_Observation = (
+    calls.ListMounts | calls.PlaceMarkers | calls.RemoveMarkers | calls.Assess | calls.Fingerprint
+)
 
 
 class LocalServiceFiles:
@@ -77,7 +82,7 @@ class LocalServiceFiles:
         service = _Service(Tree(self._root), store, self._system)
         is_periodic = isinstance(request, calls.Examine) and request.is_periodic
         try:
-            if isinstance(request, calls.Read | calls.Preview | calls.ListMounts | calls.Assess):
+            if isinstance(request, _WITHOUT_LOCK):
                 return service.handle(request)
             if isinstance(request, calls.Examine) and store.is_recovering():
                 return FilesHandled(state=FileState(), is_interrupted=True)
@@ -127,7 +132,7 @@ class _Service:
                 if request.missing:
                     return planning.plan_without(self._store, plan, {*request.missing})
                 return planning.find_needed(self._store, plan)
-            case calls.ListMounts() | calls.PlaceMarkers() | calls.RemoveMarkers() | calls.Assess():
+            case _ if isinstance(request, _Observation):
                 return self._observe(request)
             case calls.ListBackups():
                 return self._list_backups()
@@ -136,9 +141,7 @@ class _Service:
                     raise refusal(BUSY, "an interrupted sync has not been rolled back there yet")
                 return self._change(request)
 
-    def _observe(
-        self, request: calls.ListMounts | calls.PlaceMarkers | calls.RemoveMarkers | calls.Assess
-    ) -> FilesHandled:
+    def _observe(self, request: _Observation) -> FilesHandled:
         tree, store = self._tree, self._store
         match request:
             case calls.ListMounts():
@@ -152,6 +155,8 @@ class _Service:
                 return FilesHandled(has_learned=is_new)
             case calls.Assess():
                 return assess_difference(tree, store, self._system, request)
+            case calls.Fingerprint():
+                return FilesHandled(fingerprints=find_fingerprints(tree, store, request.parts))
             case _:
                 assert_never(request)
 

@@ -24,6 +24,8 @@ from paceline.commands.service.lookup import (
 from paceline.commands.service.preparing import disable_units, write_files
 from paceline.commands.service.recipe import Job
 from paceline.commands.service.settings import add_missing_failover
+from paceline.commands.service.sync.left_out import DIFFERS, UNCOMPARED, compare_left_out
+from paceline.commands.service.sync.site import FileNodes
 from paceline.display.checks import caveat_lines
 from paceline.display.dates import date_text
 from paceline.display.service_files import difference_lines, left_out_of, left_out_text
@@ -42,6 +44,7 @@ from paceline.services.readiness import (
     find_avoided,
     find_differences,
     find_expiring,
+    find_file_difference,
     find_hints,
     find_obstacles,
     has_other_version,
@@ -64,6 +67,8 @@ def verify(request: Request, ports: Ports) -> Outcome:
         _withdraw_others(ports, known, results)
     now = cluster_of(ports.cib.read(), ports.now_ms())
     results = [_with_probe(_judged(each, known.readiness), now) for each in results]
+    for service, _ in () if request.has("local") else services:
+        results = _with_left_out(ports, service, results)
     status = int(len(services) < len(asked) or any(x.obstacles or x.unchecked for x in results))
     if is_json:
         return as_json(
@@ -87,6 +92,34 @@ def _judged(result: Readiness, published: Sequence[Readiness]) -> Readiness:
         hints=find_hints(known, resource).get(node, ()),
         firewall=tuple((port, judge_port(result, port, known)) for port, _ in result.ports),
     )
+
+
+def _with_left_out(ports: Ports, service: Service, results: list[Readiness]) -> list[Readiness]:
+    """Give each standby a hint for the unsynced parts that may not be as on the active node."""
+    main = service.resources[0]
+    own = [each for each in results if each.resource == main and each.files]
+    if not (parts := left_out_of(each.files for each in own if each.files)):
+        return results
+    nodes = FileNodes(ports.open_peers(), service.name)
+    found = compare_left_out(nodes, parts, _reference(own).node, (each.node for each in own))
+    return [
+        msgspec.structs.replace(x, hints=(*x.hints, *found.get(x.node, ()))) if x in own else x
+        for x in results
+    ]
+
+
+def _reference(results: Sequence[Readiness]) -> Readiness:
+    return min(results, key=lambda each: not each.is_active)
+
+
+def _file_caveat(result: Readiness, reference: Readiness) -> str:
+    """Files never keep a node from taking over, but it would then serve another site."""
+    codes = {each.code for each in result.hints}
+    if DIFFERS in codes or find_file_difference(result, reference):
+        return f", but some of its files are not as on {reference.node}"
+    if result.files and result.files.is_behind:
+        return ", but its files are outdated"
+    return ", but some of its files were not compared" * (UNCOMPARED in codes)
 
 
 def _with_probe(result: Readiness, now: Snapshot) -> Readiness:
@@ -142,7 +175,8 @@ def _lines(
     yield f"{service.name}:"
     first = next((each for each in results if each.setup), None)
     for each in results:
-        state = "NOT READY" if each.obstacles else "ready"
+        caveat = _file_caveat(each, _reference(results))
+        state = "NOT READY" if each.obstacles else f"ready{caveat}"
         yield f"  {each.node}: {f'unknown: {each.unchecked}' if each.unchecked else state}"
         if is_untested(service) and not (each.obstacles or each.unchecked):
             yield "    but its configuration was not tested, because there is no --test-command"

@@ -4,6 +4,8 @@ from msgspec import Struct
 
 SYNC_INTERRUPTED = "sync-interrupted"
 """The obstacle of a node that has some old and some new files."""
+LEFT_OUT_MAX = 10
+"""So many paths are named. The state must stay one small message."""
 
 
 class Generation(Struct, frozen=True, kw_only=True):

@@ -4,6 +4,7 @@ import posixpath
 import shlex
 from collections.abc import Sequence
 from dataclasses import replace
+from itertools import chain
 
 from msgspec import structs
 
@@ -16,8 +17,10 @@ from paceline.commands.service.lookup import find_job
 from paceline.commands.service.sync.choosing import check_turned_on
 from paceline.commands.service.sync.configured import open_site
 from paceline.commands.service.sync.consent import get_consent
+from paceline.commands.service.sync.left_out import compare_left_out
 from paceline.commands.service.sync.lines import name_lines, plan_lines
 from paceline.commands.service.sync.renewal import is_renewal, reload_source
+from paceline.commands.service.sync.site import Site
 from paceline.commands.service.sync.syncing import Prepared, carry_out, catch_up, prepare
 from paceline.display.service_files import left_out_text, other_notes
 from paceline.display.services import is_worked_on
@@ -64,8 +67,7 @@ def sync(request: Request, ports: Ports) -> Outcome:
         advice = f"  To add some: {request.program} service files add {name} PATH"
         raise refusal("no-files", f"service '{name}' has no files to sync", advice=advice)
     prepared = prepare(site, source, choice, is_dry_run=is_dry_run, is_forced=request.is_forced)
-    if not paths and (left_out := left_out_text(name, prepared.left_out)):
-        request.findings.warn("files-left-out", left_out)
+    is_complete = _warn_of_left_out(request, site, prepared, choice)
     for note in other_notes(prepared.notes, prepared.left_out):
         request.findings.inform("file-left-out", note)
     for node, plan in prepared.plans.items():
@@ -75,6 +77,8 @@ def sync(request: Request, ports: Ports) -> Outcome:
     plans = {node: each.planned for node, each in prepared.plans.items()}
     prepared = replace(prepared, has_consent=get_consent(request, plans))
     failures, text = prepared.failures, f"Nothing to sync: {source} has no new changes."
+    if prepared.leaves_differences or not is_complete:
+        text = f"No file was copied, but some files of '{name}' may differ between its nodes."
     if prepared.has_work and is_dry_run:
         text = DRY_RUN_NOTICE
     elif prepared.has_work:
@@ -82,6 +86,9 @@ def sync(request: Request, ports: Ports) -> Outcome:
         generation = structs.replace(prepared.generation, time_ms=ports.now_ms())
         failures = carry_out(site, replace(prepared, generation=generation))
         text = f"Generation {generation.number} of the files of '{name}' is current."
+        text += " It lacks a part of the site that may differ between the nodes." * (
+            not is_complete
+        )
     for node in site.away if prepared.has_work else ():
         request.findings.warn("node-away", f"{node} is offline, and catches up when it is back")
     for node, report in failures.items():
@@ -91,6 +98,17 @@ def sync(request: Request, ports: Ports) -> Outcome:
             advice = f"  {node} was left out. Correct that, then run there: {again}"
         request.findings.error(report.code, report.message, advice=advice)
     return Outcome(text=text)
+
+
+def _warn_of_left_out(request: Request, site: Site, prepared: Prepared, choice: Choice) -> bool:
+    """Say whether all that is left out of the chosen paths is the same on all nodes."""
+    parts = [each for each in prepared.left_out if choice.selects(each.path.encode())]
+    if text := left_out_text(site.nodes.service, parts):
+        request.findings.warn("files-left-out", text)
+    found = compare_left_out(site.nodes, parts, prepared.source, prepared.plans)
+    for each in chain.from_iterable(found.values()):
+        request.findings.warn(each.code, each.text)
+    return not any(found.values())
 
 
 def _check(request: Request, name: str, prepared: Prepared) -> None:

@@ -19,6 +19,7 @@ from paceline.commands.service.sync.older_nodes import judge_plan
 from paceline.commands.service.sync.shared import observe_all, observe_one
 from paceline.commands.service.sync.site import Site
 from paceline.commands.service.sync.transfer import CONTENT_MISSING, send_contents, send_manifest
+from paceline.display.service_files import left_out_of
 from paceline.model.errors import InvalidRequestError, InvariantError, refusal
 from paceline.model.reports import Report
 from paceline.model.service.file_state import Generation, LeftOut
@@ -62,6 +63,14 @@ class Prepared:
     def has_work(self) -> bool:
         """Say whether any node's files or base would change."""
         return any(x.planned.step_count or x.planned.changed.count for x in self.plans.values())
+
+    @property
+    def leaves_differences(self) -> bool:
+        """Say whether a node is left out, or keeps another version of a file than the source."""
+        plans = [each.planned for each in self.plans.values()]
+        return bool(self.failures) or any(
+            x.kept.count or x.changing.count or x.withheld.count for x in plans
+        )
 
 
 def prepare(
@@ -143,7 +152,7 @@ def _plan(
         generation=replace(own.generation, source=source),
         plans={node: plans[node] for node in site.online if node in plans},
         notes=state.notes if state else (),
-        left_out=state.left_out if state else (),
+        left_out=left_out_of(each.state for each in scans.values() if each.state),
         failures=failures | more,
         behind=[each for each in targets if is_behind(scans[each].generation, site.current)],
     )
