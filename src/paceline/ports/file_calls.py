@@ -345,6 +345,8 @@ class FilesHandled(Struct, frozen=True, kw_only=True, omit_defaults=True):
     contents: tuple[bytes | None, ...] = ()
     failure: str = ""
     """What has failed when the files were tried."""
+    old_failure: str = ""
+    """A server error that the node has with its old files and with the new ones."""
     is_reloaded: bool = False
     backups: tuple[BackupListed, ...] = ()
     has_protection: bool = False

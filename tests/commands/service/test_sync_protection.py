@@ -6,18 +6,19 @@ from dataclasses import replace
 
 import pytest
 from msgspec import structs
-from tests.commands.service.synced_nodes import ACTIVATION, WRITER, FolderCluster
+from tests.commands.service.synced_nodes import ACTIVATION, WRITER, FolderCluster, FolderNode
 from tests.commands.service.test_sync import MAIN, PAGE, as_root, texts
 
 from paceline.adapters.service_files.store import Store
 from paceline.commands.service.sync.syncing import carry_out, prepare
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.file_tree import ACL_USER, Entry, Harm, Kind
-from paceline.ports.file_calls import Apply, Examine, Read, Restore, Shelf, Usage
+from paceline.ports.file_calls import Activation, Apply, Examine, Read, Restore, Shelf, Usage
+from paceline.ports.host_calls import HostInspected
 from paceline.services.files.merge import Choice
 from paceline.services.files.protection import Application
 
-DATA, LOG = "srv/www/site.sqlite", "srv/www/debug.log"
+DATA, LOG, PROGRAM = "srv/www/site.sqlite", "srv/www/debug.log", "srv/www/index.php"
 
 
 @pytest.fixture
@@ -266,6 +267,35 @@ def test_changing_configuration_stops_everything(cluster):
     with pytest.raises(InvalidRequestError, match=f"{MAIN} has changed again"):
         cluster.sync("a")
     assert cluster.nodes["b"].tree() == before
+
+
+def test_program_that_fails_once_the_cache_of_php_has_expired_is_taken_back(cluster, monkeypatch):
+    a, b = cluster.nodes.values()
+    b.write(PROGRAM, "old")
+    cluster.sync("b")
+    b.write(PROGRAM, "FATAL")
+    waits = []
+    monkeypatch.setattr("paceline.adapters.service_files.trial.time.sleep", waits.append)
+    a.inspect = lambda x: FolderNode.inspect(a, x) if sum(waits) > 2 else HostInspected()
+    with pytest.raises(InvalidRequestError, match=r"on a, the check of .* HTTP status 500"):
+        cluster.sync("b")
+    assert a.tree()[PROGRAM] == "old"
+
+
+def test_standby_that_stays_broken_is_reported(cluster):
+    a, b = cluster.nodes.values()
+    a.write("srv/app/code", "FATAL")
+    b.write(PAGE, "new")
+    cluster.sync("b")
+    assert "the site is broken on a" in cluster.warnings[0]
+
+
+@pytest.mark.parametrize("path", [PAGE, PROGRAM])
+def test_program_that_a_cold_standby_cannot_test_is_reported(cluster, path):
+    cluster.nodes["b"].write(path, "new")
+    site = replace(cluster.site(), online={"a": Activation(), "b": ACTIVATION})
+    carry_out(site, cluster.prepare("b"))
+    assert ("no running server to test" in "".join(cluster.warnings)) == (path == PROGRAM)
 
 
 def reinstall(node):

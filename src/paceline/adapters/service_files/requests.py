@@ -312,7 +312,12 @@ class _Service:
             raise refusal(calls.BROKEN_BEFORE, f"also with its old files, {earlier}")
         done = planning.describe_steps(merged.steps, {})
         done = replace(done, id=request.plan, changing=planning.names_of(plan.changing))
-        return FilesHandled(planned=done, failure=failure, is_reloaded=trial.is_reloaded)
+        return FilesHandled(
+            planned=done,
+            failure=failure,
+            old_failure="" if failure else trial.ask_broken(),
+            is_reloaded=trial.is_reloaded,
+        )
 
     def _find_configuration_to_keep(self, plan: planning.Plan) -> list[Step]:
         """The store has what is unchanged, unless that was content, or was synced by 0.5.0."""
@@ -330,7 +335,7 @@ class _Service:
         trial.ask_before()
         try:
             self._replacement.begin(steps, self._state())
-            if not (failure := trial.run()):
+            if not (failure := trial.run(steps)):
                 self._keep_for_others(keeps)
                 self._store.save("state", after)
                 self._replacement.commit()

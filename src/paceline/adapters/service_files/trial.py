@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from glob import escape
 
 from paceline.model.secrecy.masking import masked_output
-from paceline.model.service.check_settings import PAGE_MISSING
+from paceline.model.service.check_settings import HTTP_STATUS, PAGE_MISSING
+from paceline.model.service.file_tree import Step
 from paceline.model.service.user_commands import failure_text
 from paceline.ports.file_calls import Activation
 from paceline.ports.host_calls import ITEMS_MAX, HostSystem, InspectHost, RunProgram
@@ -16,11 +17,15 @@ from paceline.services.server_text import read_included, without_comments
 
 SETTLE_S = 0.5
 """A reload returns before the old workers have stopped answering."""
+PHP_CACHE_S = 3.0
+"""PHP's OPcache runs the old version of a file this long (`opcache.revalidate_freq`, plus 1 s)."""
 ATTEMPTS = 3
 """Few: on the active node, clients get the same failures meanwhile."""
 WORKERS_S_MAX, WORKERS_LOOK_S = 20.0, 0.2
 """For new workers to appear. A server with thousands of sites takes seconds to read them."""
 LINES_MAX, LINE_LENGTH_MAX = 5, 300
+_SERVER_ERROR = f"{HTTP_STATUS} 5"
+"""Other failures may only mean that a standby does not serve the site at its own address."""
 
 Site = tuple[str, str, bool] | RunProgram
 """What is asked: a URL as in `Activation.sites`, or the check command."""
@@ -33,12 +38,19 @@ class Trial:
         """A change that `is_content` needs neither a test nor a reload."""
         self._system, self._activation, self._is_content = system, activation, is_content
         self._sites: Sequence[Site] = ()
+        self._broken: Sequence[Site] = ()
         self.is_reloaded = self.has_failed_test = False
 
     def ask_before(self) -> None:
         """Note which sites answer. One that is down already says nothing about the new files."""
         sites: list[Site | None] = [*self._activation.sites, self._activation.check]
-        self._sites = [each for each in sites if each and not self._ask(each)]
+        failures = [(each, self._ask(each)) for each in sites if each]
+        self._sites = [each for each, failure in failures if not failure]
+        self._broken = [each for each, failure in failures if _SERVER_ERROR in failure]
+
+    def ask_broken(self) -> str:
+        """Ask the sites again that had a server error before the change."""
+        return next(filter(None, map(self._ask, self._broken)), "")
 
     def test(self) -> str:
         """Test the configuration."""
@@ -86,12 +98,21 @@ class Trial:
         program = self._activation.workers
         return set(self._system.change(program).out.split()) if program else set()
 
-    def run(self) -> str:
+    def run(self, steps: Sequence[Step] = ()) -> str:
         """Test, reload and ask."""
         failure = self.test()
         self.has_failed_test = bool(failure)
         if failure := failure or self.reload():
             return failure
+        if failure := self._ask_sites():
+            return failure
+        if self._sites and any(each.old and each.path.endswith(b".php") for each in steps):
+            time.sleep(PHP_CACHE_S)
+            return self._ask_sites()
+        return ""
+
+    def _ask_sites(self) -> str:
+        failure = ""
         for attempt in range(ATTEMPTS if self._sites else 0):
             if attempt or self.is_reloaded:
                 time.sleep(SETTLE_S)

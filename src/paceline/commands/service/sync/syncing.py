@@ -41,6 +41,7 @@ SCANS_MAX = 10_000
 """Each reads for five seconds."""
 _REFUSING = ("old-release", "no-user", OVERTAKEN)
 """These stop a sync before it changes anything. After other errors it goes on without that node."""
+_PROGRAMS = (".php", ".py", ".pl", ".rb", ".cgi", ".fcgi", ".wsgi")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -198,6 +199,8 @@ def carry_out(site: Site, prepared: Prepared) -> dict[str, Report]:
     if not site.record(prepared.generation):
         report = Report(code=OVERTAKEN, message="another sync has finished first; repeat this one")
         raise _undo(site, prepared, applied, report)
+    for node in applied:
+        _warn_if_untested(site, node, prepared.plans[node].planned)
     adoption = Adopt(generation=prepared.generation, is_everywhere=not (failures or site.away))
     return failures | site.nodes.ask_each(dict.fromkeys(applied, adoption))[1]
 
@@ -334,3 +337,26 @@ def _show_applied(site: Site, node: str, planned: Planned, done: FilesHandled) -
     said = [f"changed {count:,} {'file' if count == 1 else 'files'}"] * bool(count)
     if said := said + ["reloaded the server"] * done.is_reloaded:
         site.progress(f"{node}: {', and '.join(said)}")
+    if done.old_failure:
+        message = f"the site is broken on {node}, as it was before: {done.old_failure}"
+        site.warn("site-broken", f"{message}\n  {_advice_to_add(site)}")
+
+
+def _warn_if_untested(site: Site, node: str, planned: Planned) -> None:
+    """A program may need other files, and only a running server can show that they are missing."""
+    activation, is_checked = site.online[node], any(each.sites for each in site.online.values())
+    if activation.sites or activation.check or not is_checked:
+        return
+    names = (*planned.added.first, *planned.replaced.first)
+    if program := next((each for each in names if each.endswith(_PROGRAMS)), ""):
+        site.warn(
+            "site-untested",
+            f"{node} got programs such as {program}, but has no running server to test them\n"
+            f"  {_advice_to_add(site)}\n"
+            "  A sync tests the standbys of a service that has the option --warm.",
+        )
+
+
+def _advice_to_add(site: Site) -> str:
+    command = f"paceline service files add {site.nodes.service} PATH"
+    return f"If the application needs files that are not synced, add them: {command}"
