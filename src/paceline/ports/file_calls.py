@@ -197,6 +197,19 @@ class Fingerprint(Struct, frozen=True, kw_only=True, tag="fingerprint"):
     parts: tuple[LeftOut, ...]
 
 
+class FindPackages(Struct, frozen=True, kw_only=True, tag="find-packages"):
+    """Name the packages that own files of a plan, and give the versions of some `packages`.
+
+    The files that were edited on the source do not count. It finds those, and the others are told.
+    """
+
+    plan: str
+    only: tuple[bytes, ...] = ()
+    is_source: bool = False
+    packages: tuple[str, ...] = ()
+    edited: tuple[bytes, ...] = ()
+
+
 class FindNeeded(Struct, frozen=True, kw_only=True, tag="find-needed"):
     """Name the next contents that a plan needs and the node lacks."""
 
@@ -271,7 +284,7 @@ class Restore(Struct, frozen=True, kw_only=True, tag="restore"):
 FileRequest = (
     Examine | Scan | Recover | Propose | Prepare | FindNeeded | Read | Write | Apply | Undo | Adopt
     | ListBackups | Restore | Preview | Reload | ListMounts | PlaceMarkers | RemoveMarkers | Assess
-    | Fingerprint
+    | Fingerprint | FindPackages
 )  # fmt: skip
 
 
@@ -361,6 +374,9 @@ class FilesHandled(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """For `Propose`, the paths of `planned.changing`."""
     packages: dict[str, str] = {}
     """Versions by name."""
+    owners: tuple[str, ...] = ()
+    edited: tuple[bytes, ...] = ()
+    """Both for `FindPackages`."""
     fingerprints: dict[str, str] = {}
     """By path: empty for a part that the node lacks. One that it cannot read is not listed."""
 

@@ -83,7 +83,7 @@ class FolderNode:
                     folders.append(f"{folder}{each.name}/")
                 elif each.is_file():
                     with open(each, "rb", buffering=0) as file:
-                        found[folder + each.name] = file.read().decode()
+                        found[folder + each.name] = file.read().decode(errors="replace")
         return found
 
     def change(self, program: RunProgram) -> HostChanged:

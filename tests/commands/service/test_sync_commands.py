@@ -257,6 +257,9 @@ def test_files_of_an_upgraded_package_are_not_to_be_synced(cluster, version):
         assert "blog is 6.1 on node1, and 6.2 on node2" in said
         assert "upgrade blog" in said
         assert SYNC not in said
+        said = cluster.run(f"{SYNC} --from node2 --yes --force --overwrite", 1)
+        assert "package blog on node1, which has version 6.1; node2 has 6.2" in said
+        assert not page(cluster, "node1", "new.php").exists()
 
 
 def test_sync_without_quorum_says_that_the_files_are_in_use_and_how_to_finish(cluster):

@@ -3,17 +3,26 @@
 from collections.abc import Collection, Sequence
 
 from paceline.adapters.service_files.application import assess
-from paceline.adapters.service_files.packages import find_versions
-from paceline.adapters.service_files.planning import describe_steps
+from paceline.adapters.service_files.packages import Packages
+from paceline.adapters.service_files.planning import describe_steps, get_plan
 from paceline.adapters.service_files.scanner import Scanned
 from paceline.adapters.service_files.sharing import find_shared
 from paceline.adapters.service_files.store import Store
 from paceline.adapters.service_files.tree import Tree
 from paceline.model.errors import refusal
-from paceline.model.service.file_tree import Harm, Kind, Listing, Step, path_text
-from paceline.ports.file_calls import PROTECTED, Apply, Assess, FilesHandled, Restore, Shelf, Usage
+from paceline.model.service.file_tree import Harm, Kind, Listing, Step, is_folder, path_text
+from paceline.ports.file_calls import (
+    PROTECTED,
+    Apply,
+    Assess,
+    FilesHandled,
+    FindPackages,
+    Restore,
+    Shelf,
+    Usage,
+)
 from paceline.ports.host_calls import HostSystem
-from paceline.services.files.merge import Merge, Verdict, decide, find_unsynced
+from paceline.services.files.merge import Choice, Merge, Verdict, decide, find_unsynced
 
 
 def check_unshared(tree: Tree, store: Store, steps: Sequence[Step]) -> None:
@@ -66,8 +75,22 @@ def assess_difference(
         for x in request.steps
         if x.old and x.old.kind is Kind.FILE and x.old.owner not in writers
     )
-    packages = find_versions(tree, system, files, request.packages)
-    return FilesHandled(planned=describe_steps(steps, harm), packages=packages)
+    packages = Packages(tree, system)
+    versions = packages.find_versions({*packages.find_owners(files), *request.packages})
+    return FilesHandled(planned=describe_steps(steps, harm), packages=versions)
+
+
+def find_packages(
+    tree: Tree, store: Store, system: HostSystem, request: FindPackages
+) -> FilesHandled:
+    """Name the packages whose files a plan copies from this node, or changes here."""
+    merged, packages = get_plan(store, request.plan).merge, Packages(tree, system)
+    versions, choice = packages.find_versions(request.packages), Choice(only=request.only)
+    edited = packages.find_edited(versions) if request.is_source else request.edited
+    steps = (*merged.steps, *(merged.changed if request.is_source else ()))
+    files = {x.path for x in steps if not is_folder(x.new or x.old) and choice.selects(x.path)}
+    owners = packages.find_owners(sorted(files.difference(edited)))
+    return FilesHandled(owners=tuple(sorted(owners)), packages=versions, edited=tuple(edited))
 
 
 def _listing(store: Store) -> Listing:

@@ -15,6 +15,7 @@ from paceline.adapters.service_files.assessment import (
     assess_difference,
     check_unshared,
     find_harm_now,
+    find_packages,
     refuse_harm,
 )
 from paceline.adapters.service_files.earlier_syncs import EarlierSyncs
@@ -127,6 +128,8 @@ class _Service:
                 )
             case calls.Write():
                 return self._write(request)
+            case calls.FindPackages():
+                return find_packages(self._tree, self._store, self._system, request)
             case calls.FindNeeded():
                 plan = planning.get_plan(self._store, request.plan)
                 if request.missing:

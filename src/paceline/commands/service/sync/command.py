@@ -19,6 +19,7 @@ from paceline.commands.service.sync.configured import open_site
 from paceline.commands.service.sync.consent import get_consent
 from paceline.commands.service.sync.left_out import compare_left_out
 from paceline.commands.service.sync.lines import name_lines, plan_lines
+from paceline.commands.service.sync.packages import find_package_conflicts
 from paceline.commands.service.sync.renewal import is_renewal, reload_source
 from paceline.commands.service.sync.site import Site
 from paceline.commands.service.sync.syncing import Prepared, carry_out, catch_up, prepare
@@ -73,6 +74,8 @@ def sync(request: Request, ports: Ports) -> Outcome:
     for node, plan in prepared.plans.items():
         for line in plan_lines(node, plan.planned, is_whole=is_dry_run):
             request.progress(line)
+    for report in find_package_conflicts(site.nodes, prepared, choice.only):
+        request.findings.error(report.code, report.message, advice=report.advice)
     _check(request, name, prepared)
     plans = {node: each.planned for node, each in prepared.plans.items()}
     prepared = replace(prepared, has_consent=get_consent(request, plans))
@@ -224,6 +227,7 @@ COMMANDS = (
         "runs the service's check, standbys first. If that fails, all go back to their old files. "
         "If the paths have only certificates, their source reloads first, whatever follows. "
         "A file that was also changed on another node is a conflict, and nothing is copied. "
+        "Nor are the files of a package copied to a node that has another version of it. "
         "--overwrite discards the other nodes' changes; see 'service files restore'. "
         "On the active node, it replaces or deletes open files, databases, and the application's "
         "unsynced files only if you enter the code that it shows, or pass that with --confirm. "
