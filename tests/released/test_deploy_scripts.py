@@ -15,6 +15,7 @@ from tests.released.old_release import old_release
 from tests.released.old_replica import modules_of
 from tests.released.test_mixed_sync import convert
 
+from paceline.adapters.service_files.requests import LocalServiceFiles
 from paceline.model.errors import refusal
 from paceline.ports.file_calls import FilesHandled
 from paceline.ports.host_calls import InspectHost
@@ -38,10 +39,12 @@ def releases():
 
 
 @contextmanager
-def nodes_with(old):
-    """Let a release's code choose, read and record the files on all nodes."""
+def nodes_with(old, names=NODES):
+    """Let a release's code choose, read and record the files on these nodes."""
 
     def open_files(state, system, root):
+        if state.parent.name not in names:
+            return LocalServiceFiles(state, system, root)
         today = SimpleNamespace(
             change=system.change, inspect=lambda x: system.inspect(convert(x, InspectHost))
         )
@@ -92,6 +95,17 @@ def test_page_beside_a_package_json_is_delivered(site, versions):
     for text in ("second", "third"):
         (one / PAGE).write_text(text)
         cluster.run(SYNC, is_terminal=False)
+        assert (two / PAGE).read_text() == text
+
+
+@LONG
+@pytest.mark.parametrize("version", COMMITS)
+def test_page_is_delivered_to_a_standby_that_is_not_upgraded_yet(site, releases, version):
+    cluster, one, two = site(SHOP, f"{PAGE} {MARKER}", "0.5.0")
+    for text in ("second", "third"):
+        (one / PAGE).write_text(text)
+        with nodes_with(releases[version], ["node2"]):
+            cluster.run(SYNC, is_terminal=False)
         assert (two / PAGE).read_text() == text
 
 

@@ -93,12 +93,14 @@ def test_part_of_a_site_is_named_until_it_is_added_or_excluded(tmp_path, root, l
 def test_root_without_a_release_link_is_synced_and_the_rest_is_named(tmp_path, root, layout, rest):
     lay_out(tmp_path, layout)
 
-    def choose(*added):
-        declared = Declared(paths=(root, *added), guessed=tuple({root} - {*added}))
+    def choose(*added, excludes=()):
+        guessed = tuple({root} - {*added})
+        declared = Declared(paths=(root, *added), guessed=guessed, excludes=excludes)
         return choose_roots(Tree(tmp_path), declared, EarlierSyncs())
 
     assert f"/{layout.partition('/index')[0]}".encode() in choose().scope.roots
     assert [each.path for each in choose().left_out] == rest.split()
+    assert not choose(excludes=(root,)).scope.roots
     for each in choose().left_out:
         assert not choose(each.addition).left_out
         assert not choose(each.synced).left_out

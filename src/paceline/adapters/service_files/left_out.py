@@ -70,7 +70,17 @@ def choose_roots(tree: Tree, declared: Declared, earlier: EarlierSyncs) -> Roots
     keeps_git = declared.may_keep_git and earlier.has_git()
     excludes = tuple(each for each in declared.excludes if not (keeps_git and each == GIT))
     found = {x: _find_doubt(tree, x.encode(), x in declared.guessed) for x in declared.paths}
-    doubts = {path: x for path, x in found.items() if x and not _is_synced(tree, path, x, earlier)}
+    is_excluded = Coverage(Scope(excludes=excludes)).is_excluded
+    excluded = {
+        path
+        for path, x in found.items()
+        if x and any(map(is_excluded, (normpath(path.encode()), x.real)))
+    }
+    doubts = {
+        path: x
+        for path, x in found.items()
+        if x and (path in excluded or not _is_synced(tree, path, x, earlier))
+    }
     plain, notes = resolve_roots(tree, (path for path in declared.paths if path not in doubts))
     covered = Coverage(Scope(roots=plain, excludes=excludes))
     roots, links, left_out = {*plain}, set[bytes](), list[LeftOut]()
@@ -80,7 +90,7 @@ def choose_roots(tree: Tree, declared: Declared, earlier: EarlierSyncs) -> Roots
             roots.update(x for x in resolve_roots(tree, (path,))[0] if x not in covered)
             continue
         links.update(doubt.links[-1:])
-        if not any(map(covered.is_excluded, (normpath(path.encode()), doubt.real))):
+        if path not in excluded:
             left_out.append(_left_out(path.encode(), doubt.why, doubt.whole))
     for used in (x for x in map(str.encode, declared.used) if not _is_empty_folder(tree, x)):
         left_out += _undecided(tree, used, "the server's configuration refers to it", covered)
@@ -89,7 +99,9 @@ def choose_roots(tree: Tree, declared: Declared, earlier: EarlierSyncs) -> Roots
     notes += (f"{each.path} is left out: {each.why}" for each in left_out[:LEFT_OUT_MAX])
     roots -= links
     roots.update(earlier.find_bind_mounts(tree, Scope(roots=tuple(roots), excludes=excludes)))
-    withheld = tuple(x.encode() for x, y in doubts.items() if y.is_trusted and not y.is_release)
+    withheld = tuple(
+        x.encode() for x, y in doubts.items() if earlier.has_withheld(x.encode(), y.real)
+    )
     scope = Scope(roots=tuple(sorted(roots)), excludes=excludes, withheld=withheld)
     return Roots(scope, notes, left_out)
 
