@@ -78,10 +78,12 @@ def test_missing_bind_mount_deletes_nothing(lab):
     assert run(one, "ls /srv/media | wc -l") == "300\n"
 
 
-def test_large_deletion_needs_its_code(lab):
+def test_large_deletion_needs_its_code_only_for_unsynced_files(lab):
     one, two, _ = lab.nodes
-    run(two, f"mkdir {ROOT}/old; cd {ROOT}/old; seq 20 | xargs touch; {SYNC}")
-    said = run(two, f"rm -r {ROOT}/old; {SYNC} --yes", is_ok=False)
+    fill = f"mkdir {ROOT}/old; cd {ROOT}/old; seq 20 | xargs touch"
+    run(two, f"{fill}; {SYNC} && cd / && rm -r {ROOT}/old && {SYNC} --yes")
+    run(one, f"test ! -e {ROOT}/old && {{ {fill}; }}")
+    said = run(two, f"{SYNC} --yes --overwrite", is_ok=False)
     run(one, f"test -e {ROOT}/old/1")
     run(two, said.partition("exactly this: ")[2].splitlines()[0])
     run(one, f"test ! -e {ROOT}/old")

@@ -29,6 +29,7 @@ class HarshHistory(History):
         super().__init__(cluster, seed)
         self.disks, self.common = dict(zip(cluster.nodes.values(), disks, strict=True)), common
         self.mounted, self.unflushed, self.has_consent = set(), set(), False
+        self.synced_uploads = set()
         cluster.declared = Declared(paths=(*cluster.declared.paths, f"/{COMMON}"))
         for node, disk in self.disks.items():
             node.write(DATABASE, "empty")
@@ -152,8 +153,12 @@ class HarshHistory(History):
 
         super().judge(work_under_load, may_discard=may_discard)
         assert versions(*foreign) == foreign_before, "a mounted or shared folder was written"
-        is_unharmed = data_before.items() <= versions(active.root / DATA).items()
+        lost = {x.name for x, _ in data_before.items() - versions(active.root / DATA).items()}
+        # The application may have deleted an upload while another node was active.
+        is_unharmed = lost <= self.synced_uploads
         assert is_unharmed or self.has_consent, "the application's files were changed unasked"
+        copies = Counter(x.name for each in self.disks for x in each.root.glob(f"{DATA}/upload-*"))
+        self.synced_uploads |= {name for name, count in copies.items() if count > 1}
 
     def converge(self):
         self.seen["skipped"] += sum("are skipped" in each for each in self.cluster.warnings)
