@@ -26,12 +26,14 @@ NOTED_OVERRIDE = "grep -r 'ROLE client' /run/resource-agents/paceline-db"
 TEN_MB = "select pg_logical_emit_message(true, 'lost', repeat('x', 10 << 20))"
 
 
-def test_terminal_and_web_ui_propose_the_adaptive_mode() -> None:
+def test_dialogue_and_web_ui_propose_the_adaptive_mode() -> None:
     need_programs(*paf_guide.PROGRAMS)
     with CheckedLab("pgq", nodes=2, disk_mib=DISK_MIB) as lab:
         Database(lab).set_up_cluster()
-        one, add = lab.nodes[0], f"paceline service add postgresql db --address {ADDRESS}/24"
-        assert "the mode is asynchronous" in one.shell(f"{add} --dry-run").check().err
+        one, add = lab.nodes[0], "paceline service add postgresql db"
+        with closing(Terminal(one, f"{add} --address {ADDRESS}/24 --dry-run", "xterm")) as script:
+            script.sees("ended 0")
+            assert b"the mode is asynchronous" in script.sent
         with signed_in(lab, address="#add-service/postgresql") as browser:
             browser.fill("[name=address]", f"{ADDRESS}/24")
             browser.check_view("add-service-postgresql")
@@ -39,6 +41,8 @@ def test_terminal_and_web_ui_propose_the_adaptive_mode() -> None:
             browser.sees("#action-command", "--mode=adaptive")
             browser.sees("#confirm:enabled")
         with closing(Terminal(one, add, "xterm")) as terminal:
+            terminal.sees("Virtual IP address")
+            terminal.press(f"{ADDRESS}/24\n")
             terminal.sees(r"\[adaptive\]:")
             terminal.press("\n")
             terminal.sees("ended 0")

@@ -246,10 +246,6 @@ class Terminal(TerminalInMemory):
         self._lines = lines
 
     def ask(self, prompt: str, *, is_secret: bool) -> str:
-        if self._lines is None and prompt.startswith(
-            ("Keep the server running", "Move the address", "Replication mode")
-        ):
-            return ""
         if self._lines is None:
             return PASSWORD if is_secret else "hacluster" if "name" in prompt else "y"
         for line in self._lines:

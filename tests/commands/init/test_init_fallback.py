@@ -65,8 +65,8 @@ def type_in(bare, line, *answers):
     ("line", "answer", "is_asked", "is_used"),
     [(THREE, "", True, True), (WITH_DEVICE, "n", True, False), (IPMI, "y", False, False)],
 )
-def test_terminal_is_asked_only_with_three_votes(bare, line, answer, is_asked, is_used):
-    screen = type_in(bare, line, answer)
+def test_dialogue_offers_it_only_with_three_votes(bare, line, answer, is_asked, is_used):
+    screen = type_in(bare, line.replace(" --fence-user admin", ""), "admin", answer)
     assert ("Use the watchdogs as a fallback?" in screen) == is_asked
     assert ("stonith-watchdog-timeout" in screen) == is_used
 

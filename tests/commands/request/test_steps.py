@@ -117,9 +117,18 @@ def test_invalid_answer_is_asked_again(composite):
 )
 def test_only_an_option_or_a_person_agrees(composite, options, typed, agrees):
     def body(request, _ports):
-        return str(ask_yes_no(request, "sure", "Sure?", default=True))
+        return str(ask_yes_no(request, "sure", "Sure?", default=True, is_required=True))
 
     assert composite(CommandLine(), body, options, typed=typed)[1] == f"{agrees}\n"
+
+
+@pytest.mark.parametrize(("options", "agrees"), [("", True), ("--color red", False)])
+def test_optional_question_is_asked_only_after_a_required_one(composite, options, agrees):
+    def body(request, ports):
+        color(request, ports)
+        return str(ask_yes_no(request, "sure", "Sure?", default=True))
+
+    assert composite(CommandLine(), body, options, typed=["red", ""])[1] == f"{agrees}\n"
 
 
 def test_secret_is_the_first_line_of_its_file(composite):

@@ -21,12 +21,6 @@ class Cluster(ExampleCluster):
         install_postgresql(self)
         self.systems = {name: self.network.nodes[name].system for name in NODES}
 
-    def run(self, line: str, expected: int = 0, *, is_terminal: bool | None = None) -> str:
-        """Add the service as a script does, unless a test asks for a terminal."""
-        if is_terminal is None:
-            is_terminal = not line.startswith(ADD) or "--from" in line
-        return super().run(line, expected, is_terminal=is_terminal)
-
     def give_database(self, node: str) -> None:
         system = self.systems[node]
         system.paths[MAIN] = PathState(kind=PathKind.DIRECTORY, owner="postgres")
@@ -292,19 +286,20 @@ def test_cut_off_primary_does_not_deny_a_takeover(cluster: Cluster, command: str
 
 
 @pytest.mark.parametrize(
-    ("options", "is_terminal", "mode"),
+    ("options", "mode"),
     [
-        ("", True, "adaptive"),
-        ("--synchronous", True, "synchronous"),
-        ("--max-lag 1MB", True, "asynchronous"),
-        ("", False, "asynchronous"),
+        ("", "adaptive"),
+        ("--synchronous", "synchronous"),
+        ("--max-lag 1MB", "asynchronous"),
+        ("--address 192.168.222.60/24", "asynchronous"),
     ],
 )
-def test_terminal_proposes_adaptive_and_a_script_is_told_what_it_can_lose(
-    cluster: Cluster, options: str, is_terminal: bool, mode: str
+def test_dialogue_proposes_adaptive_and_a_script_is_told_what_it_can_lose(
+    cluster: Cluster, options: str, mode: str
 ) -> None:
-    said = cluster.run(f"{ADD} {options}", is_terminal=is_terminal)
+    cluster.files.write("answers", "192.168.222.60/24\n\n")
+    said = cluster.run(f"paceline service add postgresql pg {options} < answers")
     assert said.count("can lose the lag, at most 1MB") == (mode == "asynchronous")
     for again in (ADD, "paceline service update pg --rejoin auto"):
-        assert "can lose" not in cluster.run(again, is_terminal=True)
+        assert "can lose" not in cluster.run(again)
     assert cluster.shown()["mode"] == mode

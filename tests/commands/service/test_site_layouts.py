@@ -5,7 +5,6 @@ import re
 from pathlib import Path
 
 import pytest
-from tests.commands.examples.example_cluster import Terminal
 from tests.commands.service.synced_nodes import FolderCluster
 from tests.commands.service.test_add import NODES, WEB, Cluster
 from tests.commands.service.test_verify import SITE, titles
@@ -118,7 +117,8 @@ def test_folder_that_the_index_program_loads_is_named(tmp_path, path):
 def test_release_is_synced_whole_or_not_at_all(tmp_path):
     site = f"DocumentRoot {ROOT}\nSSLCertificateChainFile /srv/app/current/chain\n"
     cluster, standby = cluster_with(tmp_path, site, RELEASE.format(1)), tmp_path / "node2/root"
-    said = cluster.run(WEB)
+    cluster.files.write("answers", "192.168.222.30/24\nn\ny\ny\n")
+    said = cluster.run("paceline service add web < answers")
     assert f"but not {ROOT}" in said
     assert "Warning: a part of 'web'" in said
     lay_out(tmp_path / "node1/root", f"{RELEASE.format(2)} etc/apache2/new")
@@ -211,10 +211,10 @@ def test_used_path_counts_only_if_something_is_there(tmp_path):
     assert [each.path for each in chosen.left_out] == ["/etc/users", "/srv/sites"]
 
 
-def test_answer_no_turns_comparison_and_sync_off(tmp_path, monkeypatch):
+def test_answer_no_turns_comparison_and_sync_off(tmp_path):
     cluster = cluster_with(tmp_path, "DocumentRoot /srv/www\n", "srv/www/index")
-    monkeypatch.setattr(Terminal, "ask", lambda *_, **__: "n")
-    said = cluster.run(f"{WEB} --take-over")
+    cluster.files.write("answers", "192.168.222.30/24\nn\nn\n")
+    said = cluster.run("paceline service add web --take-over < answers")
     assert "\n  /srv/www\n" in said
     assert SYNC not in said
     assert "already configured" in cluster.run(f"{WEB} --sync-files=no")

@@ -161,9 +161,9 @@ def test_warm_is_switched_on_and_off_while_the_server_keeps_running(cluster):
     assert "clone" not in cluster.run("paceline constraint --full")
 
 
-def test_warm_is_offered_on_a_terminal(cluster):
-    cluster.files.write("answers", "y\nn\ny\ny\n")
-    assert "Warning" not in cluster.run(f"{WEB} < answers")
+def test_warm_is_offered_in_a_dialogue(cluster):
+    cluster.files.write("answers", "192.168.222.30/24\ny\nn\ny\ny\n")
+    assert "Warning" not in cluster.run("paceline service add web < answers")
     assert shown(cluster)["resources"] == ["web", "web-server-clone"]
 
 

@@ -20,12 +20,12 @@ HAPROXY = f"{WEB} --server haproxy"
 TWO_PORTS = "listen stats\n mode http\n bind :1936\nfrontend api\n bind :7443\n default_backend b\n"
 
 
-def test_script_is_told_the_choice_and_a_terminal_is_asked(pair):
+def test_script_is_told_the_choice_and_a_dialogue_asks(pair):
     pair.install_haproxy(TWO_PORTS)
-    said = " ".join(pair.run(f"{HAPROXY} --dry-run", is_terminal=False).split())
+    said = " ".join(pair.run(f"{HAPROXY} --dry-run").split())
     assert "port 7443 was chosen" in said and "also listens on 1936" in said
-    pair.files.write("answers", "1936\nn\ny\ny\n")
-    pair.run(f"{HAPROXY} < answers")
+    pair.files.write("answers", "192.168.222.30/24\n1936\nn\ny\ny\n")
+    pair.run("paceline service add web --server haproxy < answers")
     assert pair.shown("web")["options"]["port"] == "1936"
 
 

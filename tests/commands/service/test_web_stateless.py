@@ -82,9 +82,9 @@ def test_mark_is_the_only_state_and_survives_an_export(cluster):
 
 
 @pytest.mark.parametrize(("answer", "is_stateless"), [("y", True), ("", False)])
-def test_it_is_offered_on_a_terminal_after_warm(cluster, answer, is_stateless):
-    cluster.files.write("answers", f"y\n{answer}\ny\ny\n")
-    assert (MARK in cluster.run(f"{WEB} < answers")) == is_stateless
+def test_it_is_offered_in_a_dialogue_after_warm(cluster, answer, is_stateless):
+    cluster.files.write("answers", f"192.168.222.30/24\ny\n{answer}\ny\ny\n")
+    assert (MARK in cluster.run("paceline service add web < answers")) == is_stateless
 
 
 def test_it_is_refused_for_other_kinds_without_warm_and_in_a_cloud(cluster):

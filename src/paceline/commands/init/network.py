@@ -37,7 +37,9 @@ def offer_ports(
 ) -> None:
     """Open the ports that an active firewall has no rule for, if the user agrees."""
     found = {machine.name: machine.has for machine in machines}
-    offer_to_open(request, steps, found, lambda name, call: access.get(name, call, Done))
+    offer_to_open(
+        request, steps, found, lambda name, call: access.get(name, call, Done), is_required=True
+    )
 
 
 def stop_example_corosync(steps: Steps, access: Access, machines: Sequence[Machine]) -> None:

@@ -16,15 +16,21 @@ def offer_to_open(
     steps: Steps,
     machines: Mapping[str, MachineRead],
     send: Callable[[str, OpenPorts], object],
+    *,
+    is_required: bool = False,
 ) -> None:
-    """Open the ports that an active firewall has no rule for, if the user agrees."""
+    """Open the ports that an active firewall has no rule for, if the user agrees.
+
+    That `is_required` if the command itself fails on a closed port.
+    """
     closed = {name: has for name, has in machines.items() if has.closed_ports}
     if not closed:
         return
     for name, has in closed.items():
         ports = ", ".join(has.closed_ports)
         request.progress(f"{name}: {has.firewall} is active, and has no rule for {ports}")
-    if not ask_yes_no(request, "open-ports", "Open these ports?", default=True):
+    question = "Open these ports?"
+    if not ask_yes_no(request, "open-ports", question, default=True, is_required=is_required):
         request.progress("The firewall is left as it is. --open-ports would open the ports.")
         return
     for name, has in closed.items():

@@ -86,6 +86,13 @@ class Terminal(Protocol):
         ...
 
 
+@dataclass(slots=True)
+class Dialogue:
+    """Whether a command has had to ask for something. See `questions`."""
+
+    has_begun: bool = False
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Request:
     """One request of a user.
@@ -110,6 +117,7 @@ class Request:
     progress: Callable[[str], None]
     ask: Callable[[str, bool], str]
     waits: Waits = SILENT
+    dialogue: Dialogue = field(default_factory=Dialogue)
 
     def has(self, option: str) -> bool:
         """Say whether the option was given."""

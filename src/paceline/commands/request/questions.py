@@ -1,7 +1,9 @@
 """Ask questions whose answers can also be given as options.
 
-An option always wins. Without it the user is asked on a terminal, again after an invalid answer.
-Without a terminal the default is taken, and if there is none the error names the option.
+An option always wins. A required answer that is missing is asked for on a terminal, again after an
+invalid one; without a terminal the error names the option. An optional question is asked only after
+a required one, and otherwise gets its default. So a script that runs without a terminal does the
+same on one, also in a later release that has more questions.
 """
 
 from collections.abc import Callable, Sequence
@@ -16,6 +18,16 @@ ASK = "-"
 _YES, _NO = ("yes", "y"), ("no", "n")
 
 
+def is_in_dialogue(request: Request) -> bool:
+    """Say whether optional questions are asked: the user has already had to answer one."""
+    return request.is_terminal and request.dialogue.has_begun
+
+
+def _may_ask(request: Request, *, is_required: bool) -> bool:
+    request.dialogue.has_begun |= is_required and request.is_terminal
+    return is_in_dialogue(request)
+
+
 def ask_value(
     request: Request,
     option: str,
@@ -24,10 +36,12 @@ def ask_value(
     default: str | None = None,
     choices: Sequence[str] = (),
     find_problem: Callable[[str], str] = lambda _answer: "",
+    is_required: bool = False,
 ) -> str:
     """Return the value of `--OPTION VALUE`, or ask for it. Raises InvalidRequestError.
 
-    `find_problem` returns why an answer is invalid, or "".
+    `find_problem` returns why an answer is invalid, or "". With a `default` the question is
+    optional, unless it `is_required`.
     """
 
     def problem_of(answer: str) -> str:
@@ -36,7 +50,7 @@ def ask_value(
         return find_problem(answer) if answer or default == "" else "a value is required"
 
     given = request.value(option)
-    if given is None and not request.is_terminal:
+    if given is None and not _may_ask(request, is_required=is_required or default is None):
         if default is None:
             raise _unanswered(question, f"--{option} {'|'.join(choices) or 'VALUE'}")
         given = default
@@ -56,18 +70,20 @@ def ask_value(
     )
 
 
-def ask_yes_no(request: Request, option: str, question: str, *, default: bool) -> bool:
+def ask_yes_no(
+    request: Request, option: str, question: str, *, default: bool, is_required: bool = False
+) -> bool:
     """Return the answer of an option declared as `OPTION[=yes|no]`, or ask for it.
 
-    `default` is what Enter means. Without a terminal and without the option the answer is no: a
-    script never agrees to something that it did not name.
+    `default` is what Enter means. If the question is not asked, the answer is no: a script never
+    agrees to something that it did not name. It `is_required` if the command fails without a yes.
     """
 
     def problem_of(answer: str) -> str:
         return "" if answer.lower() in (*_YES, *_NO) else f"'{answer}' is neither yes nor no"
 
     answer = request.value(option)
-    if answer is None and not request.is_terminal:
+    if answer is None and not _may_ask(request, is_required=is_required):
         return False
     if answer is None:
         prompt = f"{question} [{'Y/n' if default else 'y/N'}] "
@@ -83,7 +99,7 @@ def ask_secret(request: Request, ports: Ports, option: str, question: str) -> st
     The secret itself is never an option, because all users can read the process list.
     """
     path = request.value(option)
-    if path is None and not request.is_terminal:
+    if path is None and not _may_ask(request, is_required=True):
         raise _unanswered(question, f"--{option} FILE")
     path = None if path == ASK else path
     secret = request.ask(f"{question}: ", True) if path is None else _read_secrets(ports, path)

@@ -8,7 +8,7 @@ from textwrap import fill
 
 from paceline.cib.options.service_meta import OPTIONS
 from paceline.commands.request.contract import Request
-from paceline.commands.request.questions import ask_value, ask_yes_no
+from paceline.commands.request.questions import ask_value, ask_yes_no, is_in_dialogue
 from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe, addresses_in
 from paceline.model.errors import refusal
 from paceline.model.service import services
@@ -63,8 +63,9 @@ def read_answers(
 
     `saved` is None for a new service. Raises InvalidRequestError.
     """
-    answers, may_propose, saved = {}, saved is None and request.is_terminal, saved or {}
-    for option in options:
+    answers = {each.name: "" for each in options}
+    is_new, saved = saved is None, saved or {}
+    for option in sorted(options, key=lambda each: not each.is_required):
         name, check = option.name, partial(find_problem, option, nodes)
         if option.type is OptionType.FLAG and request.has(name):
             answers[name] = "yes"
@@ -76,7 +77,7 @@ def read_answers(
             answers[name] = ask_value(
                 request, name, option.help, choices=option.choices, find_problem=check
             )
-        elif may_propose and option.proposed and not any(map(request.has, option.implied_by)):
+        elif is_new and _is_proposed(request, option):
             request.progress(fill(f"{option.help}.", HELP_WIDTH))
             answers[name] = ask_value(
                 request, name, option.label or name, default=option.proposed,
@@ -87,6 +88,11 @@ def read_answers(
             _check_recorded(request, option, answers[name])
     _check_addresses(answers)
     return answers
+
+
+def _is_proposed(request: Request, option: Option) -> bool:
+    is_open = bool(option.proposed) and not any(map(request.has, option.implied_by))
+    return is_open and is_in_dialogue(request)
 
 
 def plan_recorded(recipe: Recipe, job: Job) -> Plan:

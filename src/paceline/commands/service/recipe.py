@@ -75,9 +75,9 @@ class Option:
     is_saved: bool = True
     """It describes the service. Otherwise it only permits a step, as `--format` does."""
     proposed: str = ""
-    """A terminal and a form ask for it, and propose this value. A script gets `default`."""
+    """A dialogue and a form ask for it, and propose this value. A script gets `default`."""
     implied_by: tuple[str, ...] = ()
-    """The options with which a terminal does not ask."""
+    """The options with which a dialogue does not ask."""
     can_be_none: bool = False
     """The value `none` removes it, as it empties a list."""
 

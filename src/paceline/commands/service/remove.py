@@ -33,7 +33,7 @@ def remove(request: Request, ports: Ports) -> Outcome:
     _check_can_stop(job, service)
     is_asked = request.is_terminal and not job.steps.is_dry_run
     question = f"Stop service '{service.name}' and delete its resources? Its data is kept."
-    if is_asked and not ask_yes_no(request, "yes", question, default=False):
+    if is_asked and not ask_yes_no(request, "yes", question, default=False, is_required=True):
         raise refusal("not-confirmed", "nothing was changed")
     job.steps.run("resource", "delete", *service.resources)
     if not job.steps.is_dry_run:

@@ -10,7 +10,7 @@ from ipaddress import ip_interface
 
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.peers.checks import read_facts
-from paceline.commands.request.questions import ask_yes_no
+from paceline.commands.request.questions import ask_yes_no, is_in_dialogue
 from paceline.commands.service.addresses import find_interface
 from paceline.commands.service.parts import Meta, Words, render
 from paceline.commands.service.recipe import Job, Option, OptionType, Plan, addresses_in
@@ -66,7 +66,7 @@ def _why_fenced(plan: Plan) -> str:
 
 
 def with_stateless(job: Job, plan: Plan, *, may_offer: bool) -> Plan:
-    """Return a plan with the mark if that is chosen. With `may_offer`, a terminal asks."""
+    """Return a plan with the mark if that is chosen. With `may_offer`, a dialogue asks."""
     is_stateless = _choose(job, plan, may_offer=may_offer)
 
     def check_result(document: bytes) -> None:
@@ -92,7 +92,7 @@ def _choose(job: Job, plan: Plan, *, may_offer: bool) -> bool:
     elif job.is_configured:
         return bool(job.answers[OPTION.name])
     else:
-        may_ask = may_offer and request.is_terminal and not _why_fenced(plan)
+        may_ask = may_offer and is_in_dialogue(request) and not _why_fenced(plan)
         may_ask = may_ask and not any(_obstacles(job, plan))
         is_chosen = may_ask and ask_yes_no(request, OPTION.name, _QUESTION, default=False)
     if is_chosen:

@@ -37,7 +37,7 @@ def agree_on_units(job: Job, wanted: Mapping[str, Sequence[str]]) -> Found:
         request.progress(f"{fact}. A real run asks before it stops that, or needs --take-over.")
         return found
     question = f"{fact}.\nStop and disable it there, so that the cluster can run it?"
-    if not ask_yes_no(request, "take-over", question, default=True):
+    if not ask_yes_no(request, "take-over", question, default=True, is_required=True):
         raise refusal(
             "unit-enabled",
             f"{fact}; nothing was changed",

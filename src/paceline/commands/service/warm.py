@@ -63,7 +63,7 @@ def with_standby(
     """Return the plan of a cold service, changed as `STANDBY_OPTIONS` ask.
 
     `server` is the member of the service's group that can run on all nodes. An `obstacle` is a
-    reason why it cannot, followed by any advice. With `may_offer`, a terminal asks about both
+    reason why it cannot, followed by any advice. With `may_offer`, a dialogue asks about both
     options for a new service. Raises InvalidRequestError.
     """
     stateless.check_possible(job, plan)

@@ -16,7 +16,7 @@ from paceline.commands.init.fencing.sbd import find_shared_disks, plan_sbd
 from paceline.commands.init.fencing.watchdog import plan_watchdog
 from paceline.commands.init.nodes import Machine
 from paceline.commands.request.contract import Request
-from paceline.commands.request.questions import ask_value
+from paceline.commands.request.questions import ask_value, is_in_dialogue
 from paceline.commands.request.watchdog import watched_nodes
 from paceline.model.errors import refusal
 from paceline.model.identifiers import NodeName
@@ -132,15 +132,23 @@ def _nothing(request: Request, why: str, used: Sequence[str] = ()) -> FencingPla
 
 def _choose(site: Site) -> str:
     request = site.request
+    is_open = not any(map(request.has, ("fencing", *_OPTIONS)))
     if not request.has("fencing"):
         if in_use := _method_in_use(site):
             return in_use
         for node in site.targets:
             request.progress(f"{node}: {_describe(site.machines[node])}")
-        if request.is_terminal:
+        if is_in_dialogue(request) or (request.is_terminal and is_open):
             request.progress(_EXPLANATION)
     usual = None if request.has("fencing") else _suggest(site)
-    return ask_value(request, "fencing", "Fencing method", default=usual, choices=tuple(METHODS))
+    return ask_value(
+        request,
+        "fencing",
+        "Fencing method",
+        default=usual,
+        choices=tuple(METHODS),
+        is_required=is_open,
+    )
 
 
 def _method_in_use(site: Site) -> str:

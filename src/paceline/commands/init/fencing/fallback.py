@@ -9,7 +9,7 @@ from shlex import join
 
 from paceline.commands.init.fencing.plan import FencingPlan, Site
 from paceline.commands.init.fencing.watchdog import plan_watchdog
-from paceline.commands.request.questions import ask_yes_no
+from paceline.commands.request.questions import ask_yes_no, is_in_dialogue
 from paceline.model.errors import refusal
 
 OPTION = "watchdog-fallback"
@@ -81,7 +81,7 @@ def _is_wanted(site: Site) -> bool:
     is_set_otherwise = site.watchdog_fencing_ms > 0
     if site.has_fence_race or site.has_services or is_set_otherwise or not has_watchdogs:
         return False
-    if request.is_terminal:
+    if is_in_dialogue(request):
         request.progress(_EXPLANATION)
     return ask_yes_no(request, OPTION, "Use the watchdogs as a fallback?", default=True)
 

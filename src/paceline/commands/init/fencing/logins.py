@@ -75,8 +75,9 @@ def _ask_addresses(site: Site, kind: PowerKind, known: Sequence[FenceDevice]) ->
             raise refusal("answer-missing", f"--fence-address names no {kind.device} for {node}")
         question = f"Address of the {kind.device}" + f" of {node}" * (not kind.is_central)
         addresses[node] = ask_value(
-            request, "fence-address", question, default=last, find_problem=_address_problem
-        )
+            request, "fence-address", question, default=last, find_problem=_address_problem,
+            is_required=_lacks_secret(site),
+        )  # fmt: skip
         last = None if kind.is_bmc else addresses[node]
     return {node: addresses[node] for node in site.targets}
 
@@ -158,8 +159,9 @@ def ask_again(site: Site, kind: PowerKind, switch: Switch, code: str, message: s
     if code == DeviceError.UNREACHABLE:
         question = f"Address of the {kind.device}" + f" of {switch.nodes[0]}" * kind.is_bmc
         switch.address = ask_value(
-            request, option[code], question, default=switch.address, find_problem=_address_problem
-        )
+            request, option[code], question, default=switch.address, find_problem=_address_problem,
+            is_required=True,
+        )  # fmt: skip
         parameters["ip"], port = parse_address(switch.address, 0)
         parameters.pop("ipport", None)
         parameters |= {"ipport": str(port)} if port else {}
@@ -178,4 +180,11 @@ def _ask_parameter(site: Site, option: str, question: str, name: str, default: s
         what = "an absolute path without spaces" if name == "identity_file" else "a user name"
         return "" if PARAMETER_PATTERNS[name].fullmatch(answer) else f"'{answer}' is not {what}"
 
-    return ask_value(site.request, option, question, default=default, find_problem=find_problem)
+    return ask_value(
+        site.request, option, question, default=default, find_problem=find_problem,
+        is_required=_lacks_secret(site),
+    )  # fmt: skip
+
+
+def _lacks_secret(site: Site) -> bool:
+    return not any(map(site.request.has, ("fence-password-file", "fence-key")))

@@ -100,7 +100,7 @@ def _read_plugs(
     if answer.code == DeviceError.CERTIFICATE and "ssl_insecure" not in switch.parameters:
         site.request.progress(f"{switch.address}: {answer.detail}")
         question = f"Connect to the {kind.device} without verifying its certificate?"
-        if ask_yes_no(site.request, "fence-insecure", question, default=False):
+        if ask_yes_no(site.request, "fence-insecure", question, default=False, is_required=True):
             for each in switches:
                 each.parameters["ssl_insecure"] = "1"
             return _read_plugs(site, kind, switch, uuids, given, switches)

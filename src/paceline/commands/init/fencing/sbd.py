@@ -28,7 +28,9 @@ def plan_sbd(site: Site) -> FencingPlan:
     watchdogs, paths = find_watchdogs(site), _ask_disks(site)
     empty = [path for path in paths if not _is_prepared(site, path)]
     question = f"Overwrite the beginning of {', '.join(empty)}?"
-    if empty and not ask_yes_no(site.request, "overwrite-disks", question, default=False):
+    if empty and not ask_yes_no(
+        site.request, "overwrite-disks", question, default=False, is_required=True
+    ):
         raise refusal(
             "not-confirmed",
             f"sbd has to overwrite {', '.join(empty)}",
@@ -76,6 +78,7 @@ def _ask_disks(site: Site) -> list[str]:
         "Disks for sbd, separated by commas",
         default=",".join(disk.path for disk in found) if is_obvious else None,
         find_problem=find_problem,
+        is_required=True,
     )
     return answer.split(",")
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from paceline.commands.request.questions import ask_yes_no
+from paceline.commands.request.questions import ask_yes_no, is_in_dialogue
 from paceline.commands.request.snapshots import status_of
 from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe
 from paceline.commands.service.releases import check_upgraded
@@ -41,9 +41,10 @@ def check_turned_on(job: Job) -> None:
 
 
 def agree_on_files(recipe: Recipe, job: Job, plan: Plan) -> Plan:
-    """On a terminal, show what a new service would sync. Return the plan with the answer."""
+    """In a dialogue, show what a new service would sync. Return the plan with the answer."""
     request = job.request
-    if SYNC_FILES not in recipe.options or request.has(SYNC_FILES.name) or not request.is_terminal:
+    is_open = SYNC_FILES in recipe.options and not request.has(SYNC_FILES.name)
+    if not (is_open and is_in_dialogue(request)):
         return plan
     preview = Preview(declared=declare(job, plan.resources[0], plan.synced))
     nodes = FileNodes(job.ports.open_peers(), job.name)

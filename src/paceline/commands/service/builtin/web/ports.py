@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 
-from paceline.commands.request.questions import ask_value
+from paceline.commands.request.questions import ask_value, is_in_dialogue
 from paceline.commands.service.addresses import is_reached_at
 from paceline.commands.service.builtin.web import servers
 from paceline.commands.service.builtin.web.servers import HTTP_PORT, HTTPS_PORT, Layout
@@ -66,7 +66,7 @@ def _choose_among(job: Job, layout: Layout, found: set[int], text: str) -> int:
     best, *others = sorted(found or usual, key=lambda x: (x not in usual, x not in likely, x))
     if job.is_configured or usual.issuperset(others):
         return best
-    if job.request.is_terminal:
+    if is_in_dialogue(job.request):
         question, choices = "Port that clients use", [*map(str, (best, *others))]
         return int(ask_value(job.request, "port", question, default=str(best), choices=choices))
     job.request.findings.warn(
