@@ -39,7 +39,7 @@ def choose_port(
             *(x for x in configured if not running or job.is_configured or x.address != "*"),
         )
         ports[node] = [x.port for x in sockets if is_reached_at(x, address_of(job))]
-    port = int(job.answers["port"] or _choose_among(job, layout, {*ports[job.nodes[0]]}, text))
+    port = int(job.answers["port"] or _choose_among(job, layout, ports[job.nodes[0]], text))
     for node in (node for node, found in ports.items() if port not in found):
         message = f"{layout.server} on {node} does not listen on {address_of(job)}, port {port}"
         if (
@@ -57,14 +57,17 @@ def choose_port(
     return port
 
 
-def _choose_among(job: Job, layout: Layout, found: set[int], text: str) -> int:
-    """Ask if there is a doubt. 80 and 443 count as one, because the check tries both."""
-    usual = {HTTP_PORT, HTTPS_PORT}
-    likely = usual | {
-        x for site in read_sites(layout.server, text) if site.has_backend for x in site.ports
-    }
-    best, *others = sorted(found or usual, key=lambda x: (x not in usual, x not in likely, x))
-    if job.is_configured or usual.issuperset(others):
+def _choose_among(job: Job, layout: Layout, found: Sequence[int], text: str) -> int:
+    """Ask if there is a doubt. 80 and 443 count as one, because the check tries both.
+
+    Scripts rely on the order of `found` among ports that are equally likely.
+    """
+    likely = {x for site in read_sites(layout.server, text) if site.has_backend for x in site.ports}
+    best, *others = sorted(
+        dict.fromkeys(found or (HTTP_PORT,)),
+        key=lambda x: (x != HTTP_PORT, x != HTTPS_PORT, x not in likely),
+    )
+    if job.is_configured or {HTTP_PORT, HTTPS_PORT}.issuperset(others):
         return best
     if is_in_dialogue(job.request):
         question, choices = "Port that clients use", [*map(str, (best, *others))]
