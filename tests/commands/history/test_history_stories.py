@@ -127,6 +127,7 @@ def test_terminal_is_told_what_another_nodes_number_means(night: KeptCluster) ->
     session = Session(program="pcs", user="root", cwd="/", environment={}, is_terminal=True)
     run_words(["history"], session=session, terminal=terminal, make_ports=Prompt(night, "b")._ports)
     assert "a/5 is incident 5 in the history of a" in terminal.screen
+    assert terminal.shown_out.split() == Prompt(night, "b").ok("history").split()
 
 
 def test_node_that_was_away_lists_what_it_missed_once(night: KeptCluster) -> None:

@@ -56,7 +56,7 @@ def list_episodes(request: Request, ports: Ports) -> Outcome:
     if request.is_terminal and (foreign := [name for name, _ in found if "/" in name]):
         node, _, number = foreign[-1].rpartition("/")
         note = f"{foreign[-1]} is incident {number} in the history of {node}: this node missed it."
-        lines += ["", note]
+        request.findings.inform("missed-incident", note)
     return Outcome(text="\n".join(lines))
 
 
