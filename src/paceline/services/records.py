@@ -2,6 +2,7 @@
 
 import shlex
 
+from paceline.cib.features.service_origin import is_of_plugin
 from paceline.cib.features.services import (
     find_ambiguous,
     parse_answers,
@@ -42,11 +43,13 @@ def read_services(configuration: Configuration) -> dict[str, Service]:
         meta = own_meta(resource)
         if name := meta.get(SERVICE):
             others = (each for each in meta.get(RESOURCES, "").split(",") if each in resources)
+            answers = _read_answers(meta.get(OPTIONS, ""))
             found[name] = Service(
                 name=name,
                 kind=meta.get(KIND, ""),
                 resources=(resource_id, *others),
-                answers=_read_answers(meta.get(OPTIONS, "")),
+                answers=answers,
+                is_of_plugin=is_of_plugin(resource, meta, answers),
             )
     return found
 
@@ -72,10 +75,12 @@ def _read_answers(text: str) -> dict[str, str]:
 
 def present_answers(configuration: Configuration, service: Service) -> dict[str, str]:
     """Return a service's options, with its present address and mark: `pcs` may change them."""
-    answers = {name: value for name, value in service.answers.items() if name != "stateless"}
+    answers = dict(service.answers)
+    if not service.is_of_plugin:  # Another package may have its own option of that name.
+        answers.pop("stateless", None)
     tops = (each for each in configuration.resources if each.id == service.resources[0])
     if service.moves_only_addresses and any(map(is_marked, tops)):
-        answers["stateless"] = "yes"
+        answers.setdefault("stateless", "yes")
     for each in primitives_in(configuration.resources):
         values = {name: value for one in each.parameters for name, value in one.pairs}
         address = values.get("ip", "") if each.id == f"{service.name}-ip" else ""

@@ -44,7 +44,7 @@ def _duration_ms(answers: Mapping[str, str], option: str, default_ms: int) -> in
 
 def has_command(service: Service, *options: str) -> bool:
     """Say whether a service has a command for any of these options."""
-    return service.kind in names.KINDS and any(map(service.answers.get, options))
+    return service.built_in_kind in names.KINDS and any(map(service.answers.get, options))
 
 
 def is_untested(service: Service) -> bool:

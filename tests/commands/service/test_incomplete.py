@@ -18,7 +18,7 @@ from paceline.cib.tree import Element, parse_cib, remove, serialize
 from paceline.commands.dispatch.run import Session, run_words
 from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.service.answers import NODES
-from paceline.commands.service.kinds import BUILT_IN, get_recipe
+from paceline.commands.service.kinds import BUILT_IN, find_recipe
 from paceline.model.service.observation import Passes
 from paceline.services.watch import NodeWatch
 
@@ -127,7 +127,7 @@ def damaged_parts(whole: Element) -> Iterator[tuple[str, Element]]:
 def damaged_values(whole: Element) -> Iterator[tuple[str, Element]]:
     """Yield configurations in which options or parameters are missing or malformed."""
     given = parse_answers(pair_of(whole, OPTIONS).get("value"))
-    recipe = get_recipe(pair_of(whole, KIND).get("value"))
+    recipe = find_recipe(pair_of(whole, KIND).get("value"))
     # One malformed address or choice is refused at once, and would hide the other options.
     checked = [x.name for x in recipe.options if x.choices or x.type.value in CHECKED_TYPES]
     others = [x.name for x in (*recipe.options, NODES) if x.name not in checked]

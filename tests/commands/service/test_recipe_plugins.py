@@ -1,5 +1,6 @@
 """Recipes of other packages: the manual's example, and packages with faults."""
 
+import dataclasses
 import json
 import os
 import re
@@ -14,7 +15,12 @@ from tests.commands.service.hosts_with_servers import RUNNING
 from tests.commands.service.test_add import NODES, WEB, Cluster, mistakes
 
 from paceline.api.web.commands import find_action
+from paceline.cib.parse.document import read_configuration
+from paceline.commands.service import kinds as built_in
 from paceline.commands.service import plugins
+from paceline.commands.service.recipe import OptionType
+from paceline.services.checks.configured import read_all_checks
+from paceline.services.records import read_services
 
 CACHE = "paceline service add cache --address 192.168.222.70/24"
 HEAD = """
@@ -129,7 +135,6 @@ def test_package_on_pythons_own_path_is_found(cluster: Cluster, tmp_path: Path) 
         ("RECIPE = recipe(kind='mine')", "is a recipe for the kind 'mine'"),
         ("RECIPE = recipe(Option(name='wait', help=''))", "--wait is one of Paceline's own"),
         ("RECIPE = recipe(Option(name='port', help=''))", "--port must have the type PORT"),
-        ("RECIPE = recipe(Option(name='mode', help='', type=OptionType.FLAG))", "of 'postgresql'"),
     ],
 )
 def test_faulty_recipe_costs_only_its_kind(
@@ -232,3 +237,99 @@ RECIPE = recipe(ADDRESS, *STANDBY_OPTIONS, *PREFER_OPTIONS, plan=plan)
     cluster.run("paceline service add own --address 192.168.222.70/24 --prefer node2")
     cluster.run("paceline service update own --stateless")
     assert "its successor is node1" in cluster.run("paceline service list")
+
+
+VIP = "paceline service add address vip --address 192.168.222.30/24"
+ONLY_ADDRESSES = "lambda job: Plan(parts=address_resources(job, group=job.name))"
+WITH_SERVER = """lambda job: Plan(parts=(*address_resources(job, group=job.name),
+    Resource(id="server", agent="ocf:heartbeat:Dummy", group=job.name)))"""
+
+
+def install_address(folder: Path, plan: str, option: str = "label") -> None:
+    options = f"ADDRESS, Option(name='{option}', help='')"
+    install(folder, f"RECIPE = recipe({options}, kind='address', plan={plan})", "address")
+
+
+def configuration(cluster: Cluster):
+    return read_configuration(cluster.replicas.pcs.read().document)
+
+
+def service(cluster: Cluster, name: str = "vip"):
+    return read_services(configuration(cluster))[name]
+
+
+@pytest.mark.parametrize("is_flag", [True, False])
+def test_recipe_may_have_any_option_of_a_built_in_kind(cluster, folder, is_flag) -> None:
+    reserved = {"address", "more-addresses", "port", "warm"}  # Since the interface was released.
+    names = {x.name for each in built_in.built_in_recipes() for x in each.options} - reserved
+    kind = OptionType.FLAG if is_flag else OptionType.TEXT
+    options = (f"Option(name='{name}', help='', type=OptionType.{kind.name})" for name in names)
+    install(folder, f"RECIPE = recipe({', '.join(options)})")
+    given = " ".join(f"--{name}" + " no" * (not is_flag) for name in sorted(names))
+    cluster.run("paceline service add own")
+    cluster.run(f"paceline service update {given} own")
+    cluster.run("paceline service update own")
+    shown = json.loads(cluster.run("paceline service show own --json"))
+    assert shown["options"] == dict.fromkeys(names, "yes" if is_flag else "no")
+    assert "node2: ready" in cluster.run("paceline service verify own")
+    assert "neither compared" not in cluster.run("paceline service files show own")
+    wrong = "--mode=x" if is_flag else "--stateless"
+    assert " argument" in cluster.refused(f"paceline service update own {wrong}")
+    assert "Usage" in cluster.refused("paceline service update own --mode x y")
+
+
+def test_service_of_the_built_in_kind_stays_with_it(cluster, folder) -> None:
+    cluster.run(VIP)
+    install_address(folder, WITH_SERVER)
+    assert "already configured" in cluster.run(VIP)
+    assert "has no such option" in cluster.refused("paceline service update vip --label x")
+    assert "already exists" in cluster.refused(f"{VIP} --label x")
+    cluster.run("paceline service update vip --prefer node1")
+    assert not service(cluster).is_of_plugin
+    assert "neither has all" in cluster.refused(f"{VIP} --label x --prefer node1")
+
+
+def test_package_gets_a_command_line_that_both_kinds_take(cluster, folder) -> None:
+    install_address(folder, WITH_SERVER)
+    assert "origin" not in cluster.run(VIP)
+    assert not service(cluster).moves_only_addresses
+    cluster.run("paceline service update vip --label x")
+    assert "has no such option" in cluster.refused("paceline service update vip --prefer node1")
+    shutil.rmtree(folder)
+    assert "of another package is not installed" in cluster.refused("paceline service update vip")
+
+
+def test_origin_is_recorded_if_the_service_looks_built_in(cluster, folder) -> None:
+    install_address(folder, ONLY_ADDRESSES, "check-command")
+    assert "paceline-service-origin=plugin" in cluster.run(f"{VIP} --check-command no-program")
+    assert service(cluster).is_of_plugin
+    assert not read_all_checks(configuration(cluster))
+
+
+def test_older_service_that_looks_built_in_takes_the_options_of_its_package(cluster, folder):
+    install_address(folder, ONLY_ADDRESSES)
+    cluster.run(VIP)
+    cluster.run("pcs resource meta vip paceline-service-origin=")
+    cluster.run("paceline service update vip --label x")
+    cluster.run("pcs resource meta vip paceline-service-options=address=192.168.222.30/24")
+    assert service(cluster).is_of_plugin
+
+
+def test_built_in_service_survives_a_member_that_was_added_by_hand(cluster) -> None:
+    cluster.run(VIP)
+    cluster.run("pcs resource create mail ocf:heartbeat:Dummy --group vip")
+    cluster.run("paceline service update vip --prefer node1")
+    assert not service(cluster).is_of_plugin
+
+
+def test_later_built_in_kind_leaves_the_services_of_a_package_alone(cluster, monkeypatch) -> None:
+    cluster.run(CACHE)
+    load = built_in._load_built_in
+    later = dataclasses.replace(load("address"), kind="cache")
+    monkeypatch.setitem(built_in.BUILT_IN, "cache", "")
+    monkeypatch.setattr(built_in, "_load_built_in", lambda x: later if x == "cache" else load(x))
+    plugins._load_all.cache_clear()
+    cluster.run("paceline service update cache --interval 30s")
+    cluster.run("paceline service add cache new --address 192.168.222.71/24 --prefer node1")
+    cluster.run("paceline service update new --prefer none")
+    assert [service(cluster, x).is_of_plugin for x in ("cache", "new")] == [True, False]

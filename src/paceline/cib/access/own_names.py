@@ -15,6 +15,7 @@ from paceline.cib.features import (
     acknowledgements,
     fence_tests,
     monitoring_access,
+    service_origin,
     services,
     synced_files,
 )
@@ -111,6 +112,7 @@ FEATURES = (
         names=(
             OwnName(Place.META, service_meta.SERVICE, WORD),
             OwnName(Place.META, service_meta.KIND, WORD),
+            OwnName(Place.META, service_meta.ORIGIN, WORD, service_origin.parse_origin),
             OwnName(Place.META, service_meta.RESOURCES, LINE),
             OwnName(Place.META, service_meta.OPTIONS, LINE, services.parse_answers),
         ),

@@ -7,6 +7,7 @@ look earlier too, because they prepare the nodes before they submit their change
 from collections.abc import Mapping
 from contextlib import suppress
 
+from paceline.cib.features.service_origin import is_of_plugin
 from paceline.cib.features.services import parse_answers
 from paceline.cib.options.service_meta import KIND, OPTIONS, SERVICE
 from paceline.model.configuration import Configuration
@@ -22,7 +23,10 @@ Features = Mapping[str, str]
 
 
 def new_features(kind: str, answers: Mapping[str, str], *, can_prefer: bool) -> Features:
-    """Return those of one service. With `can_prefer`, another package's kind has our `--prefer`."""
+    """Return those of one service. `kind` is "" for that of another package.
+
+    With `can_prefer`, such a kind has our `--prefer`.
+    """
     options = (*COMMANDS, PREFER) if kind in KINDS else (PREFER,) if can_prefer else ()
     found = {f"the kind '{kind}'": ""} if kind == ADDRESS_KIND else {}
     if kind == "unit":
@@ -39,7 +43,8 @@ def read_new_features(configuration: Configuration) -> dict[str, Features]:
             with suppress(ValueError):
                 answers = parse_answers(meta.get(OPTIONS, ""))
             can_prefer = not constraints.isdisjoint(preference_ids(resource.id))
-            found[name] = new_features(meta.get(KIND, ""), answers, can_prefer=can_prefer)
+            kind = "" if is_of_plugin(resource, meta, answers) else meta.get(KIND, "")
+            found[name] = new_features(kind, answers, can_prefer=can_prefer)
     return found
 
 

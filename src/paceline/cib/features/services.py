@@ -4,6 +4,7 @@ import shlex
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 
+from paceline.cib.features.service_origin import is_of_plugin
 from paceline.cib.options.service_meta import (
     KIND,
     OPTIONS,
@@ -57,10 +58,11 @@ def check_command_options(answers: Mapping[str, str]) -> None:
 def find_with_commands(configuration: Configuration) -> dict[str, dict[str, str]]:
     """Return the options of each service that has a command, by its name."""
     found = {}
-    for meta in (own_meta(each) for each in with_inner(configuration.resources) if each.meta):
+    for each in (each for each in with_inner(configuration.resources) if each.meta):
+        meta = own_meta(each)
         with suppress(ValueError):
             answers = parse_answers(meta.get(OPTIONS, "")) if meta.get(KIND) in names.KINDS else {}
-            if any(map(answers.get, names.COMMANDS)):
+            if any(map(answers.get, names.COMMANDS)) and not is_of_plugin(each, meta, answers):
                 found[meta.get(SERVICE, "")] = answers
     return found
 

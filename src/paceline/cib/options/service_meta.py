@@ -7,6 +7,8 @@ from paceline.model.service.services import OTHER_RESOURCES
 
 SERVICE = "paceline-service"
 KIND, RESOURCES, OPTIONS = f"{SERVICE}-kind", OTHER_RESOURCES, f"{SERVICE}-options"
+ORIGIN = f"{SERVICE}-origin"
+"""Whose recipe made the service. It is set only if the rest of the record would mislead."""
 FILES, EXCLUDED_FILES = f"{SERVICE}-files", f"{SERVICE}-excluded"
 CHECK = "paceline-check"
 FAILOVER_CHOSEN = "paceline-failover-chosen"
@@ -48,5 +50,5 @@ def is_check_url(attribute: str) -> bool:
 def is_service_meta(attribute: str) -> bool:
     """Say whether an attribute is one of this module's."""
     of_check = check_attributes(check_name_in(attribute))
-    of_record = (SERVICE, KIND, RESOURCES, OPTIONS, FILES, EXCLUDED_FILES)
+    of_record = (SERVICE, KIND, ORIGIN, RESOURCES, OPTIONS, FILES, EXCLUDED_FILES)
     return attribute in (*of_record, FAILOVER_CHOSEN, FAILOVER_AFTER, *of_check)

@@ -200,7 +200,7 @@ def _run_command(
             f"'{session.program} {route.alias.replaced_by}' instead.",
         )
     told = _Told(findings, terminal, session.program)
-    request = _make_request(route, given, session, terminal, told)
+    request = _make_request(route, parsed, session, terminal, told)
     has_error = False
     outcome = Outcome()
     last_words: list[str] = []
@@ -329,7 +329,7 @@ class _Rehearser:
             raise UsageError("this command cannot be played on a copy of the configuration")
         _check_options(command, parsed)
         findings.is_forced = "force" in given
-        request = _make_request(route, given, self.session, terminal, told)
+        request = _make_request(route, parsed, self.session, terminal, told)
         request = replace(request, style=self.outer.style) if "classic" not in given else request
         if self.outer.has("dry-run"):  # Otherwise the real push gives this warning.
             copy = IgnoredWarning(copy, partial(findings.warn, "option-without-effect"))
@@ -441,17 +441,19 @@ def _handle(command: Command, request: Request, ports: Ports) -> Outcome:
 
 def _make_request(
     route: Route,
-    given: Mapping[str, str],
+    parsed: ParsedWords,
     session: Session,
     terminal: Terminal,
     told: "_Told",
 ) -> Request:
+    given = parsed.options
     is_classic = "classic" in given or session.environment.get("PACELINE_STYLE") == "classic"
     return Request(
         program=session.program,
         words=route.words,
         arguments=route.arguments,
         options=dict(given),
+        bare_options=parsed.bare,
         findings=told.findings,
         style=Style.CLASSIC if is_classic else Style.TODAY,
         user=session.user,

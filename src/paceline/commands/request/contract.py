@@ -118,6 +118,8 @@ class Request:
     ask: Callable[[str, bool], str]
     waits: Waits = SILENT
     dialogue: Dialogue = field(default_factory=Dialogue)
+    bare_options: Mapping[str, int | None] = field(default_factory=dict)
+    """As `ParsedWords.bare`."""
 
     def has(self, option: str) -> bool:
         """Say whether the option was given."""

@@ -7,7 +7,7 @@ like negative numbers (`-5`, `-INFINITY`) are arguments, and `--` ends the optio
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import Enum
 
 from paceline.commands.request.contract import UsageError
@@ -75,6 +75,11 @@ class ParsedWords:
     bare_negatives: tuple[str, ...]
     typed: tuple[str, ...] = ()
     """The options' names before any was completed as that of another command."""
+    bare: dict[str, int | None] = field(default_factory=dict)
+    """The options that may have a value and were given without `=`.
+
+    Each has the position in `words`, counted from the end, of the word right after it.
+    """
 
 
 def parse_words(
@@ -90,6 +95,7 @@ def parse_words(
     words: list[str] = []
     options: dict[str, str] = {}
     negatives: list[str] = []
+    bare: dict[str, int | None] = {}
     position = 0
     while position < len(argv):
         word = argv[position]
@@ -111,7 +117,16 @@ def parse_words(
         else:
             following = argv[position : position + 1]
             position += _read_option(word, name, known[name], following, options)
-    return ParsedWords(words=tuple(words), options=options, bare_negatives=tuple(negatives))
+            if known[name] is Takes.MAYBE and "=" not in word:
+                bare[name] = len(words) if following and _is_argument(following[0]) else None
+    bare = {name: None if at is None else at - len(words) for name, at in bare.items()}
+    return ParsedWords(
+        words=tuple(words), options=options, bare_negatives=tuple(negatives), bare=bare
+    )
+
+
+def _is_argument(word: str) -> bool:
+    return not word.startswith("-") or word == "-" or bool(_NEGATIVE.match(word))
 
 
 def _dash_hint(word: str) -> str:

@@ -4,21 +4,25 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from paceline.commands.request.snapshots import status_of
+from paceline.commands.service import stateless
 from paceline.commands.service.answers import NEEDS
 from paceline.commands.service.lookup import configured_primitives, parameter_of
-from paceline.commands.service.recipe import ADDRESS, MORE_ADDRESSES, Job
+from paceline.commands.service.prefer import can_prefer
+from paceline.commands.service.recipe import ADDRESS, MORE_ADDRESSES, Job, Recipe
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.preference import PREFER, PREFER_AFTER
 from paceline.ports.host_calls import InspectHost
 
-_ONLY_CONFIGURED = {ADDRESS.name, MORE_ADDRESSES.name, NEEDS.name, PREFER, PREFER_AFTER}
-"""For a stateless service, these options change no file, unit or firewall of a node."""
+_ONLY_CONFIGURED = {ADDRESS.name, MORE_ADDRESSES.name, NEEDS.name}
+"""For a stateless service, these and `--prefer` change no file, unit or firewall of a node."""
 
 
-def without_absent(job: Job, changed: Collection[str]) -> Job:
+def without_absent(recipe: Recipe, job: Job, changed: Collection[str]) -> Job:
     """Return the job for the nodes that an update of these options has to ask, and warn."""
-    is_enough = _ONLY_CONFIGURED.issuperset(changed) and not job.request.has("open-ports")
-    if not (is_enough and job.answers["stateless"]):
+    harmless = _ONLY_CONFIGURED | ({PREFER, PREFER_AFTER} if can_prefer(recipe) else set())
+    is_enough = harmless.issuperset(changed) and not job.request.has("open-ports")
+    can_be_stateless = not recipe.is_of_plugin or stateless.OPTION in recipe.options
+    if not (is_enough and can_be_stateless and job.answers["stateless"]):
         return job
     nodes = status_of(job.ports.cib.read(), job.ports.now_ms()).nodes
     online = {each.name for each in nodes if each.is_online}

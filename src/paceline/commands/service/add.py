@@ -1,6 +1,7 @@
 """`service add KIND`: check every node, prepare them, and configure the service in one change."""
 
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache, partial
 
@@ -21,14 +22,16 @@ from paceline.commands.service.kinds import (
     BUILT_IN,
     built_in_recipes,
     check_options,
-    installed_kinds,
+    find_recipe_of,
+    installed_recipes,
+    recipes_named,
     refused_options,
     why_unavailable,
 )
 from paceline.commands.service.lookup import make_job, read_configured
 from paceline.commands.service.needs import check_needs, check_needs_run, order_changes
 from paceline.commands.service.parts import render
-from paceline.commands.service.plugins import Kinds
+from paceline.commands.service.plugins import Kinds, load_plugins
 from paceline.commands.service.prefer import check_preference, preference_changes
 from paceline.commands.service.preflight import check_nodes
 from paceline.commands.service.preparing import disable_units, prepare_nodes
@@ -42,6 +45,12 @@ from paceline.commands.service.settings import (
     group_settings,
     planned_check,
     record,
+)
+from paceline.commands.service.shared_options import (
+    has_options,
+    merge_declarations,
+    possible_names,
+    read_for,
 )
 from paceline.commands.service.state import (
     has_given_up,
@@ -60,15 +69,17 @@ from paceline.commands.service.take_over import (
 from paceline.commands.service.verify import examine_standbys
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
-from paceline.model.service.services import Service
+from paceline.model.service.services import FIRST_KINDS, Service
 from paceline.services.checks.configured import make_check, read_checks
 from paceline.services.records import check_unambiguous, present_answers, read_services
 
 _AS_SAVED = {"": "yes", "no": "", NONE: ""}
 
 
-def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
-    """Add a service, or finish adding it."""
+def add(recipes: Sequence[Recipe], request: Request, ports: Ports) -> Outcome:
+    """Add a service, or finish adding it. `recipes` are those of its kind."""
+    recipe = _choose_recipe(recipes, request, ports)
+    request = read_for(recipe, request)
     check_options(recipe, request)
     check_wait(request, ports)
     job = _make_job(recipe, request, ports)
@@ -110,6 +121,39 @@ def add(recipe: Recipe, request: Request, ports: Ports) -> Outcome:
     return Outcome(text="\n".join(filter(None, (*lines, *plan.notes))))
 
 
+def _choose_recipe(recipes: Sequence[Recipe], request: Request, ports: Ports) -> Recipe:
+    """Return the recipe that made the service, or else the first that takes the command line.
+
+    Raises UsageError if the options belong to different recipes.
+    """
+    if len(recipes) == 1:
+        return recipes[0]
+    given = [x for x in request.options if any(has_options(each, (x,)) for each in recipes)]
+    kind, services = recipes[0].kind, read_services(read_configuration(read_cib(ports)))
+    named = (services.get(each) for each in possible_names(request) or (kind,))
+    makers = [x for each in named if each for x in recipes if _has_made(x, each)]
+    fitting = [each for each in (*makers, *recipes) if has_options(each, given)]
+    if not fitting:
+        raise UsageError(
+            f"Paceline and another package both have the kind '{kind}', and neither has all of "
+            f"these options: --{', --'.join(given)}"
+        )
+    complete = (each for each in fitting if each in makers or _is_complete(each, request))
+    return next(complete, fitting[0])
+
+
+def _has_made(recipe: Recipe, service: Service) -> bool:
+    maker = find_recipe_of(service) if service.kind == recipe.kind else None
+    return maker is not None and maker.is_of_plugin == recipe.is_of_plugin
+
+
+def _is_complete(recipe: Recipe, request: Request) -> bool:
+    with suppress(UsageError):
+        has_required = all(request.has(each.name) for each in recipe.options if each.is_required)
+        return has_required and len(read_for(recipe, request).arguments) <= 1
+    return False
+
+
 def _make_job(recipe: Recipe, request: Request, ports: Ports) -> Job:
     if len(request.arguments) > 1:
         raise UsageError()
@@ -142,6 +186,8 @@ def _make_job(recipe: Recipe, request: Request, ports: Ports) -> Job:
 def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
     """Refuse to repeat `add` with other options: they would be ignored."""
     differences = [f"kind {service.kind}"] * (service.kind != recipe.kind)
+    if not (differences or _has_made(recipe, service)):
+        differences.append("the other recipe of its kind")
     for option in all_options(recipe):
         given, saved = request.value(option.name), service.answers.get(option.name, "")
         if (
@@ -234,9 +280,12 @@ _COMMON_OPTIONS = (
 )
 
 
-def _command(recipe: Recipe) -> Command:
+def _command(recipe: Recipe, *hidden: Recipe) -> Command:
+    """Declare a kind. The help leaves out a `hidden` recipe of the same name."""
     options = all_options(recipe)
-    refused = refused_options(recipe)  # Declared to say why not.
+    # The refused ones are declared to say why not.
+    others = (*refused_options(recipe), *(x for each in hidden for x in each.options))
+    declared = merge_declarations(map(declaration, (*options, *others)))
     described = (
         *(
             (declaration(x), f"{x.help}{f' (default: {x.default})' if x.default else ''}.")
@@ -246,12 +295,12 @@ def _command(recipe: Recipe) -> Command:
     )
     return Command(
         words=f"service add {recipe.kind}",
-        handler=partial(add, recipe),
+        handler=partial(add, (recipe, *hidden)),
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
         arguments="[<name>]",
-        options=(*map(declaration, (*options, *refused)), *(each for each, _ in _COMMON_OPTIONS)),
-        unlisted_options=tuple(each.name for each in refused),
+        options=(*declared, *(each for each, _ in _COMMON_OPTIONS)),
+        unlisted_options=tuple(x.name for x in others if not has_options(recipe, (x.name,))),
         help=recipe.help,
         details="All nodes are checked before anything is changed. The command waits until the "
         "service runs, and can be repeated after an interruption.",
@@ -263,18 +312,18 @@ COMMANDS = tuple(map(_command, built_in_recipes()))
 
 
 def installed_commands(words: Sequence[str]) -> tuple[Command, ...]:
-    """Return COMMANDS, and those of other packages unless the words name a built-in kind.
+    """Return COMMANDS, and those of other packages unless the words name a kind that none can have.
 
     Raises UsageError if they name a kind that cannot be used.
     """
     kind = words[2] if len(words) > 2 else ""
-    if kind in BUILT_IN:
+    if kind in FIRST_KINDS:
         return COMMANDS
-    if kind in (kinds := installed_kinds()).problems:
+    if kind in (kinds := load_plugins()).problems and kind not in BUILT_IN:
         raise UsageError(why_unavailable(kind))
     return _commands_of(kinds)
 
 
 @lru_cache(maxsize=1)
-def _commands_of(kinds: Kinds) -> tuple[Command, ...]:
-    return tuple(map(_command, kinds.recipes.values()))
+def _commands_of(_kinds: Kinds) -> tuple[Command, ...]:
+    return tuple(_command(*recipes_named(each.kind)) for each in installed_recipes())

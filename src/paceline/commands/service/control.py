@@ -17,7 +17,7 @@ from paceline.commands.request.steps import Steps, step_failure
 from paceline.commands.request.temporary_change import Naming, Temporary, check_can_end, temporarily
 from paceline.commands.request.unfenced import check_can_finish, configuring, may_need_fencing
 from paceline.commands.request.waiting import wait_limit_ms
-from paceline.commands.service.kinds import find_recipe
+from paceline.commands.service.kinds import find_recipe_of
 from paceline.commands.service.lookup import check_no_maintenance, find_job, unknown_service
 from paceline.commands.service.marks import clear_mark, read_marks
 from paceline.commands.service.needs import check_needs_run, find_needing
@@ -76,7 +76,7 @@ def restart(request: Request, ports: Ports) -> Outcome:
     A service without either is held there by a temporary constraint.
     """
     service = find_service(request, ports)
-    if service.kind == ADDRESS_KIND:
+    if service.built_in_kind == ADDRESS_KIND:
         raise refusal(
             "no-server",
             f"service '{service.name}' has only addresses, so there is no server to restart",
@@ -85,7 +85,7 @@ def restart(request: Request, ports: Ports) -> Outcome:
         )
     check_no_maintenance(request, ports, service)
     check_needs_run(request, ports, service.needs, service.name)
-    if (recipe := find_recipe(service.kind)) and recipe.restart:
+    if (recipe := find_recipe_of(service)) and recipe.restart:
         if request.is_forced:
             raise UsageError(f"--force is not supported for a {service.kind} service")
         return Outcome(text=recipe.restart(find_job(request, ports, service.name)[0]))
@@ -187,7 +187,7 @@ def move(request: Request, ports: Ports) -> Outcome:
     if service.is_warm:
         standbys = {*serving_nodes(view, service.resources[-1:])} - {*serving_nodes(view, (main,))}
         _check_answers(request, ports, service, target or sorted(standbys))
-    elif service.kind == ADDRESS_KIND:
+    elif service.built_in_kind == ADDRESS_KIND:
         standbys = {*find_job(request, ports, service.name)[0].nodes} - {
             *serving_nodes(view, (main,))
         }

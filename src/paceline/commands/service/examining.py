@@ -17,7 +17,7 @@ from paceline.commands.service.addresses import (
     is_reached_at,
 )
 from paceline.commands.service.answers import plan_recorded
-from paceline.commands.service.kinds import BUILT_IN, find_recipe, why_unavailable
+from paceline.commands.service.kinds import find_recipe_of, why_unavailable
 from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.plugins import recipe_failure
 from paceline.commands.service.preflight import check_software, check_unused_ports
@@ -61,7 +61,7 @@ def examine(job: Job, service: Service, node: str, view: StatusView) -> Readines
     """Return what keeps a node from running the service, or why that is unknown."""
     job, main = for_one_node(job, node), service.resources[0]
     result = Readiness(resource=main, node=node, is_active=node in serving_nodes(view, (main,)))
-    if (recipe := find_recipe(service.kind)) is None:
+    if (recipe := find_recipe_of(service)) is None:
         why = why_unavailable(service.kind, node)
         return structs.replace(result, unchecked=masked_output(why)[:LINE_LENGTH_MAX])
     found, unchecked = list[Obstacle](), ""
@@ -82,7 +82,7 @@ def examine(job: Job, service: Service, node: str, view: StatusView) -> Readines
     except InvalidRequestError as error:
         unchecked = "; ".join(each.message.partition("\n")[0] for each in error.reports)
     except Exception as error:
-        if service.kind in BUILT_IN:
+        if not recipe.is_of_plugin:
             raise
         # A malformed plan of another package must not end the examination of other services.
         unchecked = str(recipe_failure(service.kind, error))

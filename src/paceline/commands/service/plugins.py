@@ -16,10 +16,11 @@ from importlib import invalidate_caches
 from pathlib import Path
 from typing import TYPE_CHECKING, TypeVar
 
-from paceline.commands.request.options import EVERYWHERE, Takes, options_by_name
-from paceline.commands.service.answers import NEEDS, NODES, declaration
+from paceline.commands.request.options import EVERYWHERE
+from paceline.commands.service.answers import NEEDS, NODES
 from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe
 from paceline.model.errors import InvalidRequestError, PacelineError, refusal
+from paceline.model.service.services import FIRST_KINDS
 
 if TYPE_CHECKING:
     from importlib.metadata import EntryPoint
@@ -32,20 +33,20 @@ _RESERVED = EVERYWHERE | {
     NEEDS.name, NODES.name, "take-over", "open-ports", "wait", "dry-run", "check", "force", "json",
     "output-format", "request-timeout",
 }  # fmt: skip
-"""The options of `service add` and `update` themselves."""
+"""The options of `service add` and `update` themselves. A further one would disable recipes."""
 _TYPES = {
     "address": OptionType.ADDRESS,
     "more-addresses": OptionType.ADDRESSES,
     "port": OptionType.PORT,
     "warm": OptionType.SWITCH,
 }
-"""Generic code reads these answers."""
+"""Generic code reads these answers. Any other may have a meaning of the recipe's own."""
 _Value = TypeVar("_Value", Recipe, Plan)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, eq=False)
 class Kinds:
-    """The recipes that can be used, and why others cannot; both by kind."""
+    """Other packages' recipes that can be used, and why others cannot; both by kind."""
 
     recipes: Mapping[str, Recipe]
     problems: Mapping[str, str]
@@ -55,13 +56,13 @@ class _UnusableError(Exception):
     """A recipe breaks a rule of the interface."""
 
 
-def load_plugins(built_in: tuple[Recipe, ...]) -> Kinds:
-    """Return these recipes and those of other packages.
+def load_plugins() -> Kinds:
+    """Return the recipes of other packages.
 
     A process that runs for long notices a new package, because that changes its folder.
     """
     folders = (*(each for each in sys.path if each != FOLDER), FOLDER)
-    return _load_all(built_in, tuple((each, _changed_ns(each)) for each in folders))
+    return _load_all(tuple((each, _changed_ns(each)) for each in folders))
 
 
 def _changed_ns(folder: str) -> int:
@@ -72,7 +73,7 @@ def _changed_ns(folder: str) -> int:
 
 
 @lru_cache(maxsize=1)
-def _load_all(built_in: tuple[Recipe, ...], _stamps: object) -> Kinds:
+def _load_all(_stamps: object) -> Kinds:
     if FOLDER in sys.path:
         sys.path.remove(FOLDER)
     invalidate_caches()
@@ -82,17 +83,17 @@ def _load_all(built_in: tuple[Recipe, ...], _stamps: object) -> Kinds:
     if added and not exposure:
         sys.path.append(FOLDER)  # Last, so that it replaces none of Paceline's libraries.
         _forget_modules(FOLDER)
-    recipes, problems, entries = {each.kind: each for each in built_in}, {}, [*trusted, *added]
+    recipes, problems, entries = {}, {}, [*trusted, *added]
     for entry in sorted(entries, key=lambda each: each.name):
         rivals = [_origin(each) for each in entries if each.name == entry.name]
         try:
-            if any(each.kind == entry.name for each in built_in):
+            if entry.name in FIRST_KINDS:
                 raise _UnusableError("Paceline has this kind itself, and uses its own recipe")
             if len(rivals) > 1:
                 raise _UnusableError(f"it is declared by {' and '.join(rivals)}; remove one")
             if exposure and entry in added:
                 raise _UnusableError(exposure)
-            recipes[entry.name] = _load(entry, tuple(recipes.values()))
+            recipes[entry.name] = _load(entry)
         except _UnusableError as error:
             problems[entry.name] = f"{_origin(entry)}: {error}"
     return Kinds(recipes=recipes, problems=problems)
@@ -156,7 +157,7 @@ def _paths_that_matter(folder: Path) -> Iterator[tuple[Path, bool]]:
             waiting += path.iterdir() if path.is_dir() else ()
 
 
-def _load(entry: "EntryPoint", others: Sequence[Recipe]) -> Recipe:
+def _load(entry: "EntryPoint") -> Recipe:
     if not _NAME.fullmatch(entry.name):
         raise _UnusableError(f"the name of a kind must have {_NAME_RULE}")
     try:
@@ -165,15 +166,15 @@ def _load(entry: "EntryPoint", others: Sequence[Recipe]) -> Recipe:
             raise _UnusableError(f"{entry.value} is not a Recipe")
         if recipe.kind != entry.name:
             raise _UnusableError(f"{entry.value} is a recipe for the kind '{recipe.kind}'")
-        _check_declaration(recipe, others)
+        _check_declaration(recipe)
     except _UnusableError:
         raise
     except (Exception, SystemExit) as error:  # Importing runs any code.
         raise _UnusableError(f"loading {entry.value} failed: {_describe(error)}") from error
-    return _guard(replace(recipe, plan=_checked(recipe.plan)), recipe.kind)
+    return _guard(replace(recipe, plan=_checked(recipe.plan), is_of_plugin=True), recipe.kind)
 
 
-def _check_declaration(recipe: Recipe, others: Sequence[Recipe]) -> None:
+def _check_declaration(recipe: Recipe) -> None:
     names = [each.name for each in recipe.options]
     for option in recipe.options:
         if problem := _find_option_problem(option, names):
@@ -182,11 +183,6 @@ def _check_declaration(recipe: Recipe, others: Sequence[Recipe]) -> None:
         raise _UnusableError("its help is not text")
     if unknown := sorted({*recipe.changeable} - {*names, NEEDS.name, NODES.name}):
         raise _UnusableError(f"'changeable' names --{unknown[0]}, which is not one of its options")
-    own = _update_options(recipe)
-    for other in others:  # `service update` is one command for all kinds.
-        for name, takes in _update_options(other).items():
-            if own.get(name, takes) is not takes:
-                raise _UnusableError(f"its option --{name} clashes with that of '{other.kind}'")
 
 
 def _find_option_problem(option: Option, names: Sequence[str]) -> str:
@@ -200,10 +196,6 @@ def _find_option_problem(option: Option, names: Sequence[str]) -> str:
     if option.type is not (wanted := _TYPES.get(option.name, option.type)):
         return f"must have the type {wanted.name}"
     return "is declared twice" if names.count(option.name) > 1 else ""
-
-
-def _update_options(recipe: Recipe) -> dict[str, Takes]:
-    return options_by_name(declaration(x) for x in recipe.options if x.name in recipe.changeable)
 
 
 def _checked(plan: Callable[[Job], object]) -> Callable[[Job], Plan]:

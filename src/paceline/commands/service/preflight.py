@@ -5,7 +5,7 @@ from collections.abc import Collection
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.edit import read_cib
-from paceline.commands.service.kinds import find_recipe
+from paceline.commands.service.kinds import find_recipe_of
 from paceline.commands.service.lookup import configured_primitives
 from paceline.commands.service.parts import resources_in
 from paceline.commands.service.recipe import Job, Plan, address_of, report_missing
@@ -62,7 +62,7 @@ def refuse_if_managed(job: Job, types: Collection[str]) -> None:
 def _advice_for_second(job: Job, resource: str) -> str:
     services = read_services(read_configuration(read_cib(job.ports))).values()
     for each in services:
-        recipe = find_recipe(each.kind)
+        recipe = find_recipe_of(each)
         if recipe and (advice := recipe.advise_second(job, each, resource)):
             return advice
     return f"To see it: pcs resource config {resource}"

@@ -329,6 +329,8 @@ class Recipe:
     """Does `service restart` in its own way, and returns the text to print."""
     details: Callable[[Job, Service], Details] | None = None
     after_remove: Callable[[Job], Sequence[str]] | None = None
+    is_of_plugin: bool = False
+    """It comes from another package. Loading it sets this."""
 
 
 def address_of(job: Job) -> str:

@@ -9,7 +9,7 @@ from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import read_cib
 from paceline.commands.service.answers import plan_recorded
 from paceline.commands.service.firewall import offer_ports
-from paceline.commands.service.kinds import find_recipe, get_recipe, why_unavailable
+from paceline.commands.service.kinds import find_recipe_of, get_recipe_of, why_unavailable
 from paceline.commands.service.lookup import make_job
 from paceline.commands.service.preparing import disable_units, prepare_nodes
 from paceline.commands.service.recipe import Job, ban, ban_id
@@ -37,7 +37,7 @@ def extend_services(request: Request, ports: Ports, node: str) -> None:
     The node need not have a service's software. Raises InvalidRequestError.
     """
     for service, job in _services(request, ports):
-        if node not in job.nodes or get_recipe(service.kind).has_fixed_nodes:
+        if node not in job.nodes or get_recipe_of(service).has_fixed_nodes:
             root = read_cib(ports)
             if missing := [e for e in service.resources if not has_id(root, ban_id(e, node))]:
                 job.steps.configure([ban(resource, node) for resource in missing])
@@ -59,7 +59,7 @@ def _services(request: Request, ports: Ports) -> Iterator[tuple[Service, Job]]:
     configuration = read_configuration(read_cib(ports))
     for each in read_services(configuration).values():
         check_unambiguous(configuration, each.name)
-        if find_recipe(each.kind):
+        if find_recipe_of(each):
             answers = present_answers(configuration, each)
             yield each, make_job(request, ports, each.name, answers, is_configured=True)
         else:
@@ -72,7 +72,7 @@ def _services(request: Request, ports: Ports) -> Iterator[tuple[Service, Job]]:
 
 def _refit(service: Service, job: Job, node: str) -> None:
     job = job.on(node)  # The others may be down.
-    plan = plan_recorded(get_recipe(service.kind), job)
+    plan = plan_recorded(get_recipe_of(service), job)
     job.request.findings.stop_if_errors()
     if plan.ports:
         offer_ports(job, plan)

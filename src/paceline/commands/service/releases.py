@@ -15,7 +15,8 @@ from paceline.model.service.user_commands import LEVEL_MIN
 def check_known(recipe: Recipe, job: Job) -> None:
     """Record what the daemon would refuse, before any node is prepared for the service."""
     if _has_older_node(job):
-        wanted = new_features(recipe.kind, job.answers, can_prefer=can_prefer(recipe))
+        kind = "" if recipe.is_of_plugin else recipe.kind
+        wanted = new_features(kind, job.answers, can_prefer=can_prefer(recipe))
         present = read_new_features(read_configured(job)).get(job.name, {})
         for message in why_unknown(wanted, present):
             _refuse(job, message)

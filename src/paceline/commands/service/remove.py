@@ -12,7 +12,7 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
-from paceline.commands.service.kinds import find_recipe, why_unavailable
+from paceline.commands.service.kinds import find_recipe_of, why_unavailable
 from paceline.commands.service.lookup import check_no_maintenance, find_job
 from paceline.commands.service.needs import check_unneeded
 from paceline.commands.service.recipe import Job
@@ -38,7 +38,7 @@ def remove(request: Request, ports: Ports) -> Outcome:
     job.steps.run("resource", "delete", *service.resources)
     if not job.steps.is_dry_run:
         forget_generation(job)
-    recipe = find_recipe(service.kind)
+    recipe = find_recipe_of(service)
     if recipe is None:
         message = f"the nodes were not cleaned up, because {why_unavailable(service.kind)}"
         request.findings.warn("cleanup-skipped", message)

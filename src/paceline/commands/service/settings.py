@@ -3,8 +3,9 @@
 from collections.abc import Mapping
 
 from paceline.cib.edit.remote_nodes import guest_nodes, remote_nodes
+from paceline.cib.features.service_origin import BUILT_IN, PLUGIN, seems_of_plugin
 from paceline.cib.features.stickiness import STICKINESS, has_default_stickiness
-from paceline.cib.options.service_meta import FAILOVER_CHOSEN, check_attributes
+from paceline.cib.options.service_meta import FAILOVER_CHOSEN, ORIGIN, check_attributes
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id
 from paceline.commands.peers.members import cluster_names
@@ -22,7 +23,7 @@ from paceline.services.checks.configured import (
 )
 from paceline.services.databases import database_in
 from paceline.services.failover.rule import failover_rule, why_check_cannot_move
-from paceline.services.records import record_of
+from paceline.services.records import read_services, record_of
 
 GROUP_STICKINESS = 100
 """The usual value: it outweighs an even spread and a mild preference, but not `resource move`."""
@@ -87,7 +88,22 @@ def record(recipe: Recipe, job: Job, plan: Plan, of_checks: Mapping[str, str]) -
     answers = {name: plan.detected.get(name, job.answers[name]) for name in names}
     answers[WARM] = "yes" if plan.move.is_warm else ""
     service = Service(name=job.name, kind=recipe.kind, resources=plan.resources, answers=answers)
-    return ("resource", "meta", plan.resources[0], *record_of(service), *pairs(of_checks))
+    more = {**_origin(recipe, job, plan, answers), **of_checks}
+    return ("resource", "meta", plan.resources[0], *record_of(service), *pairs(more))
+
+
+def _origin(recipe: Recipe, job: Job, plan: Plan, answers: Mapping[str, str]) -> dict[str, str]:
+    """Return the attribute that names the recipe, if the service could be taken for the other's."""
+    present = read_services(read_configuration(read_cib(job.ports))).get(job.name)
+    members = (x for x in resources_in(plan.parts).values() if x.top_id == plan.resources[0])
+    seems_so = seems_of_plugin(
+        recipe.kind,
+        [name for name, value in answers.items() if value],
+        (each.agent.rpartition(":")[2] for each in members),
+        is_named_group=plan.resources[0] == job.name,
+    )
+    is_clear = recipe.is_of_plugin == seems_so == (present.is_of_plugin if present else seems_so)
+    return {} if is_clear else {ORIGIN: PLUGIN if recipe.is_of_plugin else BUILT_IN}
 
 
 def planned_check(plan: Plan) -> dict[str, str]:

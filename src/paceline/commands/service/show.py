@@ -18,8 +18,9 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.service.answers import all_options, changeable_of
-from paceline.commands.service.kinds import find_recipe, installed_kinds, why_unavailable
+from paceline.commands.service.kinds import find_recipe_of, installed_recipes, why_unavailable
 from paceline.commands.service.lookup import make_job, unknown_service
+from paceline.commands.service.plugins import load_plugins
 from paceline.display.caveats import standing_caveats
 from paceline.display.checks import caveat_text, check_text, state_of_checks
 from paceline.display.dates import length_text
@@ -257,7 +258,7 @@ def show(request: Request, ports: Ports) -> Outcome:
     if shown is None:
         raise unknown_service(request, request.arguments[0])
     service, details = shown.service, None
-    recipe = find_recipe(service.kind) if service.kind else None
+    recipe = find_recipe_of(service) if service.kind else None
     if service.kind and recipe is None:
         request.findings.warn("unknown-kind", why_unavailable(service.kind))
     if recipe is not None and recipe.details is not None:
@@ -325,11 +326,11 @@ def list_kinds(request: Request, _ports: Ports) -> Outcome:
     """Show the recipes; as JSON with their options, from which a form can be made."""
     if request.arguments:
         raise UsageError()
-    installed = installed_kinds()
+    recipes, problems = installed_recipes(), load_plugins().problems
     if not wants_json(request):
-        for kind, problem in installed.problems.items():
+        for kind, problem in problems.items():
             request.findings.warn("unusable-recipe", f"a recipe for '{kind}' is ignored: {problem}")
-        lines = [f"{each.kind:<11} {each.help}" for each in installed.recipes.values()]
+        lines = [f"{each.kind:<11} {each.help}" for each in recipes]
         return Outcome(
             text="\n".join(
                 (*lines, "", f"To see the options: {request.program} service add KIND --help")
@@ -345,9 +346,9 @@ def list_kinds(request: Request, _ports: Ports) -> Outcome:
             ],
             "changeable": list(changeable_of(each)),
         }
-        for each in installed.recipes.values()
+        for each in recipes
     ]
-    unusable: list[Json] = [{"kind": kind, "problem": x} for kind, x in installed.problems.items()]
+    unusable: list[Json] = [{"kind": kind, "problem": x} for kind, x in problems.items()]
     return as_json({"kinds": kinds, "unusable": unusable})
 
 

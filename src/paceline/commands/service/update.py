@@ -42,8 +42,8 @@ from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import (
     built_in_recipes,
     check_options,
-    get_recipe,
-    installed_kinds,
+    get_recipe_of,
+    recipes_named,
 )
 from paceline.commands.service.lookup import (
     configured_primitives,
@@ -52,8 +52,8 @@ from paceline.commands.service.lookup import (
     read_configured,
 )
 from paceline.commands.service.needs import check_needs, check_needs_run, order_changes
-from paceline.commands.service.parts import Words
-from paceline.commands.service.plugins import Kinds
+from paceline.commands.service.parts import Words, resources_in
+from paceline.commands.service.plugins import Kinds, load_plugins
 from paceline.commands.service.prefer import check_preference, preference_changes
 from paceline.commands.service.preflight import check_nodes, check_unused_ports
 from paceline.commands.service.preparing import prepare_nodes
@@ -70,6 +70,12 @@ from paceline.commands.service.recipe import (
 )
 from paceline.commands.service.releases import check_known
 from paceline.commands.service.settings import bans, correct_check, failover, planned_check, record
+from paceline.commands.service.shared_options import (
+    has_options,
+    merge_declarations,
+    possible_names,
+    read_for,
+)
 from paceline.commands.service.state import wait_for_check, wait_until_running, wait_until_settled
 from paceline.commands.service.sync.configured import forget_generation
 from paceline.commands.service.take_over import Found, agree_on_units, taking_over
@@ -83,6 +89,7 @@ from paceline.model.service.services import Service
 from paceline.ports.host_calls import InspectHost
 from paceline.services.checks.configured import make_check, read_all_checks
 from paceline.services.maintenance import is_in_maintenance
+from paceline.services.records import read_services
 
 _COMMON = ("check=<url>", "take-over[=yes|no]", "open-ports[=yes|no]", "wait", "dry-run", "force")
 """The options that are no answers of a recipe."""
@@ -91,11 +98,9 @@ _ADD_AGAIN = "  Remove the service, which keeps its data, and add it again."
 
 def update(request: Request, ports: Ports) -> Outcome:
     """Change a service. Without options, make its parts agree with its present address."""
-    if len(request.arguments) != 1:
-        raise UsageError()
-    check_wait(request, ports)
+    request, recipe = _read_request(request, ports)
     before, service = find_job(request, ports, request.arguments[0])
-    recipe = _find_recipe(request, service)
+    _check_changeable(recipe, request, service)
     is_paused = is_in_maintenance(read_configured(before), service)
     # A new check or need is the only change that the cluster need not carry out.
     if not is_paused or {*_changed_options(request)} - {NEEDS.name}:
@@ -105,7 +110,7 @@ def update(request: Request, ports: Ports) -> Outcome:
     _check_needs(job, service)
     check_known(recipe, job)
     check_preference(recipe, job)
-    whole, job = job, without_absent(job, _changed_options(request))
+    whole, job = job, without_absent(recipe, job, _changed_options(request))
     had = {each.partition("/")[0] for each in addresses_in(before.answers)}
     job = with_interfaces(job, [x for x in addresses_in(answers) if x.partition("/")[0] not in had])
     job = job if job.nodes == whole.nodes else with_known_interfaces(job)
@@ -116,7 +121,7 @@ def update(request: Request, ports: Ports) -> Outcome:
         plan = replace(plan, resources=service.resources)
     is_port_new = answers.get("port", "") != before.answers["port"]
     added = _check_changes(job, plan, before, is_port_new=is_port_new)
-    try_new_check(job, service)
+    try_new_check(recipe, job, service)
     adjusting = (*(plan.adjust() if plan.adjust else ()), *plan.switch())
     commands = (
         *adjusting,
@@ -145,11 +150,40 @@ def update(request: Request, ports: Ports) -> Outcome:
     return Outcome(text="\n".join(filter(None, _finish(job, plan, is_port_new=is_port_new))))
 
 
-def _find_recipe(request: Request, service: Service) -> Recipe:
-    recipe = get_recipe(service.kind)
+def _read_request(request: Request, ports: Ports) -> tuple[Request, Recipe]:
+    """Return the service's recipe, and the request with the options as that declares them."""
+    if not 1 <= len(request.arguments) <= 1 + len(request.bare_options):
+        raise UsageError()
+    check_wait(request, ports)
+    services = read_services(read_configuration(read_cib(ports)))
+    names = possible_names(request)
+    name = next(filter(services.__contains__, names), names[0])
+    recipe = _find_recipe(*find_job(request, ports, name))
+    if (request := read_for(recipe, request)).arguments != (name,):
+        raise UsageError()
+    return request, recipe
+
+
+def _find_recipe(job: Job, service: Service) -> Recipe:
+    """A package's kind `address` may have made just what the built-in one makes, in release 0.5.0.
+
+    Then only the options of an update show whose service it is.
+    """
+    recipe, changed = get_recipe_of(service), _changed_options(job.request)
+    if recipe.is_of_plugin or has_options(recipe, changed):
+        return recipe
+    other = recipes_named(service.kind)[0]
+    recorded = (x.name for x in other.options if x.is_saved and (x.is_required or x.default))
+    if not has_options(other, (*changed, *service.answers)) or {*recorded} - {*service.answers}:
+        return recipe
+    planned = resources_in(plan_recorded(other, for_one_node(job, job.nodes[0])).parts)
+    return other if planned.keys() <= {each.id for each in configured_primitives(job)} else recipe
+
+
+def _check_changeable(recipe: Recipe, request: Request, service: Service) -> None:
     check_options(recipe, request)
     for name in _changed_options(request):
-        if all(each.name != name for each in all_options(recipe)):
+        if not has_options(recipe, (name,)):
             raise refusal(
                 "not-changeable",
                 f"--{name} of service '{service.name}' cannot be changed: the kind "
@@ -162,7 +196,6 @@ def _find_recipe(request: Request, service: Service) -> Recipe:
                 f"--{name} of service '{service.name}' cannot be changed",
                 advice=_ADD_AGAIN,
             )
-    return recipe
 
 
 def _check_needs(job: Job, service: Service) -> None:
@@ -314,17 +347,15 @@ def _advice(job: Job) -> str:
 
 def _command(recipes: Iterable[Recipe]) -> Command:
     own = (x for each in recipes for x in each.options if x.name in each.changeable)
-    options: dict[str, str] = {}
     first = (declaration(ADDRESS), declaration(MORE_ADDRESSES), "port=<port>", declaration(NODES))
-    for declared in (*first, declaration(NEEDS), *map(declaration, own)):
-        options.setdefault(option_name(declared), declared)
+    options = merge_declarations((*first, declaration(NEEDS), *map(declaration, own)))
     return Command(
         words="service update",
         handler=update,
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
         arguments="<name>",
-        options=(*options.values(), *_COMMON),
+        options=(*options, *_COMMON),
         help="Change the addresses, port, nodes, check or other options of a service.",
         details="All that depends on the change follows in the same step, such as the checks and "
         "the address that a database's standbys connect to. --more-addresses replaces the list of "
@@ -343,9 +374,9 @@ COMMANDS = (_command(built_in_recipes()),)
 
 def installed_commands(_words: Sequence[str]) -> tuple[Command, ...]:
     """Return the command with the options of other packages' kinds too."""
-    return _commands_of(installed_kinds())
+    return _commands_of(load_plugins())
 
 
 @lru_cache(maxsize=1)
 def _commands_of(kinds: Kinds) -> tuple[Command, ...]:
-    return (_command(kinds.recipes.values()),)
+    return (_command((*built_in_recipes(), *kinds.recipes.values())),)

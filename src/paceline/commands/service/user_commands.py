@@ -144,23 +144,18 @@ def _failure_of(done: HostChanged) -> str:
 
 def _checked_nodes(job: Job, service: Service, view: StatusView) -> list[str]:
     """Return those of the job's nodes on which the software runs."""
-    if service.kind == ADDRESS_KIND:
+    if service.built_in_kind == ADDRESS_KIND:
         return [] if is_disabled(view, service.resources[0]) else list(job.nodes)
     running = serving_nodes(view, service.resources[-1:] if service.is_warm else service.resources)
     return [node for node in job.nodes if node in running]
 
 
-def try_new_check(job: Job, service: Service) -> None:
+def try_new_check(recipe: Recipe, job: Job, service: Service) -> None:
     """Refuse a new check command that the active node fails: it is probably a mistake."""
     is_new = any(
         job.answers[x] != service.answers.get(x, "") for x in (names.CHECK_COMMAND, *_OF_CHECK)
     )
-    if (
-        not is_new
-        or service.kind not in names.KINDS
-        or job.request.is_forced
-        or job.steps.is_dry_run
-    ):
+    if not is_new or recipe.is_of_plugin or job.request.is_forced or job.steps.is_dry_run:
         return
     check = _find_program(job, names.CHECK_COMMAND)
     view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())

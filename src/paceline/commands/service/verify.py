@@ -13,7 +13,7 @@ from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.answers import plan_recorded
 from paceline.commands.service.examination_round import examine_services
 from paceline.commands.service.examining import for_one_node
-from paceline.commands.service.kinds import find_recipe, get_recipe, why_unavailable
+from paceline.commands.service.kinds import find_recipe_of, get_recipe_of, why_unavailable
 from paceline.commands.service.lookup import (
     find_job,
     make_job,
@@ -220,7 +220,7 @@ def repair(request: Request, ports: Ports) -> Outcome:
         add_missing_failover(whole, service)
         for job in (for_one_node(whole, node) for node in whole.nodes):
             try:
-                plan = plan_recorded(get_recipe(service.kind), job)
+                plan = plan_recorded(get_recipe_of(service), job)
                 write_files(job, plan, replaces=False)
                 disable_units(job, plan)
             except InvalidRequestError as error:
@@ -238,7 +238,7 @@ def _with_recipes(
     """Return the services that have a recipe here. Raises InvalidRequestError for a named one."""
     found = []
     for service, job in services:
-        if get_recipe(service.kind) if request.arguments else find_recipe(service.kind):
+        if get_recipe_of(service) if request.arguments else find_recipe_of(service):
             found.append((service, job))
         else:
             message = f"service '{service.name}' was skipped: {why_unavailable(service.kind)}"

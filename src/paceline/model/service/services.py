@@ -7,6 +7,8 @@ WARM = "warm"
 """The answer that records a warm move policy, for every kind."""
 NEEDS = "needs"
 """The answer that names the services that it needs, for every kind."""
+FIRST_KINDS = ("web", "unit", "nfs", "postgresql")
+"""They are older than the interface for recipes. Another package may have any other kind's name."""
 ADDRESS_KIND = "address"
 """The kind that has no server: its software runs outside the cluster."""
 OTHER_RESOURCES = "paceline-service-resources"
@@ -23,6 +25,13 @@ class Service:
     kind: str
     resources: tuple[str, ...]
     answers: Mapping[str, str]
+    is_of_plugin: bool = False
+    """A recipe of another package made it, and gives its options their meaning."""
+
+    @property
+    def built_in_kind(self) -> str:
+        """Its kind if that is Paceline's own, or ""."""
+        return "" if self.is_of_plugin else self.kind
 
     @property
     def is_warm(self) -> bool:
@@ -32,7 +41,7 @@ class Service:
     @property
     def moves_only_addresses(self) -> bool:
         """Its software runs on all nodes, in the cluster or outside it."""
-        return self.is_warm or self.kind == ADDRESS_KIND
+        return self.is_warm or self.built_in_kind == ADDRESS_KIND
 
     @property
     def needs(self) -> tuple[str, ...]:

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from paceline.commands.request.questions import ask_yes_no, is_in_dialogue
 from paceline.commands.request.snapshots import status_of
+from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe
 from paceline.commands.service.releases import check_upgraded
 from paceline.commands.service.sync.declared import declare
@@ -12,6 +13,7 @@ from paceline.commands.service.sync.site import FileNodes
 from paceline.display.service_files import left_out_of, left_out_text
 from paceline.model.errors import refusal
 from paceline.ports.file_calls import Preview
+from paceline.services.records import read_services
 
 SYNC_FILES = Option(
     name="sync-files",
@@ -27,6 +29,9 @@ _QUESTION = "Compare and sync these files? Say no if a tool such as Ansible depl
 
 def is_turned_off(job: Job) -> bool:
     """Say whether the user has turned the comparison and the sync off."""
+    service = read_services(read_configured(job)).get(job.name)
+    if service and service.is_of_plugin:  # Its option of that name has another meaning.
+        return False
     if job.request.value(SYNC_FILES.name) == "no":
         check_upgraded(job, f"--{SYNC_FILES.name}=no")
     return job.answers[SYNC_FILES.name] == "no"
