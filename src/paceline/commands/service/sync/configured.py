@@ -38,7 +38,7 @@ def open_site(job: Job, service: Service, node: str) -> Site:
         why = "is not online" if node in job.nodes else f"is not a node of service '{job.name}'"
         advice = f"  Its nodes that are online: {', '.join(online) or 'none'}"
         raise refusal("node-not-available", f"{node} {why}", advice=advice)
-    if (recipe := find_recipe(service.kind)) is None:
+    if (recipe := find_recipe_of(service)) is None:
         raise refusal("unknown-kind", why_unavailable(service.kind))
     files = plan_recorded(recipe, for_one_node(job, node)).synced
     active = serving_nodes(view, service.resources[:1])
