@@ -10,7 +10,16 @@ from pathlib import Path
 CHECKOUT = Path(__file__).resolve().parents[4]
 FIRST = "a33746a"
 """The first commit that counts as a release (`docs/guide/upgrading.md`)."""
-RELEASES = (FIRST, "57e2e32d", "c05f5d84", "e5f0b36f", "a4357d05", "0db21573", "8f639dd6")
+RELEASES = (
+    FIRST,
+    "57e2e32d",
+    "c05f5d84",
+    "e5f0b36f",
+    "a4357d05",
+    "0db21573",
+    "8f639dd6",
+    "cfb9d1cf",
+)
 """The earlier releases that the tests upgrade from, oldest first."""
 _KEPT = CHECKOUT / "build" / "releases"
 
