@@ -13,7 +13,7 @@ from paceline.commands.request.edit import edit_cib
 from paceline.commands.request.snapshots import cluster_of, view_of_snapshot
 from paceline.commands.service.answers import plan_recorded
 from paceline.commands.service.examining import for_one_node
-from paceline.commands.service.kinds import find_recipe, why_unavailable
+from paceline.commands.service.kinds import find_recipe_of, why_unavailable
 from paceline.commands.service.recipe import Job, SyncedFiles, address_of
 from paceline.commands.service.sync.declared import declare, usage_of
 from paceline.commands.service.sync.site import FileNodes, Site
