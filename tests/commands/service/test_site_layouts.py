@@ -54,6 +54,7 @@ def cluster_with(folder: Path, site: str, layout: str) -> Cluster:
         (ROOT, RELEASE.format(1), "/srv/app"),
         (ROOT, f"{RELEASE.format(1)} srv/app/", "/srv/app"),
         ("/srv/app/current", RELEASE.format(1), "/srv/app"),
+        ("/opt/app/public", "opt/app-1/public/index opt/app>app-1", "/opt/app-1"),
         ("/var/www/html", f"{RELEASE.format(1)} var/www/html>{ROOT}", "/srv/app"),
         ("/var/www/html", "srv/app/www/index srv/app/.env var/www/html>/srv/app/www", "/srv/app"),
         ("/srv/www", "srv/uploads/a srv/www/storage>../uploads", "/srv/uploads"),
@@ -87,6 +88,8 @@ def test_part_of_a_site_is_named_until_it_is_added_or_excluded(tmp_path, root, l
         ("/srv/app/public", "srv/app/public/index srv/app/composer.json", "/srv/app"),
         ("/srv/app/dist/web", "srv/app/dist/web/index srv/app/package.json", "/srv/app"),
         ("/var/www/html", "data/www/html/index var/www>/data/www", ""),
+        ("/var/www/html", "var/data/www/html/index var/www>data/www", ""),
+        ("/srv/html", "data/srv/html/index srv>data/srv", ""),
     ],
 )
 def test_root_without_a_release_link_is_synced_and_the_rest_is_named(tmp_path, root, layout, rest):

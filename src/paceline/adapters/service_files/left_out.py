@@ -42,6 +42,8 @@ _APPLICATION_FILES = b"""
     composer.json vendor artisan wp-config.php package.json node_modules Gemfile config.ru manage.py
     pyproject.toml requirements.txt mix.exs go.mod Cargo.toml pom.xml .env .git
 """.split()
+_NO_RELEASES = (b"", b"/var")
+"""A link in these folders, such as `/srv` or `/var/www`, leads to a disk and not to a release."""
 _NEIGHBOUR = re.compile(rb"""(?:["']/?\.\./|dirname\(__DIR__\)\s*\.\s*["']/)(\w[\w.-]*)""")
 """How PHP names something beside the program's folder."""
 
@@ -167,7 +169,7 @@ def _find_doubt(tree: Tree, path: bytes, is_guessed: bool) -> _Doubt | None:
     why = f"it is reached through the link {path_text(untrusted or links[-1])}"
     why += ", which others than root can change" if untrusted else ""
     whole = next(each for each in wholes if not why_forbidden(each))
-    is_release = bool(evidence) or not all(map(why_forbidden, beside))
+    is_release = bool(evidence) or any(each not in _NO_RELEASES for each in beside)
     return _Doubt(links, real, why, whole, is_trusted=not untrusted, is_release=is_release)
 
 
