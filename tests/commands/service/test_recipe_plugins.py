@@ -322,6 +322,14 @@ def test_built_in_service_survives_a_member_that_was_added_by_hand(cluster) -> N
     assert not service(cluster).is_of_plugin
 
 
+def test_built_in_service_keeps_its_check_despite_a_stray_word_in_its_options(cluster) -> None:
+    cluster.run(VIP)
+    options = "address=192.168.222.30/24 check-command=curl localhost"
+    cluster.run(f"pcs resource meta vip 'paceline-service-options={options}'")
+    assert read_all_checks(configuration(cluster))
+    cluster.run("paceline service update vip --check-command none")
+
+
 def test_later_built_in_kind_leaves_the_services_of_a_package_alone(cluster, monkeypatch) -> None:
     cluster.run(CACHE)
     load = built_in._load_built_in

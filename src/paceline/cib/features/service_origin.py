@@ -48,10 +48,13 @@ def seems_of_plugin(
     """Answer `is_of_plugin` for a record without `ORIGIN`, from its options and main resource."""
     if kind != ADDRESS_KIND:
         return kind not in FIRST_KINDS
-    if not (is_named_group and has_address_options(options)):
-        return True
-    # A member may also have been added with pcs. The service's commands must go on running then.
-    return _PARTICULAR.isdisjoint(options) and any(each != "IPaddr2" for each in agent_types)
+    signs = (
+        has_address_options(options),
+        not _PARTICULAR.isdisjoint(options),
+        all(each == "IPaddr2" for each in agent_types),
+    )
+    # A member or an option may have been added by hand. The service's commands must go on running.
+    return not is_named_group or signs.count(False) > 1
 
 
 def has_address_options(options: Collection[str]) -> bool:
