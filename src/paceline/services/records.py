@@ -76,7 +76,8 @@ def _read_answers(text: str) -> dict[str, str]:
 def present_answers(configuration: Configuration, service: Service) -> dict[str, str]:
     """Return a service's options, with its present address and mark: `pcs` may change them."""
     answers = dict(service.answers)
-    if not service.is_of_plugin:  # Another package may have its own option of that name.
+    # Only a warm service can have our option. Another package may have its own of that name.
+    if service.is_warm or not service.is_of_plugin:
         answers.pop("stateless", None)
     tops = (each for each in configuration.resources if each.id == service.resources[0])
     if service.moves_only_addresses and any(map(is_marked, tops)):

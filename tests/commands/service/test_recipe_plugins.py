@@ -19,6 +19,7 @@ from paceline.cib.parse.document import read_configuration
 from paceline.commands.service import kinds as built_in
 from paceline.commands.service import plugins
 from paceline.commands.service.recipe import OptionType
+from paceline.model.stateless import STATELESS
 from paceline.services.checks.configured import read_all_checks
 from paceline.services.records import read_services
 
@@ -237,6 +238,8 @@ RECIPE = recipe(ADDRESS, *STANDBY_OPTIONS, *PREFER_OPTIONS, plan=plan)
     cluster.run("paceline service add own --address 192.168.222.70/24 --prefer node2")
     cluster.run("paceline service update own --stateless")
     assert "its successor is node1" in cluster.run("paceline service list")
+    cluster.run(f"pcs resource meta own {STATELESS}=")
+    assert "stateless" not in cluster.run("paceline service show own")
 
 
 VIP = "paceline service add address vip --address 192.168.222.30/24"
