@@ -123,7 +123,6 @@ def test_page_of_the_web_user_is_delivered_from_the_standby(site, version):
     assert (one / PAGE).read_text() == "second"
 
 
-@LONG
 def test_application_that_was_always_left_out_stays_so_and_a_new_one_is_synced(site):
     cluster, one, two = site(SHOP, f"{PAGE} {MARKER}", "0.6.0")
     (one / PAGE).write_text("second")

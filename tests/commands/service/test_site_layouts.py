@@ -175,6 +175,24 @@ def test_root_that_was_synced_and_is_now_left_out_loses_no_file(tmp_path):
     assert "releases/1" in (tmp_path / f"node2/root{ROOT}/index").read_text()
 
 
+@pytest.mark.parametrize(
+    ("changed", "later"),
+    [
+        ("index", Declared(paths=(ROOT,), guessed=(ROOT,))),
+        (".git/HEAD", Declared(paths=(ROOT,), excludes=(".git",), may_keep_git=True)),
+    ],
+)
+def test_part_that_was_synced_stays_synced(tmp_path, monkeypatch, changed, later):
+    cluster = FolderCluster(tmp_path, monkeypatch, "ab")
+    a, b = cluster.nodes.values()
+    lay_out(a.root, RELEASE.format(1))
+    for declared, text in ((Declared(paths=(ROOT,)), "first"), (later, "second")):
+        cluster.declared = declared
+        a.write(f"{ROOT[1:]}/{changed}", text)
+        cluster.sync("a")
+    assert b.tree()[f"srv/app/releases/1/public/{changed}"] == "second"
+
+
 def test_variables_and_password_files_are_found():
     text = """set $base /srv/shop; root $base/public; root /srv/sites/$host/www; root /$x;
         auth_basic_user_file /etc/users;

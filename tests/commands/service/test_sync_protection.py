@@ -125,6 +125,19 @@ def test_file_that_only_the_active_node_has_is_protected(cluster):
     assert harm(cluster, overwrites=True) == {Harm.WRITTEN: 1}, "the source has missed that sync"
 
 
+def test_last_copy_that_a_catch_up_has_left_stays_protected(cluster):
+    a, b = cluster.nodes.values()
+    (a.root / LOG).chmod(0o666)
+    cluster.sync("a")
+    b.is_up = False
+    (a.root / LOG).unlink()
+    cluster.sync("a")
+    b.boot()
+    with (b.root / LOG).open("r+"):
+        cluster.catch_up("b")
+    assert harm(cluster) == {Harm.WRITTEN: 1}
+
+
 def test_first_sync_replaces_no_file_of_the_application_unasked(tmp_path, monkeypatch):
     cluster = FolderCluster(tmp_path, monkeypatch, "ab")
     for name in "ba":
