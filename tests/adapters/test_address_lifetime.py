@@ -55,7 +55,11 @@ def own_route(net):
 
 
 @ONLY_IPV6
-@pytest.mark.parametrize("lifetimes_s", [(8, 8), (8, FOREVER), (FOREVER,)], ids=str)
+@pytest.mark.parametrize(
+    "lifetimes_s",
+    [pytest.param((8, 8), marks=pytest.mark.smoke), (8, FOREVER), (FOREVER,)],
+    ids=str,
+)
 @pytest.mark.parametrize("metric", [100, 256])
 @pytest.mark.parametrize("setting", OWN_SETTINGS)
 def test_lifetime_changes_no_route_that_the_node_had_before(net, setting, metric, lifetimes_s):
@@ -78,9 +82,24 @@ def test_route_stops_expiring_when_the_node_gets_an_address_of_its_own(net):
 
 
 @ONLY_IPV6
-def test_route_that_only_the_virtual_ip_needs_expires_with_it(net):
+@pytest.mark.smoke
+@pytest.mark.parametrize("is_later", [False, True])
+def test_only_a_static_route_is_left_after_the_virtual_ip(net, is_later):
     net.give(net.node, "fd07::30")
-    limit(net, 1, "fd07::30")
+    if is_later:
+        limit(net, 8, "fd07::30")
+    net.node.run("ip route add fd07::/64 dev eth0 mtu 1400")
+    limit(net, 8, "fd07::30")
+    net.node.run("ip address delete fd07::30/64 dev eth0")
+    (route,) = net.node.run("ip -6 route show fd07::/64").splitlines()
+    assert "mtu 1400" in route and "expires" not in route
+
+
+@ONLY_IPV6
+def test_route_that_only_the_virtual_ip_needs_expires_with_it(net):
+    net.node.run("ip route add fd07::/64 dev eth0 table 7")
+    net.give(net.node, "fd07::30")
+    limit(net, 60, "fd07::30")
     assert "expires" in net.node.run("ip -6 route show fd07::/64")
 
 

@@ -52,19 +52,22 @@ def _set_lifetime(
     lets that route expire with the address, and may delete it when the address is detached.
     """
     flags = _read_flags(row)
-    if own.address.version == 4 or flags & _IFA_F_NOPREFIXROUTE:
+    if own.address.version == 6 and not flags & _IFA_F_NOPREFIXROUTE and _is_shared(own, others):
+        if not flags & _IFA_F_PERMANENT:
+            _change(row, FOREVER, flags)  # So far, the route was to expire with it.
+        routes = read_routes(own.network, own.device)
+        _change(row, lifetime_s, flags | _IFA_F_NOPREFIXROUTE)
+        # Beside another route, the kernel's is this address's own, and would stay for ever.
+        for route in [each for each in routes if not each.is_from_kernel] or routes:
+            restore_route(route)
+    else:
         _change(row, lifetime_s, flags)
-        return
-    is_needed = any(_needs_route(other, own) for other in others)
-    if is_needed and not flags & _IFA_F_PERMANENT:
-        _change(row, FOREVER, flags)  # So far, the route was to expire with it.
-    routes = read_routes(own.network, own.device) if is_needed or flags & _IFA_F_PERMANENT else []
-    if not is_needed and all(each.is_from_kernel for each in routes):
-        _change(row, lifetime_s, flags)
-        return
-    _change(row, lifetime_s, flags | _IFA_F_NOPREFIXROUTE)
-    for route in routes:
-        restore_route(route)
+
+
+def _is_shared(own: LocalAddress, others: Sequence[LocalAddress]) -> bool:
+    return any(_needs_route(other, own) for other in others) or not all(
+        each.is_from_kernel for each in read_routes(own.network, own.device)
+    )
 
 
 def _needs_route(other: LocalAddress, own: LocalAddress) -> bool:

@@ -10,13 +10,13 @@ from paceline.adapters.host import netlink
 from paceline.adapters.host.network_tables import Network
 
 _NEW_ROUTE, _GET_ROUTE = 24, 26
-_ROUTE = struct.Struct("BB3xB6x")
-"""The family, the prefix length and the protocol."""
+_ROUTE = struct.Struct("BB2xBB6x")
+"""The family, the prefix length, the table and the protocol."""
 _FLAGS_AT = 8
 _RTA_DST, _RTA_OIF, _RTA_GATEWAY, _RTA_CACHEINFO, _RTA_EXPIRES = 1, 4, 5, 12, 23
 _EXPIRES = struct.Struct("8xi")
 """In clock ticks; 0 for a route that stays."""
-_RTPROT_KERNEL = 2
+_RTPROT_KERNEL, _MAIN_TABLE = 2, 254
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -28,13 +28,14 @@ class Route:
 
 
 def read_routes(network: Network, device: int) -> list[Route]:
-    """Return the routes to exactly this network on an interface. Raises OSError."""
-    routes = []
-    for row in netlink.query(socket.NETLINK_ROUTE, _GET_ROUTE, _ROUTE.pack(socket.AF_INET6, 0, 0)):
-        (_, length, protocol), found = _ROUTE.unpack_from(row), netlink.attributes(row, _ROUTE.size)
-        is_direct = netlink.number(found.get(_RTA_OIF)) == device and _RTA_GATEWAY not in found
-        destination = (found.get(_RTA_DST), length)
-        if is_direct and destination == (network.network_address.packed, network.prefixlen):
+    """Return the main table's routes to exactly this network on an interface. Raises OSError."""
+    routes, request = [], _ROUTE.pack(socket.AF_INET6, 0, 0, 0)
+    wanted = (network.network_address.packed, network.prefixlen, _MAIN_TABLE, device)
+    for row in netlink.query(socket.NETLINK_ROUTE, _GET_ROUTE, request):
+        _, length, table, protocol = _ROUTE.unpack_from(row)
+        found = netlink.attributes(row, _ROUTE.size)
+        key = (found.get(_RTA_DST), length, table, netlink.number(found.get(_RTA_OIF)))
+        if key == wanted and _RTA_GATEWAY not in found:
             routes.append(Route(row=row, is_from_kernel=protocol == _RTPROT_KERNEL))
     return routes
 
