@@ -15,6 +15,7 @@ from paceline.adapters.service_files.store import Store
 from paceline.commands.service.sync.shared import observe_one
 from paceline.commands.service.sync.syncing import carry_out
 from paceline.model.errors import InvalidRequestError
+from paceline.model.service.file_tree import Harm
 from paceline.ports.file_calls import Examine, RemoveMarkers, Restore
 
 
@@ -57,6 +58,19 @@ def test_bind_mount_that_an_older_release_has_synced_stays_synced(cluster):
         assert b.tree()["var/data/one"] == text
     unmount(a.root / "srv/www/media")
     assert cluster.sync("a").plans["a"].planned.unmounted.first == ("/srv/www/media",)
+
+
+def test_bind_mount_that_is_missing_after_an_upgrade_does_not_empty_the_active_node(cluster):
+    a, b = cluster.nodes.values()
+    a.write(PAGE, "1")
+    lost = a.write("srv/www/media/one", "1")
+    cluster.sync("a")
+    for node in (a, b):
+        store = Store(node.state, "web")
+        store.save("state", replace(store.state(), configuration={}))
+    bind(b.write("var/data/one", "1").parent, b.root / "srv/www/media")
+    lost.unlink()
+    assert list(cluster.prepare("a").plans["b"].planned.harm) == [Harm.MANY]
 
 
 def test_own_mounts_are_synced_also_where_they_hide_another(cluster):

@@ -76,11 +76,12 @@ def find_harm(
     """Return the paths of the steps that the active node makes only with the user's consent.
 
     `unsynced` are the paths whose present version only this node has. Any other file is as a sync
-    has left it, and needs consent only if it is open or a database.
+    has left it, and needs consent only if it is open or a database, or if its root is emptied.
     """
     own = [each for each in steps if each.path in unsynced]
     renewed = {archive_of(each.path) for each in steps if not each.old} - {b""}
     harm = dict.fromkeys(_large_parts(own, listing, renewed), Harm.MANY)
+    harm |= dict.fromkeys(_emptied(steps, listing), Harm.MANY)
     for step in steps:
         main = main_file_of(step.path)
         if step.path in application.open_files or main in application.open_files:
@@ -100,6 +101,16 @@ def _is_database(path: bytes, listing: Listing, application: Application) -> boo
     main = main_file_of(path)
     is_journal = main != path and main in listing.entries
     return is_journal or bool(_DATABASE.search(main)) or application.is_database(main)
+
+
+def _emptied(steps: Sequence[Step], listing: Listing) -> Iterator[bytes]:
+    """Yield the files of each root that loses all of them. The source may only lack a mount."""
+    deleted = {x.path for x in steps if x.new is None and x.old and x.old.kind is Kind.FILE}
+    for root in listing.scope.roots if deleted else ():
+        files = (path for path, each in listing.entries.below(root) if each.kind is Kind.FILE)
+        is_filled = any(x.new and x.path.startswith(root + b"/") for x in steps)
+        if not is_filled and all(path in deleted for path in files):
+            yield from (path for path in deleted if path.startswith(root + b"/"))
 
 
 def _large_parts(

@@ -49,6 +49,7 @@ def open_site(job: Job, service: Service, node: str) -> Site:
             message = f"service '{job.name}' is in maintenance, so no server is reloaded"
             job.request.findings.warn("not-reloaded", f"{message}. Reload or restart each by hand.")
         files, running = replace(files, reload=None), ()
+    is_address = service.built_in_kind == ADDRESS_KIND
     activations = {
         each: Activation(
             test=files.test,
@@ -56,7 +57,7 @@ def open_site(job: Job, service: Service, node: str) -> Site:
             excuses=files.excuses if each not in active else (),
             reload=files.reload if each in running or files.is_running else None,
             own_test=files.own_test,
-            check=files.check if each in running or service.kind == ADDRESS_KIND else None,
+            check=files.check if each in running or is_address else None,
             is_running=files.is_running,
             workers=files.workers,
             content=tuple(x for x in files.content if x not in files.paths),
