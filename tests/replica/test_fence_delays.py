@@ -90,8 +90,8 @@ def test_unanswered_commands_of_two_nodes_never_overlap(pair):
     assert min(apart_ms) > TIMEOUT_MS + 2000
 
 
-def test_turns_begin_a_whole_round_after_the_test_of_the_network_has_last_failed():
-    firsts_ms = [unanswered_ms(FIRST, failed_test_ms=x)[0] for x in (None, 1000, 69_000, 71_000)]
+def test_turns_begin_at_least_one_turn_after_the_test_of_the_network_has_last_failed():
+    firsts_ms = [unanswered_ms(FIRST, failed_test_ms=x)[0] for x in (None, 1000, 139_000, 141_000)]
     assert firsts_ms == [70_000, 210_000, 210_000, 350_000]
 
 

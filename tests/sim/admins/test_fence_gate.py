@@ -68,6 +68,27 @@ def test_device_whose_questions_hang_gets_the_command_once_the_gateway_is_back()
         assert seconds_until_fenced(cluster) <= 360
 
 
+def test_silent_gateway_holds_back_the_command_on_each_level():
+    with calm_cluster(nodes=2, is_empty=True) as cluster:
+        set_up(cluster, "levels", is_local=True)
+        cluster.world.devices.hanging = ("status", "monitor")
+        cluster.world.network.disconnect(GATEWAY, FOR_GOOD_MS)
+        cluster.machine("node2").freeze()
+        cluster.wait(150)
+        assert cluster.do("pcs stonith history").count("does not hear the gateway") == 2
+
+
+def test_second_outage_of_one_incident_holds_back_the_command_too():
+    with cluster_with() as cluster:
+        cluster.world.devices.hanging = ("status", "monitor")
+        cluster.world.network.disconnect(GATEWAY, 30_000)
+        cluster.machine("node2").freeze()
+        cluster.wait(120)
+        cluster.world.network.disconnect(GATEWAY, FOR_GOOD_MS)
+        cluster.wait(300)
+        assert cluster.fenced() == []
+
+
 def test_silent_gateway_does_not_delay_a_majority():
     with cluster_with("local", nodes=3) as cluster:
         cluster.world.network.disconnect(GATEWAY, FOR_GOOD_MS)

@@ -4,11 +4,11 @@ from contextlib import contextmanager
 
 import pytest
 from outage_stories import unplug
-from test_fence_gate import FOR_GOOD_MS, cluster_with, partition
+from test_fence_gate import FOR_GOOD_MS, cluster_with, long, partition, seconds_until_fenced
 
 from paceline.sim.client_network import GATEWAY
 
-STALL_S = 8
+STALL_S, DAEMON_LOST_S = 8, 60
 
 
 @contextmanager
@@ -83,12 +83,26 @@ def test_node_that_wakes_up_before_its_links_does_not_fence_the_other():
         assert (cluster.fenced(), cluster.violations()) == ([], [])
 
 
-def test_node_that_has_stalled_loses_the_race_if_the_partition_lasts():
-    with cluster_with() as cluster:
+@pytest.mark.parametrize("login_s", [(0, 0), (2, 7), (10, 20), (25, 50)], ids=str)
+@pytest.mark.parametrize("seed", [1, *(pytest.param(x, marks=long) for x in range(2, 21))])
+def test_node_that_has_stalled_loses_the_race_if_the_partition_lasts(seed, login_s):
+    with cluster_with(seed=seed) as cluster:
+        cluster.world.devices.login_ms = (1000 * login_s[0], 1000 * login_s[1])
         stall(cluster, 1.5)
         partition(cluster)
-        cluster.wait(30)
-        assert cluster.fenced()[:1] == ["node1"] and "node2" not in cluster.fenced()
+        seconds_until_fenced(cluster)
+        assert cluster.fenced() == ["node1"]
+
+
+def test_daemon_that_stalls_beside_its_corosync_is_fenced_at_the_third_time():
+    with cluster_with(nodes=3) as cluster:
+        cluster.change("pcs stonith update bmc pcmk_delay_base=node3:60s --force")
+        for expected in ([], [], ["node3"]):
+            cluster.machine("node3").daemon.freeze()
+            cluster.wait(DAEMON_LOST_S)
+            cluster.machine("node3").daemon.thaw()
+            cluster.wait(70)
+            assert cluster.fenced() == expected
 
 
 @pytest.mark.parametrize(

@@ -9,15 +9,15 @@ device needs to act. Each node computes the other's delays from the configuratio
    together. So the delay counts from a device's answer to a question, however long that took.
    The leader begins without a question, so its lead grows with the slowness of the devices.
 2. A node without the clients' network gives way: it lets the other's delay and the lead pass.
+   So does one that has just stalled, and has thus probably caused the loss itself.
 3. A node gives way after an outage too, because the other may not have noticed that, or may rejoin.
-   An outage is a failed test of the network, questions that fail for longer than the delays,
-   or a stall of this node.
+   An outage is a failed test of the network, or questions that fail for longer than the delays.
 4. If both have noticed it, their agents can get through a whole gap between two retries apart.
    So the node that is to lose adds that gap.
 5. A device that answers no question still gets the command. The nodes take turns at that, and a
    turn is longer than a command. From the second turn on, a node with an answer waits one more gap.
 6. Such a command would arrive just when an outage ends, and hit a node that is about to rejoin.
-   So a node takes no turn until its test of the network has passed for a whole round of turns.
+   So a node takes no turn until its test of the network has passed for as long as a turn.
 
 An outage that neither node notices can use up the lead. The ADR has the cases.
 """
@@ -158,7 +158,7 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
         start_ms = self._turn_ms if self.race is None else TURN_START_MS
         barred_ms = max(used_ms, self.usual_ms)
         if failed_test_ms is not None:
-            barred_ms = max(barred_ms, failed_test_ms + self.round_ms)
+            barred_ms = max(barred_ms, failed_test_ms + self._turn_ms)
         turn = max(age_ms - start_ms, barred_ms) // self._turn_ms + 1
         if self.race is not None and self.race.is_second != (turn % 2 == 0):
             turn += 1

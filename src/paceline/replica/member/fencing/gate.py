@@ -2,7 +2,7 @@
 
     test the network --> ask the devices --> wait out the delay --> go
 
-- A node without the clients' network gives way before it asks.
+- A node that lacks the clients' network, or has just stalled, gives way before it asks.
 - A target that is reported as off cannot fence anybody, so it gets no delay.
 - A level that does not answer is skipped. The last one is asked again until the backoff is over.
 - If the network fails during the delay, all begins again.
@@ -121,7 +121,7 @@ class Gate:
 
     def _give_way(self) -> Effects:
         delays = self._delays
-        until_ms = delays.give_way_ms if self._connection.is_lost else 0
+        until_ms = delays.give_way_ms if self._must_give_way() else 0
         if delays.race is not None and self._incident.failures:
             until_ms = max(until_ms, delays.usual_ms)  # The leader may need the only session.
         return self._delay(until_ms - self._age_ms(), then=self._ask)
@@ -162,7 +162,7 @@ class Gate:
             call_ms=self._question.took_ms,
             has_device_outage=self._has_device_outage(),
             was_cut_off=self._incident.may_be_own_fault,
-            is_cut_off=self._connection.is_lost,
+            is_cut_off=self._must_give_way(),
         )
         if not wait_ms or not self._has_passed_test:
             return self._delay(wait_ms, then=self._go)
@@ -189,6 +189,9 @@ class Gate:
     def _is_due(self) -> bool:
         return not self._awaited and not self._question.is_open
 
+    def _must_give_way(self) -> bool:
+        return self._connection.is_lost or self._incident.has_stalled
+
     def _is_leading(self) -> bool:
         """Say whether this node is to win a race without a delay, and nothing has failed so far."""
         has_wait = self._delays.place or self._delays.usual_ms
@@ -210,7 +213,8 @@ class Gate:
         """Say whether to stay for the next turn, because other levels have used up the last one."""
         silence, round_ms = self._incident.silences[self._level], self._delays.round_ms
         is_overdue = self._age_ms() >= (silence.commanded_ms or 0) + round_ms
-        return is_overdue and self._next_turn_ms() <= self._age_ms() + round_ms
+        is_near = self._next_turn_ms() <= self._age_ms() + round_ms
+        return self._has_passed_test and is_overdue and is_near
 
     def _note_silence(self, level: Level) -> Silence:
         fresh = Silence(began_ms=self._asked_ms, failed_ms=0)
