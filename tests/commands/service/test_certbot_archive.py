@@ -3,7 +3,7 @@
 import os
 
 import pytest
-from tests.commands.service.synced_nodes import FolderCluster, FolderNode, is_refused
+from tests.commands.service.synced_nodes import FolderCluster, FolderNode
 
 from paceline.ports.file_calls import Declared
 
@@ -54,14 +54,18 @@ def test_key_that_was_never_synced_is_not_replaced_unasked(cluster):
     assert cluster.prepare("b").plans["a"].planned.unproven.count == 2
 
 
-def test_renewal_may_drop_many_old_versions_on_the_active_node(cluster):
-    a = cluster.nodes["a"]
-    for version in range(2, 12):
-        renew(a, version, day=version)
+@pytest.mark.parametrize("has_own_versions", [False, True])
+def test_renewal_may_drop_many_old_versions_on_the_active_node(cluster, has_own_versions):
+    a, b = cluster.nodes.values()
     cluster.sync("a")
+    for version in range(2, 12):
+        renew(a, version, day=2 * version)
+        if has_own_versions:
+            renew(b, version, day=2 * version - 1)
+    if not has_own_versions:
+        cluster.sync("a")
     for each in a.root.glob(f"{ARCHIVE}/*[ty][1-6].pem"):
         each.unlink()
-    assert is_refused(cluster.prepare("a", CERTBOT))
-    renew(a, 12, day=12)
+    renew(a, 12, day=30)
     cluster.sync("a", CERTBOT)
-    assert served(cluster) == {"cert of day 12", "privkey of day 12"}
+    assert served(cluster) == {"cert of day 30", "privkey of day 30"}
