@@ -1,6 +1,7 @@
 """A web server with several ports, or one that is bound to a virtual IP."""
 
 import pytest
+from tests.commands.service.hosts_with_servers import RUNNING
 from tests.commands.service.pairs import Pair
 from tests.commands.service.test_add import WEB
 from tests.services.still_cluster import StillCluster
@@ -73,3 +74,24 @@ def test_port_80_comes_before_443_even_without_a_backend(pair):
     pair.install_haproxy(TWO_PORTS.replace("1936", "80").replace("7443", "443"))
     pair.run(HAPROXY)
     assert pair.shown("web")["options"]["port"] == "80"
+
+
+@pytest.mark.parametrize(
+    ("first", "expected"),
+    [("root /srv/a", "8081"), ("stub_status", "9000")],
+    ids=["site", "status"],
+)
+@pytest.mark.parametrize("sockets", [(8081, 9000), (9000, 8081)])
+def test_first_site_of_the_configuration_gets_the_service(pair, sockets, first, expected):
+    """The kernel lists sockets in an order that changes with each boot."""
+    for system in pair.systems:
+        system.programs.add("nginx")
+        system.write(
+            "/etc/nginx/nginx.conf",
+            f"server {{ listen 8081; location / {{ {first}; }} }}\n"
+            "server { listen 9000; root /srv/b; }\n",
+        )
+        system.units = {"nginx": RUNNING}
+        system.listeners = tuple(Listener(address="*", port=x, program="nginx") for x in sockets)
+    said = " ".join(pair.run(f"{WEB} --server nginx --take-over --dry-run").split())
+    assert f"port {expected} was chosen" in said

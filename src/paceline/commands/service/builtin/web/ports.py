@@ -39,7 +39,10 @@ def choose_port(
             *(x for x in configured if not running or job.is_configured or x.address != "*"),
         )
         ports[node] = [x.port for x in sockets if is_reached_at(x, address_of(job))]
-    port = int(job.answers["port"] or _choose_among(job, layout, ports[job.nodes[0]], text))
+    # The order of the running sockets changes with each boot.
+    first, order = ports[job.nodes[0]], (each.socket.port for each in listens[job.nodes[0]])
+    ordered = [each for each in (*order, *sorted(first)) if each in first]
+    port = int(job.answers["port"] or _choose_among(job, layout, ordered, text))
     for node in (node for node, found in ports.items() if port not in found):
         message = f"{layout.server} on {node} does not listen on {address_of(job)}, port {port}"
         if (
@@ -62,10 +65,13 @@ def _choose_among(job: Job, layout: Layout, found: Sequence[int], text: str) -> 
 
     Scripts rely on the order of `found` among ports that are equally likely.
     """
-    likely = {x for site in read_sites(layout.server, text) if site.has_backend for x in site.ports}
+    sites = read_sites(layout.server, text)
+    likely = {x for site in sites if site.has_backend for x in site.ports}
+    unlikely = {x for site in sites if site.is_status_page for x in site.ports}
+    unlikely -= {x for site in sites if not site.is_status_page for x in site.ports}
     best, *others = sorted(
         dict.fromkeys(found or (HTTP_PORT,)),
-        key=lambda x: (x != HTTP_PORT, x != HTTPS_PORT, x not in likely),
+        key=lambda x: (x != HTTP_PORT, x != HTTPS_PORT, x not in likely, x in unlikely),
     )
     if job.is_configured or {HTTP_PORT, HTTPS_PORT}.issuperset(others):
         return best

@@ -13,6 +13,8 @@ _BLOCK = re.compile(r"(?=(?<![\w-])server\s*\{|<VirtualHost\s|</VirtualHost>)", 
 _PASSES_ON = re.compile(
     r"\b(?:proxy|fastcgi|uwsgi|scgi|grpc)_pass\s|\bProxyPass(?:Match)?\s|\bWSGIScriptAlias\s", re.I
 )
+_STATUS = re.compile(r"\bstub_status\b|\bSetHandler\s+server-status\b", re.I)
+_FILES = re.compile(r"(?<![\w/$-])(?:root|alias|DocumentRoot)\s", re.I)
 _SECTION = re.compile(
     r"^[ \t]*(defaults|frontend|listen|backend|global|peers|log-forward)(?![\w-])(.*)", re.M
 )
@@ -29,6 +31,8 @@ class Site:
     has_backend: bool = False
     is_tcp: bool = False
     """It passes connections on, whatever their protocol."""
+    is_status_page: bool = False
+    """It has the server's status page, and names no files."""
 
 
 def read_sites(server: str, text: str) -> list[Site]:
@@ -44,7 +48,12 @@ def _read_virtual_hosts(server: str, text: str) -> Iterator[Site]:
         if block.startswith("<"):
             ports = tuple(map(int, re.findall(r":(\d+)(?![\w:\]])", block.partition(">")[0])))
         names = tuple(each for each in read_site_names(block) if each != "localhost")
-        yield Site(names=names, ports=ports, has_backend=bool(_PASSES_ON.search(block)))
+        yield Site(
+            names=names,
+            ports=ports,
+            has_backend=bool(_PASSES_ON.search(block)),
+            is_status_page=bool(_STATUS.search(block)) and not _FILES.search(block),
+        )
 
 
 def _read_frontends(text: str) -> Iterator[Site]:
