@@ -2,7 +2,7 @@
 
 import pytest
 from msgspec.structs import replace
-from tests.commands.service.test_add import WEB, Cluster
+from tests.commands.service.test_add import NODES, WEB, Cluster
 from tests.services.still_cluster import StillCluster
 
 from paceline.commands.request.snapshots import cluster_of
@@ -69,3 +69,22 @@ def test_standby_that_has_answered_and_then_hangs_gets_no_address(snapshot):
     still = watch(snapshot, own)
     own["node2"] = Outcome.NO_ANSWER
     assert not moves(still.wait(35))
+
+
+def test_one_failed_run_of_a_check_command_does_not_lower_the_answer(tmp_path):
+    cluster = Cluster(tmp_path)
+    for node in NODES:
+        cluster.system(node).programs.add("ask")
+    cluster.run(f"{WEB} --warm --check-command ask")
+    still = watch(cluster_of(cluster.replicas.pcs.read(), 0), dict.fromkeys(NODES, Outcome.SERVED))
+    failures = []
+
+    def answer(node, asked):
+        is_meant = (node, asked.place) == ("node2", OWN_SERVER) and asked.target.command
+        return failures.pop() if is_meant and failures else Outcome.SERVED
+
+    still.answer = answer
+    for count in (1, 2):
+        failures += [Outcome.ERROR] * count
+        seen = {still.wait(1).attributes["node2"]["#answers-web-server"] for _ in range(33)}
+        assert (len(seen), failures) == (count, [])

@@ -9,8 +9,8 @@ ALONE = {"checks": 0, "has_command": True}
 
 
 @pytest.mark.parametrize("checks", [0, 1])
-@pytest.mark.parametrize(("trouble", "downtime_ms"), [("frozen", 5_000), ("backend", 4_000)])
-def test_first_failure_moves_the_address_to_a_node_that_passes(checks, trouble, downtime_ms):
+@pytest.mark.parametrize(("trouble", "downtime_ms"), [("frozen", 7_000), ("backend", 4_000)])
+def test_second_failure_moves_the_address_to_a_node_that_passes(checks, trouble, downtime_ms):
     result = play(f"{trouble} node1 0 20", checks=checks, has_command=True)
     assert path(result) == "node2"
     assert 0 < result.downtime_ms <= downtime_ms

@@ -98,6 +98,8 @@ class Observer:
         self._right: dict[str, Sighting] = {}
         """Each check's last right answer from the service on its present node, early or late."""
         self._passed: set[tuple[str, str]] = set()
+        self._failed_once_ms: dict[Question, int] = {}
+        """When a failed run of the check command began that no second run has confirmed yet."""
         self._destination_ports: dict[str, int] = {}
         self._links = {each: Link(address=each) for each in watched.addresses}
         self._traffic: tuple[Traffic | None, int] = None, 0
@@ -171,6 +173,7 @@ class Observer:
         wanted |= {(check, LAST_RIGHT) for check, place in wanted if place == AT_SERVICE}
         self._sightings = {key: each for key, each in self._sightings.items() if key in wanted}
         self._answered_ms = {x: at for x, at in self._answered_ms.items() if x in pauses_ms}
+        self._failed_once_ms = {x: at for x, at in self._failed_once_ms.items() if x in pauses_ms}
         if not any(isinstance(each, AskKernel) for each in pauses_ms):
             self._traffic = None, 0
         self._pauses_ms, self._is_calm = pauses_ms, attention.alarm_ms is None
@@ -188,6 +191,8 @@ class Observer:
         if (answered_ms := self._answered_ms.get(question)) is None:
             return now_ms
         pause_ms = self._pauses_ms[question]
+        if question in self._failed_once_ms:
+            return self._failed_once_ms[question] + min(RETRY_MS, pause_ms)
         if self._is_calm and pause_ms >= 2 * BEAT_MS:
             return (answered_ms + pause_ms + BEAT_MS // 2) // BEAT_MS * BEAT_MS
         return answered_ms + pause_ms
@@ -310,7 +315,8 @@ class Observer:
         self._answered_ms[question] = now_ms
         streak = Streak(first_ms=asked_ms, last_ms=asked_ms, ended_ms=now_ms)
         if isinstance(question, AskServer) and isinstance(reply, Answer):
-            self._take_answer(question, self.as_judged(question.check, reply), streak)
+            take = self._take_run if question.target.command else self._take_answer
+            take(question, self.as_judged(question.check, reply), streak)
         elif isinstance(question, AskNetwork):
             hearing = reply if isinstance(reply, Hearing) else None
             self._take_hearing(self._links[question.address], hearing, streak)
@@ -354,6 +360,17 @@ class Observer:
             self._sightings.pop((check, LAST_RIGHT), None)
         elif check in self._right:
             self._sightings[check, LAST_RIGHT] = self._right[check]
+
+    def _take_run(self, question: AskServer, answer: Answer, streak: Streak) -> None:
+        """Publish a failure of the check command only when the next run has failed too."""
+        first_ms = self._failed_once_ms.pop(question, None)
+        before = self._sightings.get((question.check, question.place))
+        if answer.outcome.passes or (before and not before.outcome.passes):
+            self._take_answer(question, answer, streak)
+        elif first_ms is None:
+            self._failed_once_ms[question] = streak.first_ms
+        else:
+            self._take_answer(question, answer, structs.replace(streak, first_ms=first_ms))
 
     def _take_answer(self, question: AskServer, answer: Answer, streak: Streak) -> None:
         key, outcome = (question.check, question.place), answer.outcome

@@ -47,6 +47,7 @@ class WarmServer:
         }
         """Each with the points of its last answer."""
         self._open: set[AskServer] = set()
+        self._passing: set[AskServer] = set()
         self._asked_ms: int | None = None
         """When the last round began; None if something has outdated it."""
         self._call_id: int | None = None
@@ -101,6 +102,10 @@ class WarmServer:
         outcome = reply.outcome if isinstance(reply, Answer) else Outcome.CHECKER
         if outcome.passes:
             self._questions[question] = POINTS_PASSED
+            self._passing.add(question)
+        elif question.target.command and question in self._passing:
+            self._passing.remove(question)
+            self._asked_ms = None  # One failed run proves nothing, so the round is repeated.
         elif not (self._is_holder and (outcome.is_timeout or outcome is Outcome.CHECKER)):
             self._questions[question] = POINTS_MISSING if outcome is Outcome.MISSING else 0
         if not self._open and self._asked_ms is not None:

@@ -1,6 +1,7 @@
 """The options for a service's own commands, as the administrator sees them."""
 
 import json
+from itertools import cycle
 
 import pytest
 from tests.commands.service.test_add import NODES, WEB, Cluster
@@ -15,6 +16,7 @@ from paceline.model.snapshot import Snapshot
 from paceline.ports.host_calls import HostChanged, RunProgram
 from paceline.problems.finder import find_problems, known_from
 from paceline.replica import Replica
+from paceline.services.questions import Publish
 
 ADDRESS = "paceline service add address vip --address 192.168.222.30/24 --stateless"
 UNIT = "paceline service add unit vip --unit redis-server --address 192.168.222.30/24 --warm"
@@ -138,6 +140,20 @@ def test_node_on_which_the_check_fails_gets_no_address(cluster, add):
     assert shown(cluster)["stateless"]["successor"] == "node2"
     cluster.run("attrd_updater -N node2 -n paceline-avoid-vip -U check-fails")
     assert shown(cluster)["stateless"]["successor"] is None
+
+
+def test_only_two_failed_runs_in_a_row_count(cluster):
+    cluster.run(f"{ADDRESS} {CHECK}")
+    fail(cluster, "node2", "ask", cycle((True, False)).__next__)
+    cluster.run("paceline service verify vip")
+    still = StillCluster(cluster_of(cluster.replicas.pcs.read(), 0)).wait(3)
+    still.effects.clear()
+    runs = {node: cycle((Outcome.ERROR, Outcome.SERVED)) for node in NODES}
+    still.answer = lambda node, _: next(runs[node])
+    assert not [each for _, each in still.wait(10).effects if isinstance(each, Publish)]
+    runs["node1"] = cycle((Outcome.ERROR,))
+    assert still.seconds_until_marked(5)
+    assert not still.mark("node2")
 
 
 def test_node_on_which_the_check_fails_is_marked_while_failover_is_off(cluster):

@@ -191,7 +191,8 @@ class _RememberedHosts(Hosts):
         return {node: self._inspect(node, wanted) for node in nodes}
 
     def query(self, node: str, program: RunProgram) -> HostChanged:
-        if (node, program) not in self._outputs:
+        # A check command that has failed gets a real second run.
+        if program.is_user_command or (node, program) not in self._outputs:
             self._outputs[node, program] = super().query(node, program)
         return self._outputs[node, program]
 

@@ -16,7 +16,7 @@ from paceline.model.service import user_commands as names
 from paceline.model.service.decision import Condition, Reason, find_decision
 from paceline.model.service.readiness import SERVER_SILENT
 from paceline.model.service.services import ADDRESS_KIND, Service
-from paceline.ports.host_calls import HostChanged, InspectHost, RunProgram
+from paceline.ports.host_calls import InspectHost, RunProgram
 from paceline.services.failover.marks import marks_of
 from paceline.services.files.excuses import is_excused
 from paceline.services.user_commands import find_command, has_command
@@ -138,7 +138,11 @@ def _check_programs(job: Job, *options: str) -> None:
                 )
 
 
-def _failure_of(done: HostChanged) -> str:
+def _run_check(job: Job, node: str, check: RunProgram) -> str:
+    """Return how the check command has failed twice in a row, or ""."""
+    done = job.hosts.query(node, check)
+    if done.status or done.has_timed_out:
+        done = job.hosts.query(node, check)
     return names.failure_text(done.status, done.err, has_timed_out=done.has_timed_out)
 
 
@@ -160,7 +164,7 @@ def try_new_check(recipe: Recipe, job: Job, service: Service) -> None:
     check = _find_program(job, names.CHECK_COMMAND)
     view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
     holders = serving_nodes(view, service.resources)
-    if check and holders and (failure := _failure_of(job.hosts.query(holders[0], check))):
+    if check and holders and (failure := _run_check(job, holders[0], check)):
         raise refusal(
             "check-failed",
             f"the new check command fails on {holders[0]} ({failure}), so nothing was changed",
@@ -185,11 +189,7 @@ def examine_commands(job: Job, service: Service, plan: Plan, view: StatusView) -
     check = _find_program(job, names.CHECK_COMMAND)
     if check and not _checked_nodes(job, service, view):
         _check_programs(job, names.CHECK_COMMAND)
-    elif (
-        check
-        and not _is_seen_passing(job, service)
-        and (failure := _failure_of(job.hosts.query(node, check)))
-    ):
+    elif check and not _is_seen_passing(job, service) and (failure := _run_check(job, node, check)):
         advice = f"On {node}, read the log of the software that it checks."
         job.error(SERVER_SILENT, f"the check command fails on {node} ({failure})", advice)
 

@@ -201,9 +201,8 @@ def _proved_ms(memory: Memory, finding: Finding) -> int:
 
 
 def _has_lasted(memory: Memory, finding: Finding, wait_ms: int) -> bool:
-    is_single = finding.streak is None or finding.streak.last_ms <= finding.streak.first_ms
-    if is_single and finding.condition is not Condition.COMMAND_FAILS:
-        return False  # One request proves nothing. A command makes as many as its author wants.
+    if finding.streak is None or finding.streak.last_ms <= finding.streak.first_ms:
+        return False  # One request proves nothing.
     return _proved_ms(memory, finding) >= wait_ms
 
 
