@@ -13,7 +13,7 @@ from tests.released.old_replica import Classes, OldReplica, modules_of
 from paceline.replica import Replica
 from paceline.scheduler import schedule
 from paceline.sim.cli import read_seed
-from paceline.sim.pair.world import PairWorld
+from paceline.sim.pair.basic.world import BasicPairWorld
 from paceline.sim.planner import Planner
 
 pytestmark = pytest.mark.usefixtures("_common_status")
@@ -62,7 +62,9 @@ def test_both_releases_keep_one_state_and_nothing_runs_twice(old_node, seed, old
         return (old_node.replica if identity.node == old_name else Replica)(identity, stored)
 
     monkeypatch.setattr(f"{LOG}.DIGEST_EVERY", DIGEST_EVERY)
-    world = PairWorld(*read_seed(f"{seed} --pair"), make=make, planner=MixedPlanner(schedule))
+    world = BasicPairWorld(
+        *read_seed(f"{seed} --pair --basic"), make=make, planner=MixedPlanner(schedule)
+    )
     result = world.run()
     assert not [text for _, _, text in result.lines if "state-differs" in text]
     assert [str(x) for x in result.violations if x.rule not in NOT_PROMISED] == []

@@ -82,6 +82,10 @@ class Run:
 Report = Callable[[OperationResult], None]
 
 
+def _usual_duration_ms(action: PlannedAction) -> tuple[int, int]:
+    return DURATIONS_MS.get(action.task, (5, 200))
+
+
 class AgentHost:
     """The agents' processes of one machine."""
 
@@ -101,6 +105,8 @@ class AgentHost:
         """Returns the machine on which a migration to a node arrives, if it gets there."""
         self.on_begin: Callable[[str], None] = lambda task: None
         """Called when an agent begins anything but a monitor."""
+        self.duration_ms: Callable[[PlannedAction], tuple[int, int]] = _usual_duration_ms
+        """Returns the shortest and the longest time of a healthy agent's run."""
         self.probes_set_scores = True
         self.has_room: Callable[[], bool] = lambda: True
         """Whether an activation can be recorded. If not, only starts and promotions fail."""
@@ -207,7 +213,7 @@ class AgentHost:
         if task != "monitor":
             self.on_begin(task)
         trouble = self._take_trouble(base_name(action.resource), task) or self._find_trouble(action)
-        low, high = DURATIONS_MS.get(task, (5, 200))
+        low, high = self.duration_ms(action)
         took_us = self._chance.between(low * MS, high * MS)
         if trouble == "slow":
             took_us = self._chance.between(min(took_us, limit_us), max(took_us, limit_us - MS))

@@ -29,7 +29,7 @@ from paceline.sim.world import RunOptions, RunResult
 
 NOT_WITH_PAIR = (
     "nodes", "remotes", "guests", "forecasts", "faults", "plant", "no-interlock", "watchdogs",
-    "shapes", "config", "admins", "basic",
+    "shapes", "config", "admins",
 )  # fmt: skip
 STORY_BEFORE_S = 60
 """How much of the story before the first broken promise is printed, in virtual seconds."""

@@ -119,7 +119,10 @@ class SimulatedEngine:
         """Lay the network; every Corosync is down and all links are well."""
         self._clock = clock
         self._chance = chance
-        self._token_us = token_ms * MS
+        self.loss_us = token_ms * MS * 22 // 10
+        """About how long it takes to form a ring without a lost node: token and consensus."""
+        self.join_us = token_ms * MS
+        """About the shortest time in which nodes find each other."""
         self.waits_for_all = waits_for_all
         self._tell = tell
         self._node_ids = node_ids
@@ -492,8 +495,8 @@ class SimulatedEngine:
         if len(rings) == 1 and lost:
             if all(corosync.is_leaving for corosync in lost):
                 return self._chance.between(70, 105) * MS
-            return self._token_us * self._chance.between(204, 225) // 100
-        return self._token_us * self._chance.between(90, 190) // 100
+            return self.loss_us * self._chance.between(204, 225) // 220
+        return self.join_us * self._chance.between(90, 190) // 100
 
     def _update_ring(self, ring: Ring, components: list[frozenset[NodeId]]) -> None:
         parts = tuple(

@@ -34,7 +34,7 @@ A3  no successor acts without a change that was acknowledged
 A4  in the end, the clients have learned the holder of each address (all four: `stateless_judge`)
 A5  the clients of a pair's stateless service are served whenever one node could serve them
 A6  when the two nodes meet, one holder remains
-A7  nothing that serves them is stopped without a reason (all three: `pair.judge`)
+A7  nothing that serves them is stopped without a reason (all three: `pair.basic.judge`)
 raised  the product's program broke
 """
 

@@ -43,6 +43,7 @@ WALL_BASE_MS = 1_800_000_000_000
 """The wall clock at the world's beginning."""
 BOOT_CLOCK_BASE_MS = 5_000
 FAST_BOOT_US = 400_000
+"""A small virtual machine is up again before the others miss it."""
 SCORE_STEP = 1_000
 """Promotion scores lie so far apart that no preference of another resource outweighs them."""
 
@@ -114,8 +115,8 @@ class Machine:
         self.leave: Leave | None = None
         self.wall_offset_ms = 0
         self.plan_us = (4_000, 60_000)
-        self.boots_fast = False
-        """It is up again before the others miss it, as small virtual machines are."""
+        self.boot_us: int | None = None
+        """How long a boot takes; None leaves that to chance."""
         self.echoes = 0
         """How many of the next results come a second time, late and otherwise."""
         self.is_next_release = False
@@ -161,12 +162,10 @@ class Machine:
         self._incarnation = 0
         slow = self._chance.percent(15)
         boot_us = self._chance.between(2_000, 40_000 if slow else 9_000) * MS
-        if self.boots_fast:
-            boot_us = FAST_BOOT_US
         self._booted_at_us = self._clock.now_us
         self.tell(f"power on (boot {self.boots})")
         self.is_stack_wanted = True
-        self.after(boot_us, self.start_stack)
+        self.after(self.boot_us or boot_us, self.start_stack)
 
     def power_off(self, why: str) -> None:
         """Lose power: only what was synced stays."""

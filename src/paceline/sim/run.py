@@ -11,7 +11,7 @@ from paceline.sim.admins.world import CommandWorld
 from paceline.sim.daemon import ReplicaMaker
 from paceline.sim.faults import Fault
 from paceline.sim.forecasts.world import ForecastWorld
-from paceline.sim.pair.world import PairWorld
+from paceline.sim.pair.basic.world import BasicPairWorld
 from paceline.sim.planner import Planner
 from paceline.sim.shrink import shrink
 from paceline.sim.swarm import draw_swarm
@@ -37,7 +37,7 @@ def run_seed(
     if options.has_forecasts:
         world = ForecastWorld
     elif options.is_pair:
-        world = PairWorld
+        world = BasicPairWorld
     gc.disable()
     try:
         return world(

@@ -50,7 +50,7 @@ from paceline.sim.fencing_judge import FencingJudge
 from paceline.sim.generated import aim_faults, generate
 from paceline.sim.harm_judge import HarmJudge
 from paceline.sim.invariants import OFF_TASKS, Judge, Violation
-from paceline.sim.machine import SCORE_REQUEST, SCORE_STEP, WALL_BASE_MS, Machine
+from paceline.sim.machine import FAST_BOOT_US, SCORE_REQUEST, SCORE_STEP, WALL_BASE_MS, Machine
 from paceline.sim.options import FAULTS, RunOptions
 from paceline.sim.planner import Planner
 from paceline.sim.quorum_device import make_device
@@ -473,7 +473,7 @@ class World:
         asking, target = self._chance.shuffled([m for m in self.machines if not m.is_gone])[:2]
         if asking.daemon is None:
             return
-        target.boots_fast = self._chance.percent(50)
+        target.boot_us = FAST_BOOT_US if self._chance.percent(50) else None
         for machine in self.machines:
             machine.plan_us = (500, 10_000)
         shots = len(self.devices.ledger)

@@ -10,6 +10,7 @@ from paceline.scheduler import schedule
 from paceline.sim.admins.drawing import Line
 from paceline.sim.client_network import GATEWAY
 from paceline.sim.faults import Fault
+from paceline.sim.machine import FAST_BOOT_US
 
 NO_FENCING = "pcs property set stonith-enabled=false"
 SERVED_S = 12
@@ -18,7 +19,7 @@ SERVED_S = 12
 
 def boot(cluster, name):
     cluster.world.devices.unplugged.discard(name)
-    cluster.machine(name).boots_fast = True
+    cluster.machine(name).boot_us = FAST_BOOT_US
     cluster.machine(name).power_on()
 
 

@@ -52,6 +52,7 @@ class Host:
     def __init__(self, machine: Machine, engine: SimulatedEngine) -> None:
         """Give a member its keys and corosync.conf; a spare machine has none."""
         self.machine, self.engine = machine, engine
+        self.agents = Agents()
         self.content: dict[str, bytes] = {}
         if machine.has_cluster:
             self.content = dict.fromkeys(KEYS, b"key") | {COROSYNC_CONF: conf_of(machine.node_list)}

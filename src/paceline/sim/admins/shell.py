@@ -14,7 +14,7 @@ from paceline.model.status import ClusterStatus
 from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
 from paceline.ports.daemon import Daemon
 from paceline.sim.admins.absent import Absent
-from paceline.sim.admins.host import Agents, Checkpoints, CibFile
+from paceline.sim.admins.host import Checkpoints, CibFile
 from paceline.sim.admins.network import EngineTools, Network, Peers
 from paceline.sim.admins.process import Process
 
@@ -97,7 +97,7 @@ class Shell:
         return Ports(
             cib=live if path is None else CibFile(host, path),
             files=host,
-            agents=Agents(),
+            agents=host.agents,
             daemon=self._daemon,
             now_ms=host.machine.wall_ms,
             monotonic_ms=host.machine.boot_ms,
@@ -121,6 +121,6 @@ class Shell:
             now_ms=host.machine.wall_ms,
             write_file=host.content.__setitem__,
             remove_file=host.content.__delitem__,
-            load_agents=Agents,
+            load_agents=lambda: host.agents,
             pause=self._process.pause,
         )

@@ -9,8 +9,8 @@ from paceline.sim.cibs import SERVER
 from paceline.sim.daemon import ReplicaMaker
 from paceline.sim.faults import Fault
 from paceline.sim.machine import Machine
-from paceline.sim.pair.judge import PairJudge
-from paceline.sim.pair.scenario import PERIODS, draw_pair, draw_periods
+from paceline.sim.pair.basic.judge import PairJudge
+from paceline.sim.pair.basic.scenario import PERIODS, draw_pair, draw_periods
 from paceline.sim.planner import Planner
 from paceline.sim.world import RunOptions, World
 
@@ -18,7 +18,7 @@ STICKINESS = 100
 """Without it, the scheduler moves services to balance the nodes."""
 
 
-class PairWorld(World):
+class BasicPairWorld(World):
     """One run in which nobody helps the cluster before the faults are over."""
 
     def __init__(

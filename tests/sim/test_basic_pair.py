@@ -12,7 +12,7 @@ TWO_HOLDERS = (Fault(8000, "cable", (1,), 20_000), Fault(40_000, "cable", (2,), 
 
 
 def violations(seed, faults=None):
-    result = run_seed(*read_seed(f"{seed} --pair"), faults=faults)
+    result = run_seed(*read_seed(f"{seed} --pair --basic"), faults=faults)
     return {each.rule for each in result.violations}
 
 
