@@ -24,7 +24,7 @@ class Network:
         self.other.connect("eth0", self.node)
         self.give(self.node, f"{prefix}31")
         self.give(self.other, f"{prefix}32")
-        self.ignored = []
+        self.prefix, self.ignored = prefix, []
         with self.node.entered():
             self.networks = ClientNetworks(self.ignored.append)
 
@@ -146,3 +146,47 @@ def test_holder_is_heard_only_if_a_host_answers_and_no_other_holder_does(net):
     assert is_heard()
     net.give(net.other, net.address)
     assert not is_heard()
+
+
+def test_any_known_host_stands_in_for_a_silent_gateway(net):
+    net.node.run(f"ip route add default via {net.gateway}")
+    net.node.run(f"ip neighbor add {net.prefix}32 dev eth0 lladdr 02:00:00:00:00:32 nud stale")
+    for dead in range(10, 15):
+        entry = f"{net.prefix}{dead} dev eth0 lladdr 02:00:00:00:00:{dead}"
+        net.node.run(f"ip neighbor add {entry} nud reachable")
+    assert Obstacle.NONE in (net.probe() for _ in range(3))
+    assert net.answer.is_heard
+
+
+def test_node_that_knows_no_host_asks_a_client_that_looks_for_the_address(net):
+    net.node.run(f"ip route add default via {net.gateway}")
+    assert net.probe() is Obstacle.NO_GATEWAY
+
+    def is_free():
+        net.other.run(f"ping -c1 -W0.1 {net.address} || true")
+        return net.probe() is Obstacle.NONE
+
+    wait_until(is_free, "the client's answer")
+
+
+@pytest.mark.parametrize("is_forgotten", [False, True])
+def test_guest_of_a_node_that_is_cut_off_does_not_count(net, is_forgotten):
+    guest = net.make_host()
+    net.node.connect("guest", guest)
+    net.node.run(
+        "ip address flush dev eth0; ip link add br0 up type bridge;"
+        "ip link set eth0 master br0; ip link set guest master br0; ip link show br0"
+    )
+    net.give(net.node, f"{net.prefix}31", "br0")
+    net.give(guest, f"{net.prefix}40")
+    net.give(net.other, net.gateway)
+    net.node.run(f"ip route add default via {net.gateway}")
+    net.node.run(f"ping -c1 {net.prefix}40; ping -c1 {net.prefix}32")
+    with net.node.entered():
+        net.networks.survey([])
+    net.other.run(f"ip address delete {net.gateway}/{net.length} dev eth0")
+    assert net.probe() is Obstacle.NONE
+    net.other.run("ip address flush dev eth0")
+    if is_forgotten:
+        net.node.run("ip link set guest type bridge_slave fdb_flush")
+    assert net.probe() is Obstacle.NO_GATEWAY

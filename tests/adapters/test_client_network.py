@@ -121,3 +121,16 @@ def test_node_that_hears_nobody_still_needs_its_default_gateway(net):
     with net.node.entered():
         found = net.networks.survey([VirtualAddress(ip=x) for x in (net.address, "203.0.113.9")])
     assert found == {net.address: Obstacle.NO_GATEWAY, "203.0.113.9": Obstacle.CUT_OFF}
+
+
+def test_another_host_allows_a_takeover_but_does_not_open_the_fence_gate(net):
+    addresses = [VirtualAddress(ip=net.address)]
+    net.give(net.other, net.gateway)
+    net.node.run(f"ip route add default via {net.gateway}; ping -c1 {net.prefix}32")
+    with net.node.entered():
+        net.networks.survey(addresses)
+        net.other.run(f"ip address delete {net.gateway}/{net.length} dev eth0")
+        assert net.networks.survey(addresses) == {}
+        assert net.networks.test(addresses) is Connection.NO_GATEWAY
+        net.give(net.other, net.address)  # That host is the holder now, and would be lost with it.
+        assert net.networks.survey(addresses) == {net.address: Obstacle.NO_GATEWAY}

@@ -8,7 +8,7 @@ REQUESTS, REQUEST_GAP_MS = 3, 70
 """A probe sends so many requests, this far apart. That is just below the 15 a second that ARP
 inspection on a switch allows, but several addresses and the gateway add to it."""
 REQUESTS_MAX = 10
-"""The requests for the address go on while the answer of a slow gateway is awaited."""
+"""The requests for the address go on, at half the rate, while a slow answer is awaited."""
 CLAIM_MS = 500
 """After a probe has found an address free, its requests go on for this long, and then for as long
 as the start takes. Another node's probe hears them, so two nodes never both find it free."""
@@ -32,15 +32,15 @@ class Obstacle(StrEnum):
     ANSWERED = "another host answers for it"
     CLAIMED = "another host is about to take it"
     CUT_OFF = "this node is not connected to its network"
-    NO_GATEWAY = "this node does not reach the gateway"
+    NO_GATEWAY = "neither the gateway nor any other host answers this node"
 
 
 class AddressProbe(Struct, frozen=True, gc=False, kw_only=True):
     """One probe. `has_rival`: another node may hold the address, so silence alone proves nothing.
 
-    This node must then also have a carrier, and reach the gateway if the network has one.
-    `interface` is the one that the address is configured for, if any. `is_held`: this node has
-    started the address or given it up, and asks only who answers. It claims nothing.
+    This node must then also have a carrier, and hear some host if the network has a gateway.
+    `interface` is the one that the address is configured for, if any. `is_held`: this node is not
+    about to start the address, and asks only who answers. It claims nothing.
     """
 
     number: int

@@ -55,6 +55,8 @@ class ClientNetwork:
         """False is an injected bug: probes hear nothing but the gateway."""
         self.has_gateway = True
         """Without one, a test of the network notices no outage: the carrier always stays."""
+        self.has_local_clients = False
+        """They answer a probe while the gateway is away. Otherwise all clients are behind it."""
         self.has_corosync_link = True
         """A second link of Corosync runs over it. The ring never depends on that link."""
         self.reaches_device_of: Callable[[NodeName, NodeName], bool] = lambda node, target: True
@@ -183,11 +185,11 @@ class ClientNetwork:
             ask(0, is_heard=False)
 
     def _has_witness(self, name: NodeName, address: str) -> bool:
-        """Without a gateway, a node knows the other nodes, and the clients once they have come."""
+        """Any host will do. Without a gateway, a node knows the clients once they have come."""
         if not self.is_connected(name):
             return False
         if self.has_gateway:
-            return self.is_connected(GATEWAY)
+            return self.has_local_clients or self.is_connected(GATEWAY)
         others = (each for each in self.hosts if each != name)
         return self.learned.get(address) == name or any(map(self.is_connected, others))
 

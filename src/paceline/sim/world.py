@@ -606,6 +606,7 @@ class World:
             case "client-cable":
                 self.network.disconnect(machines[0].name, fault.lasts_ms)
             case "gateway":
+                self.network.has_local_clients = fault.lasts_ms % 2 == 1
                 self.network.disconnect(GATEWAY, fault.lasts_ms)
             case "unplug":
                 self.unplug(fault, machines[0])

@@ -214,7 +214,16 @@ def test_unplugged_standby_does_not_take_the_address(fencing):
         assert (most_holders(cluster, 40), holders(cluster)) == (1, ["node1"])
 
 
-def test_without_the_gateway_the_address_waits_for_fencing():
+def test_any_host_stands_in_for_a_gateway_that_is_lost_with_the_holder():
+    with web() as cluster:
+        cluster.world.network.has_local_clients = True
+        cluster.world.network.disconnect(GATEWAY, 600_000)
+        unplug(cluster)
+        cluster.wait(2 + START_S)
+        assert holders(cluster) == ["node2"]
+
+
+def test_address_waits_for_fencing_if_no_host_answers():
     with web() as cluster:
         cluster.world.network.disconnect(GATEWAY, 600_000)
         unplug(cluster)

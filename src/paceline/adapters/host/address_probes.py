@@ -13,7 +13,7 @@ from contextlib import closing, suppress
 from ipaddress import ip_address
 
 from paceline.adapters.host import network_tables as tables
-from paceline.adapters.host.client_network import ClientNetworks, find_other_hosts
+from paceline.adapters.host.client_network import ClientNetworks
 from paceline.adapters.host.neighbors import NO_SENDER, Place, find_place
 from paceline.adapters.host.network_tables import Address
 from paceline.adapters.host.solicitation import Solicitor
@@ -95,20 +95,28 @@ class AddressProbes:
         """A witness is asked first, so its answer shows that the request behind it got out too."""
         address, virtual, is_heard = ip_address(probe.address), self._virtual, False
         gateways = self._networks.required_gateways(place, virtual) if probe.has_rival else []
-        hosts = find_other_hosts(place, virtual) if probe.has_rival and not gateways else []
-        sender = NO_SENDER if address.version == 4 else place.sender_for(address)
+        known = self._networks.known_hosts(place)
+        hosts = known.choose(place, {*virtual, *gateways}) if probe.has_rival else []
+        turns = [[], hosts[::2], hosts[1::2]] if gateways else [hosts[:2], hosts[2:3], hosts[3:]]
+        # Other nodes give way to a request without a sender.
+        is_watching = probe.is_held and not probe.has_rival
+        sender = place.sender_for(address) if address.version == 6 or is_watching else NO_SENDER
+        link.listen_for(address)
         for number in range(REQUESTS_MAX if gateways else REQUESTS):
             if number >= REQUESTS and is_heard:
                 break
-            witnesses = gateways or hosts[number::REQUESTS]
-            for witness in () if is_heard or number >= REQUESTS else witnesses:
+            for witness in () if is_heard or number >= len(turns) else (*gateways, *turns[number]):
                 link.ask(witness, place.sender_for(witness))
-            link.ask(address, sender)
+            if number < REQUESTS or number % 2 == 0:
+                link.ask(address, sender)
             for answers in _receive_until_next_request(link):
                 if hardware := answers.get(address) or link.claims.get(address):
                     obstacle = Obstacle.ANSWERED if address in answers else Obstacle.CLAIMED
                     return AddressProbed(probe=probe, obstacle=obstacle, hardware=hardware.hex(":"))
-                is_heard |= not answers.keys().isdisjoint(gateways or hosts)
+                is_heard |= not answers.keys().isdisjoint(gateways)
+                is_heard |= known.hear({each: answers[each] for each in hosts if each in answers})
+        if probe.has_rival and not is_heard:  # After a boot, this is how clients become known.
+            known.hear({x: mac for x, mac in link.askers.items() if x not in place.local})
         obstacle = Obstacle.NO_GATEWAY if gateways and not is_heard else Obstacle.NONE
         return AddressProbed(probe=probe, obstacle=obstacle, is_heard=is_heard)
 

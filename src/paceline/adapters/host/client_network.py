@@ -7,14 +7,8 @@ from ipaddress import ip_address
 
 from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.host import network_tables as tables
-from paceline.adapters.host.neighbors import (
-    GUEST_PORTS,
-    KNOWN_MAX,
-    Place,
-    find_answers,
-    find_gateways,
-    find_place,
-)
+from paceline.adapters.host.known_hosts import KnownHosts
+from paceline.adapters.host.neighbors import Place, find_answers, find_gateways, find_place
 from paceline.adapters.host.network_tables import Address
 from paceline.model.address_probe import Obstacle
 from paceline.model.client_network import Connection, VirtualAddress
@@ -37,6 +31,11 @@ class ClientNetworks:
         """
         self._defaults, self._on_mute = _read_defaults(), on_mute
         self._gateways: dict[str, Gateways] = {}
+        self._hosts: dict[tuple[str, int], KnownHosts] = {}
+
+    def known_hosts(self, place: Place) -> KnownHosts:
+        """Return the hosts that can stand in for a silent gateway in a takeover."""
+        return self._hosts.setdefault((place.device.name, place.network.version), KnownHosts())
 
     def required_gateways(self, place: Place, virtual: Set[Address]) -> list[Address]:
         """Return the gateways of which one must answer. Raises OSError."""
@@ -83,16 +82,21 @@ class ClientNetworks:
         if not routes or self._hears(place, list(routes)):
             return Obstacle.NONE
         required = known.required(routes)
-        if required and not any(map(known.has_answered, required)):
-            held = sorted(each for each in virtual - place.local if each in place.network)
-            hosts = [*held[:1], *find_other_hosts(place, virtual)]
-            if hosts and find_answers(place, hosts):
-                if self._hears(place, required):  # The network has only just come up.
-                    return Obstacle.NONE
+        if not required:
+            return Obstacle.NONE
+        held = sorted(each for each in virtual - place.local if each in place.network)
+        holder = b"".join(find_answers(place, held[:1]).values()) if held else b""
+        # The holder will not answer when its address is to be taken over.
+        hosts = self.known_hosts(place)
+        asked = hosts.choose(place, {*virtual, *routes}, holder)
+        is_heard = bool(asked) and hosts.hear(find_answers(place, asked))
+        if (holder or is_heard) and not any(map(known.has_answered, required)):
+            if not self._hears(place, required):  # The network may have only just come up.
                 for gateway in required:
                     known.note_mute(gateway)
                     self._on_mute(gateway)
-        return Obstacle.NO_GATEWAY if known.required(routes) else Obstacle.NONE
+            return Obstacle.NONE
+        return Obstacle.NONE if is_heard else Obstacle.NO_GATEWAY
 
     def _test_interface(
         self, index: int, addresses: Sequence[Address], virtual: Set[Address]
@@ -111,24 +115,15 @@ class ClientNetworks:
 
     def _hears(self, place: Place, gateways: Sequence[Address]) -> bool:
         answers = find_answers(place, gateways)
-        for gateway in answers:
+        uplinks = self.known_hosts(place).uplinks
+        for gateway, hardware in answers.items():
             self._known(place).note_answer(gateway)
+            uplinks.learn(place.device)
+            uplinks.note_outside(hardware)
         return bool(answers)
 
     def _known(self, place: Place) -> Gateways:
         return self._gateways.setdefault(place.device.name, Gateways())
-
-
-def find_other_hosts(place: Place, virtual: Set[Address]) -> list[Address]:
-    """Return some hosts that this machine has talked to, without its guests. Raises OSError."""
-    device = place.device
-    met = tables.read_neighbors(place.network.version, device.index)
-    guests = set()
-    if device.kind == "bridge":
-        ports = {x.index for x in tables.read_devices(bridge=device.index) if x.kind in GUEST_PORTS}
-        guests = {mac for mac, at in tables.read_forwarding(device.index).items() if at in ports}
-    hosts = [x for x, mac in met.items() if mac and mac not in guests and x not in virtual]
-    return hosts[:KNOWN_MAX]
 
 
 def is_unreachable(host: str, addresses: Sequence[VirtualAddress]) -> bool:

@@ -10,6 +10,7 @@ from ipaddress import IPv4Address, ip_network
 from paceline.adapters.host import network_tables as tables
 from paceline.adapters.host.network_tables import Address, Device, LocalAddress, Network
 from paceline.adapters.host.solicitation import Solicitor
+from paceline.adapters.host.uplinks import Uplinks
 from paceline.model.service.observation import Hearing
 
 WAITS_S = (0.3, 0.4, 0.5)
@@ -23,7 +24,6 @@ TABLES_S = 4.0
 """How often the kernel's routes and neighbors are read, at most."""
 KNOWN_MAX = 4
 """How many gateways, and how many other hosts, are asked."""
-GUEST_PORTS = ("tun", "veth")
 NO_SENDER = IPv4Address(0)
 """It makes a request an ARP probe (RFC 5227), from which no host learns anything."""
 
@@ -81,21 +81,18 @@ class _Segment:
         self._answered_s: dict[Address, float] = {}
         self._asked_s: dict[Address, float] = {}
         self._guests: set[Address] = set()
-        self._bridge = 0
-        self._uplinks: set[int] = set()
-        self._has_real_uplink = False
+        self._uplinks = Uplinks()
         self._due_s = 0.0
 
     def learn(self, place: Place, virtual: set[Address]) -> None:
         """Add what the kernel knows now."""
         if time.monotonic() < self._due_s:
             return
-        self._learn_bridge(place.device)
+        self._uplinks.learn(place.device)
         network, index = place.network, place.device.index
         self._gateways = list(find_gateways(place, virtual)) or self._gateways
-        met, ports = tables.read_neighbors(network.version, index), self._ports()
-        guests = {x for x, mac in met.items() if mac in ports and ports[mac] not in self._uplinks}
-        unfit = guests.union(self._gateways, place.local, virtual)
+        met = tables.read_neighbors(network.version, index)
+        unfit = self._uplinks.find_guests(met).union(self._gateways, place.local, virtual)
         hosts = dict.fromkeys((*self._hosts[:1], *(x for x in met if met[x]), *self._hosts, *met))
         self._hosts = [each for each in hosts if each not in unfit][:KNOWN_MAX]
         known = {*self._gateways, *self._hosts}
@@ -103,31 +100,14 @@ class _Segment:
         self._guests &= known
         self._due_s = time.monotonic() + TABLES_S
 
-    def _learn_bridge(self, device: Device) -> None:
-        if device.kind in ("vlan", "macvlan") and device.lower:
-            device = tables.read_device(device.lower)
-        # Open vSwitch does not show its ports here, so only gateways count on it.
-        self._bridge = device.index if device.kind in ("bridge", "openvswitch") else 0
-        ports = tables.read_devices(bridge=self._bridge) if self._bridge else []
-        real = {each.index for each in ports if each.kind not in GUEST_PORTS}
-        self._uplinks, self._has_real_uplink = real or self._uplinks, bool(real)
-
-    def _ports(self) -> dict[bytes, int]:
-        return tables.read_forwarding(self._bridge) if self._bridge else {}
-
     def take(self, answers: Mapping[Address, bytes], service: Address) -> None:
         """Note who has answered, and whether from outside this machine."""
         known = [each for each in (service, *self._gateways, *self._hosts) if each in answers]
-        ports = self._ports() if known else {}
         for host in known:
             self._asked_s.pop(host, None)
-            port, is_outside = ports.get(answers[host]), not self._bridge
-            # In a container the uplink looks like a guest's port. It is where these answer.
-            if not self._has_real_uplink and (host == service or host in self._gateways):
-                is_outside = True
-                if port is not None:
-                    self._uplinks.add(port)
-            if is_outside or port in self._uplinks:
+            is_landmark = host == service or host in self._gateways
+            is_outside = is_landmark and self._uplinks.note_outside(answers[host])
+            if is_outside or self._uplinks.is_outside(answers[host]):
                 self._answered_s[host] = time.monotonic()
                 self._guests.discard(host)
             else:

@@ -36,6 +36,8 @@ class Solicitor:
         self._device = device
         self.claims: dict[Address, bytes] = {}
         """The IPv4 addresses for which another host has sent a probe, with that host's MAC."""
+        self.askers: dict[Address, bytes] = {}
+        """Some hosts whose own requests were heard, with their MACs."""
         self._parse = _parse_arp if version == 4 else _parse_advertisement
         self._socket = link = (
             socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM)
@@ -64,6 +66,13 @@ class Solicitor:
                 return
             message = _DISCOVERY.pack(_SOLICITATION, 0, target.packed) + _SOURCE_HARDWARE
             self._send_to_group(message, sender, IPv6Address(_SOLICITED_NODES + target.packed[13:]))
+
+    def listen_for(self, address: Address) -> None:
+        """Also receive other hosts' requests for an address. Those of ARP reach everyone anyway."""
+        if address.version == 6:
+            group = struct.pack("16si", _SOLICITED_NODES + address.packed[13:], self._device.index)
+            with contextlib.suppress(OSError):
+                self._socket.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_JOIN_GROUP, group)
 
     def announce(self, address: Address) -> None:
         """Make all hosts that know this machine's address replace its MAC. Raises OSError."""
@@ -100,14 +109,20 @@ class Solicitor:
                     origin[0] == self._device.name and origin[2] != socket.PACKET_OTHERHOST
                 ):
                     answers.update(self._parse(packet))
-                    self._note_claim(packet)
+                    self._note_request(packet, origin[0])
         return answers
 
-    def _note_claim(self, packet: bytes) -> None:
+    def _note_request(self, packet: bytes, source: str) -> None:
         if len(packet) >= _ARP.size and packet.startswith(_ARP_REQUEST):
             _, hardware, sender, target = _ARP.unpack_from(packet)
             if not any(sender) and hardware != self._device.hardware:
                 self.claims[IPv4Address(target)] = hardware
+            elif any(sender) and len(self.askers) < PACKETS_MAX:
+                self.askers[IPv4Address(sender)] = hardware
+        elif self._socket.family == socket.AF_INET6 and len(self.askers) < PACKETS_MAX:
+            hardware = _find_hardware(packet, _SOLICITATION, _SOURCE_HARDWARE)
+            if hardware:
+                self.askers[IPv6Address(source.partition("%")[0])] = hardware
 
     def close(self) -> None:
         """Close the socket."""
@@ -122,11 +137,15 @@ def _parse_arp(packet: bytes) -> dict[Address, bytes]:
 
 
 def _parse_advertisement(packet: bytes) -> dict[Address, bytes]:
-    if len(packet) < _DISCOVERY.size or packet[0] != _ADVERTISEMENT:
-        return {}
-    target, options = _DISCOVERY.unpack_from(packet)[2], packet[_DISCOVERY.size :]
-    while len(options) >= _OPTION_BYTES and options[1]:
-        if options.startswith(_TARGET_HARDWARE):
-            return {IPv6Address(target): options[len(_TARGET_HARDWARE) : _OPTION_BYTES]}
+    hardware = _find_hardware(packet, _ADVERTISEMENT, _TARGET_HARDWARE)
+    return {IPv6Address(_DISCOVERY.unpack_from(packet)[2]): hardware} if hardware else {}
+
+
+def _find_hardware(packet: bytes, kind: int, option: bytes) -> bytes:
+    """Return the MAC in an option of a neighbor discovery message of this kind, or nothing."""
+    options = packet[_DISCOVERY.size :]
+    while len(options) >= _OPTION_BYTES and options[1] and packet[0] == kind:
+        if options.startswith(option):
+            return options[len(option) : _OPTION_BYTES]
         options = options[options[1] * _OPTION_BYTES :]
-    return {}
+    return b""
