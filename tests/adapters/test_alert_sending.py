@@ -125,6 +125,14 @@ def test_mail_has_no_control_character() -> None:
     assert mail.get_content().strip().isprintable()
 
 
+def test_mail_is_sent_whatever_ends_a_line_in_its_subject() -> None:
+    message = replace(ALARM, title="a\u2028b\u2029c\x85d\x1ce\u202ef")
+    with serving(Smtp) as (host, got):
+        assert not deliver(receiver(f"mail ops from=ha server={host}"), message)
+    mail = email.message_from_bytes(got[-2], policy=email.policy.default)
+    assert mail["Subject"] == r"a\u2028b\u2029c\x85d\x1ce\u202ef"
+
+
 LINKED = replace(ALARM, lines=("x" * 400,) * 30, link="#problem/service-down:my_db?at=5")
 
 

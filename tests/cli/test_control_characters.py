@@ -16,8 +16,8 @@ from tests.commands.status_cib import CIB
 from paceline.display.metrics.families import gauge, metric_lines
 
 PROGRAMS = Path(sys.executable).parent
-TEXT = "harmless\r  Meta: forged\x9b8m\x7f"
-SHOWN = r"harmless\x0d  Meta: forged\x9b8m\x7f"
+TEXT = "harmless\r  Meta: forged\x9b8m\x7f\u2028\u202e"
+SHOWN = r"harmless\x0d  Meta: forged\x9b8m\x7f\u2028\u202e"
 EXACT = (
     "crm_attribute -N web1 -n note -G -q",
     "crm_resource -r Address --meta -g note",

@@ -17,8 +17,6 @@ from paceline.model.text.plain_text import one_line
 
 FILES_MAX = 500_000
 """Of one service. Comparing two nodes takes about 1 KiB of memory for each."""
-_BIDI_ESCAPES = {x: f"\\u{x:04x}" for x in (*range(0x202A, 0x202F), *range(0x2066, 0x206A))}
-"""These characters make a terminal show the rest of a line in another order."""
 _Stored = TypeVar("_Stored")
 
 Acl = tuple[tuple[int, str, int], ...]
@@ -227,7 +225,7 @@ def is_within(path: bytes, folder: bytes) -> bool:
 
 def path_text(path: bytes) -> str:
     """Return a path as one line that is safe to show."""
-    return one_line(path.decode(errors="backslashreplace")).translate(_BIDI_ESCAPES)
+    return one_line(path.decode(errors="backslashreplace"))
 
 
 def pack(value: object) -> bytes:

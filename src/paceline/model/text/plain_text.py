@@ -10,12 +10,17 @@ from typing import TypeVar
 import msgspec
 from msgspec import Struct
 
+from paceline.model.text.safe_output import LAYOUT_CONTROLS
+
 _UNFIT = re.compile("[\0-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff\ufffe\uffff]")
 _COLOUR = re.compile("\x1b\\[[0-9;?]*[ -/]*[@-~]")
 """ECMA-48's control sequences: what programs that take a pipe for a terminal colour with."""
 _JSON_ESCAPE = re.compile(rb"\\(?:u00(?!09|0a)([01][0-9a-fA-F]|7[fF])|([bfr])|.)", re.DOTALL)
 _JSON_SHORT = {b"b": b"08", b"f": b"0c", b"r": b"0d"}
 _JSON_RAW = re.compile(rb"\x7f|\xc2[\x80-\x9f]|\xef\xbf[\xbe\xbf]")
+_LINE_ESCAPES = {0x09: "\\x09", 0x0A: "\\x0a"} | {
+    x: f"\\u{x:04x}" for x in map(ord, LAYOUT_CONTROLS)
+}
 StructT = TypeVar("StructT", bound=Struct)
 
 
@@ -35,8 +40,8 @@ def without_colours(text: str) -> str:
 
 
 def one_line(text: str) -> str:
-    """Return plain text in which also a line break is shown as `\\x0a`."""
-    return as_plain_text(text).replace("\n", "\\x0a").replace("\t", "\\x09")
+    """Return plain text in which tabs, all line breaks and changes of direction are escaped too."""
+    return text if text.isprintable() else as_plain_text(text).translate(_LINE_ESCAPES)
 
 
 def as_plain_json(encoded: bytes) -> bytes:
