@@ -125,12 +125,8 @@ def test_the_section_stays_when_the_last_level_goes(pcs: CommandLine) -> None:
     assert b"<fencing-topology/>" in pcs.cib.document
 
 
-def test_commas_part_devices_in_the_classic_style_only(pcs: CommandLine) -> None:
-    before = pcs.text
-    status, _out, err = pcs("stonith level add 4 worker2 F,G")
-    assert (status, pcs.text) == (1, before)
-    assert "'F,G'" in err
-    pcs.ok("stonith level add 4 worker2 F,G --classic")
+def test_commas_separate_devices(pcs: CommandLine) -> None:
+    pcs.ok("stonith level add 4 worker2 F,G")
     assert "Level 4: F G" in pcs.ok("stonith level")
 
 

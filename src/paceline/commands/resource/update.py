@@ -140,19 +140,19 @@ def _check_parameters(
 def check_operation(
     request: Request, ports: Ports, element: Element, operation: Mapping[str, str]
 ) -> None:
-    """Raise InvalidRequestError if the operation makes no sense for the resource's agent."""
-    reports = check_options(operation)
+    """Raise InvalidRequestError for invalid options, and warn if the agent lacks the operation.
+
+    pcs 0.11 accepts any name here, and vendors' installers rely on that.
+    """
+    refuse_first_errors(request, check_options(operation))
     try:
         agent = load_metadata(ports, agent_of(element))
     except AgentMetadataError:
-        agent = None
-    actions = [] if agent is None else operation_names(agent)
-    if agent is not None and operation["name"] not in actions:
-        reports.insert(
-            0,
-            bad_value("operation name", operation["name"], quoted(actions), is_forceable=True),
-        )
-    refuse_first_errors(request, reports)
+        return
+    actions = operation_names(agent)
+    if operation["name"] not in actions:
+        unknown = bad_value("operation name", operation["name"], quoted(actions))
+        request.findings.warn(unknown.code, unknown.message)
 
 
 def _replace_operation(

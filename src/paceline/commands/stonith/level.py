@@ -91,9 +91,9 @@ def _levels(root: Element) -> list[Element]:
     return [] if section is None else section.findall("fencing-level")
 
 
-def _split_devices(request: Request, words: Sequence[str]) -> list[str]:
-    """Return the devices; with `--classic` commas part them too, as in pcs 0.9."""
-    return ",".join(words).split(",") if words and request.is_classic else list(words)
+def _split_devices(words: Sequence[str]) -> list[str]:
+    """Return the devices. No id contains a comma, and pcs up to 0.11 separates devices with one."""
+    return [device for word in words for device in word.split(",")]
 
 
 def add(request: Request, ports: Ports) -> Outcome:
@@ -103,7 +103,7 @@ def add(request: Request, ports: Ports) -> Outcome:
     number, target_text, *words = request.arguments
     target = parse_target(target_text)
     options = parse_pairs([word for word in words if "=" in word])
-    devices = _split_devices(request, [word for word in words if "=" not in word])
+    devices = _split_devices([word for word in words if "=" not in word])
     unknown = set(options) - {"id"}
     if unknown:
         noun = "option" if len(unknown) == 1 else "options"
@@ -179,8 +179,7 @@ def _read_selection(
         _refuse_bad_sections(rest)
         _first, sections = split_sections(rest, ("target", "stonith"))
         target = parse_target(sections["target"][0]) if "target" in sections else None
-        # No id contains a comma, and scripts for the first release separate devices with one.
-        devices = [one for word in sections.get("stonith", ()) for one in word.split(",")]
+        devices = _split_devices(sections.get("stonith", ()))
         rest = []
     if rest and not request.is_classic:
         raise UsageError
