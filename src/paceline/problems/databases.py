@@ -1,5 +1,6 @@
 """PostgreSQL services: commits that wait, standbys that do not follow, and the agents' findings."""
 
+import re
 from collections.abc import Iterator, Mapping
 
 from paceline.display.databases import CUT_OFF_LOSS, activity_text, size_text
@@ -14,11 +15,11 @@ from paceline.model.health.problem import (
     resource,
 )
 from paceline.model.postgresql.guarantee import Mode
-from paceline.model.postgresql.report import AT_WORK, STALLED
+from paceline.model.postgresql.report import AT_WORK, STALLED, Fault
 from paceline.model.resource_tree import virtual_ips
 from paceline.problems.checks import find_causes_of_unreachable
 from paceline.problems.known import Known
-from paceline.problems.network import dead_interfaces_towards
+from paceline.problems.network import dead_interfaces_towards, links_towards
 from paceline.problems.nodes import ids_of
 from paceline.services.databases import CONNECT_S, Database, read_databases
 
@@ -35,7 +36,7 @@ def database_problems(known: Known) -> Iterator[Problem]:
         return
     for database in read_databases(known.snapshot.configuration, known.snapshot.status):
         cut_off = _find_cut_off(known, database)
-        yield from _faults(database, cut_off)
+        yield from _faults(known, database, cut_off)
         yield from _restarts(database)
         if database.is_observed and not database.halting_faults:
             yield from _standbys(known, database, cut_off)
@@ -82,7 +83,7 @@ def _causes(database: Database) -> tuple[str, ...]:
     )
 
 
-def _faults(database: Database, cut_off: CutOff) -> Iterator[Problem]:
+def _faults(known: Known, database: Database, cut_off: CutOff) -> Iterator[Problem]:
     for node, report in database.reports.items():
         for fault in report.faults:
             remedies = [Remedy(text=fault.advice, command=fault.command)] if fault.advice else []
@@ -100,8 +101,18 @@ def _faults(database: Database, cut_off: CutOff) -> Iterator[Problem]:
                 title=fault.text,
                 remedies=(*remedies, _show(database)),
                 affected=affected,
-                caused_by=cut_off.get(node, ()) if fault.code == "no-connection" else (),
+                caused_by=(
+                    *(cut_off.get(node, ()) if fault.code == "no-connection" else ()),
+                    *_links_behind(known, database, node, fault),
+                ),
             )
+
+
+def _links_behind(known: Known, database: Database, node: str, fault: Fault) -> tuple[str, ...]:
+    """The agent asks the servers over a Corosync link, and libpq's errors name the host."""
+    words = re.findall(r"[\w.:-]+", fault.text)
+    hosts = (each for each in database.hosts.values() if each in words)
+    return tuple(each for host in hosts for each in links_towards(known, node, host))
 
 
 def _without_primary(database: Database, node: str) -> list[Remedy]:

@@ -11,7 +11,7 @@ from paceline.display.problems import names_text
 from paceline.display.status.view import find_resources, places, primitives
 from paceline.foresight.design.members import members_of
 from paceline.model.client_network import find_virtual_address
-from paceline.model.corosync.corosync_conf import UDP_PORT, read_link_ports
+from paceline.model.corosync.corosync_conf import UDP_PORT, read_link_ports, read_nodes
 from paceline.model.health.node_report import DeadInterface, Link, NodeReport
 from paceline.model.health.problem import (
     CLUSTER,
@@ -114,6 +114,18 @@ def dead_interfaces_towards(known: Known, host: str, nodes: Collection[str]) -> 
     """Return the ids of the problems that explain why these nodes have no path to an address."""
     names = (each.resource for each in _addresses(known) if each.ip.lower() == host)
     return tuple(each for name in names for each in dead_interfaces_under(known, name, nodes))
+
+
+def links_towards(known: Known, source: str, host: str) -> tuple[str, ...]:
+    """Return the ids of the problems that would cut a node off from an address of Corosync's."""
+    conf = known.corosync.conf
+    return tuple(
+        problem_id("link-down", end, str(number))
+        for target in (read_nodes(conf) if conf else ())
+        for number, address in target.linked()
+        if address == host
+        for end in (source, target.name, "")
+    )
 
 
 def _addresses(known: Known) -> Iterator[_Address]:

@@ -1,5 +1,6 @@
 """Marks move the primary of a PostgreSQL service, and the overview explains its network."""
 
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
@@ -10,10 +11,12 @@ from tests.commands.service.test_postgresql import ADD, Cluster
 from paceline.adapters.clients.live_cib import LiveCib
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.status.view import view_of
-from paceline.model.health.node_report import DeadInterface, NodeReport
+from paceline.model.corosync.corosync_conf import parse_corosync_conf
+from paceline.model.health.node_report import DeadInterface, Link, NodeReport
 from paceline.model.postgresql.report import Fault, Phase
 from paceline.model.snapshot import Snapshot
 from paceline.problems.finder import find_problems, known_from
+from paceline.problems.known import CorosyncFacts
 from paceline.problems.network import network_problems
 
 MARK = "paceline-avoid-pg-clone"
@@ -98,3 +101,30 @@ def test_cable_ranks_above_the_replication_that_it_breaks(tmp_path, mode, unplug
     assert first.code == "interface-down"
     assert {"standby-not-streaming", "database-fault"} <= {x.code for x in first.consequences}
     assert "the network and the firewall" not in str(first)
+
+
+@pytest.mark.parametrize(
+    ("number", "dead", "error", "is_cause"),
+    [
+        (1, "", 'connection to server at "10.1.0.2", port 5432 failed', True),
+        (1, "eth1", 'connection to server at "10.1.0.2", port 5432 failed', True),
+        (0, "", 'connection to server at "10.1.0.2", port 5432 failed', False),
+        (1, "", "too many clients", False),
+    ],
+)
+def test_link_ranks_above_the_logins_that_it_breaks(tmp_path, number, dead, error, is_cause):
+    cluster = added(tmp_path, "--nodes node1,node2")
+    cluster.run("pcs resource update pg 'nodes=node1=10.1.0.1 node2=10.1.0.2'")
+    publish(cluster, "node1", phase=Phase.PRIMARY, faults=(Fault(code="unobserved", text=error),))
+    cluster.replicas.settle()
+    report = NodeReport(
+        node="node2",
+        broken_links=(Link(number=number, interface="eth1", unreachable=(1,)),),
+        dead_interfaces=(DeadInterface(name=dead),),
+    )
+    node = "node {\nname: node2\nring0_addr: 10.0.0.2\nring1_addr: 10.1.0.2\n}"
+    facts = CorosyncFacts(conf=parse_corosync_conf(f"nodelist {{\n{node}\n}}"))
+    found = find_problems(replace(known_from(snapshot(cluster, reports=(report,))), corosync=facts))
+    (link,) = (each for each in found if each.code == "link-down")
+    assert (error in [each.title for each in link.consequences]) is is_cause
+    assert (found[0] is link) is is_cause
