@@ -21,6 +21,7 @@ from paceline.sim.faults import (
 )
 from paceline.sim.forecasts.world import TRIAL_COUNT
 from paceline.sim.options import FAULTS, read_seeds
+from paceline.sim.pair import cli as pair_cli
 from paceline.sim.quorum_device import CHOICES
 from paceline.sim.run import run_seed, shrink_seed
 from paceline.sim.trace import format_story
@@ -72,6 +73,8 @@ def main(words: Sequence[str]) -> int:
 
 def _run(seed: int, options: RunOptions, chosen: argparse.Namespace, totals: Counter[str]) -> bool:
     """Run one seed and print what came of it; say whether it held."""
+    if _is_whole_pair(chosen):
+        return pair_cli.run_seed(seed, chosen, totals)
     result = run_seed(seed, options)
     _add(totals, result)
     print(_line(result), flush=True)
@@ -80,6 +83,10 @@ def _run(seed: int, options: RunOptions, chosen: argparse.Namespace, totals: Cou
     elif chosen.story:
         print(format_story(result.lines, result.names))
     return not result.violations
+
+
+def _is_whole_pair(chosen: argparse.Namespace) -> bool:
+    return chosen.pair and not (chosen.basic or chosen.devices or chosen.quorum_device)
 
 
 def read_seed(text: str) -> tuple[int, RunOptions]:
@@ -167,9 +174,11 @@ def _parser() -> argparse.ArgumentParser:
     add(
         "--pair",
         action="store_true",
-        help="two nodes with a stateless service: long periods with one node, lone boots and"
-        " partitions, judged by what clients get; --count is the number of periods",
+        help="two nodes as 'init' and 'service add' set them up, judged by what clients get;"
+        " --count is the number of incidents. With --basic, --devices or --quorum-device: built-in"
+        " resources, and all invariants",
     )
+    add("--uncut", action="store_true", help="with --pair: play all quiet time, even a whole day")
     add("--devices", choices=DEVICES, help="which fence devices to configure")
     add("--config", choices=CONFIGS, help="use built-in or generated resources and options")
     add(
@@ -209,6 +218,8 @@ def _simulate_postgresql(arguments: Sequence[str]) -> int:
 
 def _options(chosen: argparse.Namespace) -> RunOptions:
     """Return the run's options. Raises ValueError where a name or number cannot be."""
+    if chosen.uncut and not _is_whole_pair(chosen):
+        raise ValueError("--uncut needs --pair, without --basic, --devices and --quorum-device")
     if chosen.pair:
         return _pair_options(chosen)
     kinds = read_kinds(chosen.faults)

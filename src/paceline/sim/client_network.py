@@ -70,6 +70,7 @@ class ClientNetwork:
         """Each machine of which only the programs were frozen, with its last thaw before that."""
         self.learned: dict[str, NodeName] = {}
         """By address: the node that has last announced it to the clients."""
+        self.on_learned: Act = lambda: None
 
     def disconnect(self, name: NodeName, lasts_ms: int) -> None:
         """Take a machine, or the gateway, off the network for a while."""
@@ -121,8 +122,10 @@ class ClientNetwork:
 
     def announce(self, name: NodeName, address: str) -> None:
         """Send a gratuitous ARP, if the node has the address."""
-        if self.is_connected(name) and name in self.holders(address):
+        is_news = self.learned.get(address) != name
+        if is_news and self.is_connected(name) and name in self.holders(address):
             self.learned[address] = name
+            self.on_learned()
 
     def claim(self, name: NodeName, address: str, lasts_ms: int) -> None:
         """Let a node go on sending requests for an address."""

@@ -108,6 +108,8 @@ class Machine:
         """Where sbd is used: it starts with the cluster, and only a clean stop ends it."""
         self.on_reset: Callable[[str], None] = lambda why: None
         """Called, with the reason, before the machine resets itself."""
+        self.on_power_loss: Callable[[str], None] = lambda why: None
+        """Called, with the reason, after it has lost power in any way."""
         self.written_cibs: list[bytes] = []
         """What its daemons wrote to cib.xml, oldest first: the checkpoints."""
         self.boots = 0
@@ -184,6 +186,7 @@ class Machine:
         if self.devices is not None:
             self.devices.lied_about.discard(self.name)
         self._engine.kill(self.node_id, is_power_loss=True)
+        self.on_power_loss(why)
 
     def freeze(self) -> None:
         """Stop everything on it, as a hypervisor does."""
@@ -379,6 +382,10 @@ class Machine:
     def feed_watchdog(self, until_ms: int) -> WatchdogArmed | None:
         """Have the watchdog fed until a moment; return its times if that opened it."""
         return self._watchdog.times if self._watchdog.feed(until_ms) else None
+
+    def set_watchdog(self, times: WatchdogArmed) -> None:
+        """Give its watchdog other times, before the first boot."""
+        self._watchdog.times = times
 
     @property
     def watchdog_ms(self) -> int:

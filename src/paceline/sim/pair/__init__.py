@@ -1,1 +1,27 @@
-"""Two nodes, judged by what their clients get (`sim --pair`)."""
+"""The README's pair, judged by what its clients get (`sim --pair`, `./dev regress`).
+
+    seed --drawing--> History --world--> Record --judge--> Harms
+
+These know nothing of the product, so every release gets the same faults and the same judge:
+
+history      a set-up and its faults, as plain data
+drawing      the history of a seed
+shrinking    a simpler history with the same harm
+record       what could be seen of a run from outside
+judge        counts the harm
+
+These run the product:
+
+world        sets the pair up, and plays a history
+clusters     what `init` configures
+site         the machines and networks, and what each fault does to them
+web          the web servers and their clients
+host         the operating system, as `service add` and `service verify` see it
+console      runs real commands
+node, life   start the next three with each daemon
+checks       drives `services.watch`
+examiner     decides when `service verify` runs
+hooks        drives `services.hooks`
+
+`basic` is a smaller pair under the invariants of the cluster simulator.
+"""

@@ -1,0 +1,71 @@
+"""The README's pair, with replicas, checks, examinations and hooks together."""
+
+from itertools import groupby
+from pathlib import Path
+
+import pytest
+from record_clusters import RECORDED, record
+
+from paceline.sim.cli import main
+from paceline.sim.pair.history import Fault, Fencing, History, Kind, Service, Setup
+from paceline.sim.pair.judge import Harm
+from paceline.sim.pair.world import play
+
+
+def run(kind, fencing=Fencing.BMC, service=Service.WARM, *, node="node1", lasts_s=40, **setup):
+    fault = Fault(kind=kind, node=node if kind.has_node else "", lasts_ms=lasts_s * 1000)
+    return play(History(setup=Setup(fencing=fencing, service=service, **setup), faults=(fault,)))
+
+
+def served_by(played):
+    return [node for node, _ in groupby(scene.serving for _, scene in played.record.scenes)]
+
+
+@pytest.mark.skipif(not Path("/usr/sbin/fence_ipmilan").exists(), reason="needs fence-agents")
+def test_recorded_clusters_are_those_of_todays_init():
+    assert RECORDED.read_bytes() == record(), "run record_clusters.py"
+
+
+@pytest.mark.parametrize(
+    "kind", [Kind.CRASH, Kind.REBOOT, Kind.PAUSE, Kind.CABLE, Kind.NO_START, Kind.FIREWALL]
+)
+def test_fault_reaches_the_clients_and_the_other_node_takes_over(kind):
+    played = run(kind)
+    assert served_by(played) == ["node1", "", "node2"]
+    assert played.harms[Harm.DOWN_S] < 20
+
+
+def test_check_moves_the_address_and_the_preference_brings_it_back_with_the_hooks():
+    played = run(Kind.ERRORS, Fencing.NONE, Service.STATELESS, has_commands=True, preferred="node1")
+    assert served_by(played) == ["node1", "", "node2", "", "node1"]
+    assert {harm for harm, count in played.harms.items() if count} == {Harm.DOWN_S}
+
+
+@pytest.mark.parametrize(("fencing", "calls"), [(Fencing.BMC, 1), (Fencing.FALLBACK, 0)])
+def test_pulled_plug_of_a_node_with_data_needs_a_person_or_watchdogs(fencing, calls):
+    played = run(Kind.UNPLUG, fencing, Service.DATA, lasts_s=200)
+    assert played.harms[Harm.CALLS] == calls
+
+
+def test_partition_costs_a_node_with_fencing_and_makes_a_second_copy_without():
+    assert run(Kind.HEARTBEAT, service=Service.DATA).harms[Harm.RESETS] == 1
+    assert run(Kind.HEARTBEAT, Fencing.NONE, Service.WARM).harms[Harm.SECOND_COPIES] == 1
+
+
+def test_commands_take_effect():
+    moved, changed = (run(each, node="node2", lasts_s=0) for each in (Kind.MOVE, Kind.CHANGE))
+    assert served_by(moved)[-1] == "node2"
+    assert len(changed.record.acknowledged) == len(run(Kind.DAEMON).record.acknowledged) + 1
+
+
+def test_options_narrow_the_draw_and_a_seed_repeats(capsys):
+    arguments = ["--pair", "--seeds", "2", "--fencing", "off", "--count", "0", "--story"]
+    first, second = ((main(arguments), capsys.readouterr().out) for _ in range(2))
+    assert first == second
+    assert "seed 2: passed (0 faults" in first[1]
+    assert "no fencing" in first[1]
+
+
+def test_uncut_is_refused_where_nothing_is_cut(capsys):
+    assert main(["--pair", "--basic", "--uncut"]) == 2
+    assert "--uncut needs --pair" in capsys.readouterr().err
