@@ -1,6 +1,7 @@
 """The options for a service's own commands, as the administrator sees them."""
 
 import json
+import shlex
 from itertools import cycle
 
 import pytest
@@ -68,6 +69,24 @@ def test_bad_options_change_nothing(cluster):
         (f"{CHECK} --check-interval 1ms", "not a duration"),
     ):
         assert message in cluster.refused(f"{ADDRESS} {options}")
+
+
+def test_variable_that_no_shell_expands_gets_a_warning_whose_advice_works(cluster):
+    cluster.system("node1").programs.add("sh")
+    cluster.system("node2").programs.add("sh")
+    assert "sh -c 'tell $STATE'" in cluster.refused(f"{ADDRESS} --on-active 'tell $STATE'")
+    advice = """sh -c 'tell "$STATE"'"""
+    assert advice in cluster.run(f"""{ADDRESS} --on-active 'tell "$STATE"'""")
+    assert "without a shell" not in cluster.run(f"{UPDATE} --on-active {shlex.quote(advice)}")
+
+
+def test_verify_names_the_cause_if_a_command_can_no_longer_start(cluster):
+    cluster.run(f"{ADDRESS} {CHECK} {TEST} --on-active tell")
+    for option, program in (("on-active", "tell"), ("test-command", "lint")):
+        fail(cluster, "node2", program)
+        cluster.system("node2").programs.remove(program)
+        assert f"--{option} cannot be run on node2" in cluster.run("paceline service verify vip", 1)
+        cluster.system("node2").programs.add(program)
 
 
 def test_commands_are_changed_removed_and_survive_an_export(cluster):

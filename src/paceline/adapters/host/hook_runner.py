@@ -80,7 +80,13 @@ class HookRunner:
     async def _run(self, name: str, hook: UserCommand) -> str:
         base, loop = self._base | {OPERATION_VARIABLE: name}, asyncio.get_running_loop()
         argv, environment = await asyncio.to_thread(prepare_command, hook, base)
-        command = Command(argv=argv, environment=environment, timeout_ms=hook.timeout_ms, name=name)
+        command = Command(
+            argv=argv,
+            environment=environment,
+            timeout_ms=hook.timeout_ms,
+            name=name,
+            job_label=name,
+        )
         until_ms = self._clock.now_ms() + hook.timeout_ms
         with suppress(OSError):  # A full /run must not keep it from running.
             noted = OpenOperation(operation_id=name, argv=argv, task="hook", until_ms=until_ms)

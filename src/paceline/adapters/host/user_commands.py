@@ -5,7 +5,7 @@ from collections.abc import Mapping
 
 from paceline.adapters.host.systemctl import SEARCH_PATH
 from paceline.adapters.process.as_user import ENV, words_as_user
-from paceline.adapters.process.root_programs import find_root_program, keep_root_folders
+from paceline.adapters.process.root_programs import check_scripts, keep_root_folders, root_command
 from paceline.adapters.process.run_command import RC_NOT_STARTED, run_bounded
 from paceline.adapters.process.user_ids import ids_of
 from paceline.model.service.user_commands import UserCommand
@@ -29,9 +29,9 @@ def prepare_command(
     """Return the arguments and the environment to start. Raises ValueError if it may not run."""
     if not command.argv:
         raise ValueError("the command is empty")
-    argv = (find_root_program(command.argv, base["PATH"]), *command.argv[1:])
     if (ids := ids_of(command.user)) is None:
         raise ValueError(f"the user {command.user} does not exist")
+    argv = root_command(command.argv, base["PATH"], command.user, ids)
     if os.getcwd() != "/":  # Under systemd it is, which saves each check one more program.
         argv = (ENV, "--chdir=/", *argv)
     home = os.path.expanduser(f"~{command.user}")
@@ -41,9 +41,10 @@ def prepare_command(
 
 
 def why_refused(user: str, argv: tuple[str, ...], base: Mapping[str, str]) -> str:
-    """Return why a command would not be started, or ""."""
+    """Return why a command would not be started, or its script would be misread; else ""."""
     try:
         prepare_command(UserCommand(argv=argv, user=user, timeout_ms=0), base)
+        check_scripts(argv, base["PATH"])
     except (OSError, ValueError) as error:
         return str(error)
     return ""
@@ -56,7 +57,12 @@ def run_user_command(command: UserCommand, base: Mapping[str, str]) -> HostChang
     except (OSError, ValueError) as error:
         return HostChanged(status=RC_NOT_STARTED, err=str(error), is_refused=True)
     done = run_bounded(
-        argv, environment, command.timeout_ms, output_bytes_max=OUTPUT_BYTES_MAX, is_probe=True
+        argv,
+        environment,
+        command.timeout_ms,
+        output_bytes_max=OUTPUT_BYTES_MAX,
+        is_probe=True,
+        job_label=os.path.basename(command.argv[0]),
     )
     return HostChanged(
         status=done.rc,

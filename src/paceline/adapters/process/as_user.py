@@ -34,6 +34,8 @@ def run_as_user(
 
     The loader of `setpriv` would obey `LD_PRELOAD` as root, and arguments are visible to all
     users. So each `NAME=VALUE` travels as the value of a numbered variable, and `env` unpacks it.
+
+    Its background jobs run on. Their output is dropped, because it may hold the secrets.
     """
     packed = {
         f"PACELINE_PASSED_{number}": f"{name}={value}"
@@ -43,7 +45,8 @@ def run_as_user(
     unpacking = " ".join(("-i", "--", *(f"${{{name}}}" for name in packed)))
     # `env` would take a path with "=" for one more variable; this `setpriv` only executes it.
     program = (SETPRIV, "--", *words) if "=" in words[0] else words
-    return run_bounded(words_as_user((ENV, "-S", unpacking, *program), ids), packed, timeout_ms)
+    argv = words_as_user((ENV, "-S", unpacking, *program), ids)
+    return run_bounded(argv, packed, timeout_ms, job_label="")
 
 
 class UserFiles:

@@ -11,25 +11,71 @@ import stat
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 
+from paceline.adapters.process import executables
+from paceline.adapters.process.user_ids import UserIds
+from paceline.model.service.user_commands import is_shell
+
 LINKS_MAX = 40
 """As in the kernel."""
-FIRST_LINE_BYTES = 256
 _INTERPRETER = re.compile(r"((ba|da|k|z)?sh|python|perl|ruby|php|node)[0-9.]*")
 _LEADING_PATH = re.compile(r"/[^\s;|&<>]*")
+_WRAPPERS = frozenset({
+    "chrt", "env", "flock", "ionice", "nice", "nohup", "runuser", "setpriv", "setsid", "stdbuf",
+    "sudo", "systemd-cat", "systemd-run", "taskset", "timeout",
+})  # fmt: skip
+"""They start a program among their arguments. Others, such as `pidof`, may only name one."""
 
 
-def find_root_program(argv: Sequence[str], search_path: str) -> str:
-    """Return the path of a command's program. Raises ValueError, which says why it is refused."""
-    program = shutil.which(argv[0], path=search_path)
-    if not program or not program.startswith("/") or not os.path.isfile(program):
-        raise ValueError(f"{argv[0]} is not installed, or is not executable")
+def root_command(argv: Sequence[str], search_path: str, user: str, ids: UserIds) -> tuple[str, ...]:
+    """Return the arguments that start a command. Raises ValueError, which says why it cannot."""
+    program = executables.find_program(argv[0], search_path)
     try:
         _check_path(program)
-        for path in _further_code(program, argv[1:]):
-            _check_path(path)
+        before = executables.words_before(program, keep_root_folders(search_path))
+        for path in (*before[:1], *_further_code(program, argv[1:])):
+            _check_path(os.path.join("/", path))
+        executables.check_readable(program, user, ids)
     except OSError as error:
         raise ValueError(f"cannot read {error.filename or program}: {error.strerror}") from error
-    return program
+    return (*(os.path.join("/", each) for each in before[:1]), *before[1:], program, *argv[1:])
+
+
+def check_scripts(argv: Sequence[str], search_path: str) -> None:
+    """Raise ValueError or OSError if a command that starts would not get its script to run.
+
+    This is a forecast, so it never keeps a configured command from running.
+    """
+    program = executables.find_program(argv[0], search_path)
+    search_path = keep_root_folders(search_path)
+    executables.check_text(program)
+    name, script = os.path.basename(program), "".join(argv[1:2])
+    if name in _WRAPPERS and not any(each.startswith("PATH=") for each in argv):
+        for index, word in enumerate(argv[1:], 1):
+            if _is_program(word, search_path):
+                executables.check_starts_by_itself(word, search_path)
+                check_scripts(argv[index:], search_path)
+                return
+    elif is_shell(name) and re.fullmatch(r"-[a-z]*c", script):
+        if (found := _LEADING_PATH.match("".join(argv[2:3]))) and os.path.isfile(found[0]):
+            executables.check_starts_by_itself(found[0], search_path)
+    elif _INTERPRETER.fullmatch(name):
+        script = next((each for each in argv[1:] if not re.fullmatch(r"-[euvxwBI]+", each)), "")
+        if script.startswith("/") and os.path.isfile(script):
+            executables.check_text(script, program)
+        elif script.startswith("/") and _is_missing(script):
+            raise ValueError(f"{script} does not exist")
+
+
+def _is_program(word: str, search_path: str) -> bool:
+    if not word.startswith("/"):
+        return bool(_INTERPRETER.fullmatch(word) and shutil.which(word, path=search_path))
+    return os.path.isfile(word) and bool(os.stat(word).st_mode & 0o111)
+
+
+def _is_missing(path: str) -> bool:
+    """A script in an empty or missing folder may be on a disk that the cluster mounts."""
+    folder = os.path.dirname(path)
+    return not os.path.exists(path) and os.path.isdir(folder) and bool(os.listdir(folder))
 
 
 def keep_root_folders(search_path: str) -> str:
@@ -58,11 +104,7 @@ def _further_code(program: str, arguments: Sequence[str]) -> Iterator[str]:
 
 
 def _interpreter_of(program: str) -> Iterator[str]:
-    with open(program, "rb", buffering=0) as file:
-        found = re.match(rb"#![ \t]*([^\s\0]+)", file.read(FIRST_LINE_BYTES))
-    if found:
-        os.stat(interpreter := os.fsdecode(found[1]))  # Without it, the command cannot be started.
-        yield interpreter
+    yield from executables.named_interpreter(program)[:1]
 
 
 def _check_path(path: str) -> None:

@@ -13,6 +13,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TypedDict
 
+from paceline.adapters.process.background_jobs import relay_if_held
 from paceline.adapters.process.requirements import find_unmet_requirement
 from paceline.adapters.process.sched_priority import loading_first, make_ordinary
 from paceline.ports.waits import SILENT, Waits
@@ -73,6 +74,7 @@ def run_bounded(
     output_bytes_max: int = OUTPUT_BYTES_MAX,
     waits: Waits = SILENT,
     is_probe: bool = False,
+    job_label: str | None = None,
 ) -> Completed:
     """Run `argv` (the first word is a path) and return what came of it.
 
@@ -82,6 +84,8 @@ def run_bounded(
 
     A program that `is_probe` only answers a question. Its whole group is killed when it exits or
     times out, and `out` has the end of both its outputs. It cannot reach the caller's terminal.
+
+    With a `job_label`, what it leaves running can go on writing (`background_jobs`).
     """
     if len(stdin) >= CHUNK_BYTES:
         raise ValueError("the input is too large for a pipe")
@@ -117,6 +121,9 @@ def run_bounded(
         err = _Stream(descriptor=err_read)
         with waits.saying(f"`{os.path.basename(argv[0])}` is still running."):
             rc, has_timed_out = _wait(pid, (out, err), timeout_ms, is_probe=is_probe)
+        if job_label is not None:
+            for descriptor in (out_read, err_read):
+                relay_if_held(descriptor, job_label)
         return Completed(
             rc=rc, out=b"".join(out.chunks), err=b"".join(err.chunks), has_timed_out=has_timed_out
         )

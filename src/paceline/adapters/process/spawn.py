@@ -19,6 +19,7 @@ import signal
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
+from paceline.adapters.process.background_jobs import start_relay
 from paceline.adapters.process.diagnosis import DiagnosisFolder, find_process, list_processes
 from paceline.adapters.process.sched_priority import loading_first, make_ordinary
 from paceline.adapters.process.tool_calls import take_failed_calls
@@ -67,6 +68,8 @@ class Command:
     """A successful run prints a host list or metadata, which is parsed and must stay exact."""
     tool_errors: str = ""
     """The file in which tools note their failures (`tool_calls`); it is added to the output."""
+    job_label: str | None = None
+    """If set, its output stays open after its end and ours, and is logged (`background_jobs`)."""
 
     def mask_output(self, output: bytes, status: int) -> bytes:
         """Return what it printed without its secrets."""
@@ -124,6 +127,8 @@ class RunningProcess:
         self._began = loop.time()
         self.pid, self.start_time, self._pipe = _spawn(command)
         self._pidfd = _watch(self.pid, self._pipe)
+        label = command.job_label
+        self._relay_gate = None if label is None else start_relay(self._pipe, label)
         self._is_reading = False
         loop.add_reader(self._pidfd, self._exited)
         now = loop.time()
@@ -190,6 +195,8 @@ class RunningProcess:
                     break
                 self._keep(chunk)
         os.close(self._pipe)
+        if self._relay_gate is not None:
+            os.close(self._relay_gate)
 
     # The time limit.
 

@@ -4,6 +4,7 @@ The API service runs the check (`services.observer`), and the daemon runs the ho
 (`daemon.hooks`). Here they are accepted, and used for examinations and syncs.
 """
 
+import shlex
 from dataclasses import replace
 
 from paceline.cib.features.services import check_command_options
@@ -103,10 +104,23 @@ def _plan(job: Job, plan: Plan) -> Plan:
     for name in given:
         if name in _NEEDS and not any(map(job.answers.get, _NEEDS[name])):
             job.error("invalid-answer", f"--{name} needs --{' or --'.join(_NEEDS[name])}")
+        if name in names.COMMANDS:
+            _warn_of_variable(job, name)
     if given or job.request.has("nodes"):
         _check_programs(job, *names.COMMANDS)
     test, check = (_find_program(job, x) for x in (names.TEST_COMMAND, names.CHECK_COMMAND))
     return replace(plan, synced=replace(plan.synced, own_test=test, check=check))
+
+
+def _warn_of_variable(job: Job, option: str) -> None:
+    text = job.answers[option]
+    if variable := names.find_literal_variable(names.parse_command(text)):
+        message = (
+            f"--{option} runs without a shell, so its program gets the text '{variable}', not a "
+            f"value. Read that in a script, or use a shell: {shlex.join(('sh', '-c', text))}"
+        )
+        if all(each.message != message for each in job.request.findings.reports):
+            job.request.findings.warn("variable-not-expanded", message)
 
 
 def _find_program(job: Job, option: str) -> RunProgram | None:
@@ -122,7 +136,9 @@ def _find_program(job: Job, option: str) -> RunProgram | None:
     )
 
 
-def _check_programs(job: Job, *options: str) -> None:
+def _check_programs(job: Job, *options: str) -> bool:
+    """Record which of these commands cannot run on the job's nodes. Say whether all can."""
+    can_run = True
     programs = {x: program for x in options if (program := _find_program(job, x))}
     wanted = InspectHost(commands=tuple((each.user, each.argv) for each in programs.values()))
     for node, host in job.inspect(wanted).items() if programs else ():
@@ -130,12 +146,14 @@ def _check_programs(job: Job, *options: str) -> None:
             job.error("old-release", f"{node} runs an older release of Paceline; upgrade it first")
         for option, why in zip(programs, host.commands, strict=False):
             if why:
+                can_run = False
                 job.error(
                     "command-refused",
                     f"--{option} cannot be run on {node}: {why}",
                     f"Correct that on {node}. A good place for a script is /usr/local/bin, with "
                     "the owner root and the mode 755.",
                 )
+    return can_run
 
 
 def _run_check(job: Job, node: str, check: RunProgram) -> str:
@@ -182,16 +200,18 @@ def examine_commands(job: Job, service: Service, plan: Plan, view: StatusView) -
         done = job.hosts.query(node, test)
         how = names.failure_text(done.status, "", has_timed_out=done.has_timed_out)
         excuses = () if node in serving_nodes(view, service.resources) else plan.synced.excuses
-        if how and not is_excused(done.err, excuses):
+        if how and not is_excused(done.err, excuses) and _check_programs(job, names.TEST_COMMAND):
             lines = done.err.strip().splitlines()[-EVIDENCE_LINES_MAX:]
             message = "\n  ".join((f"the test command fails on {node} ({how})", *lines))
             job.error("test-failed", message, f"Correct the configuration on {node}.")
     check = _find_program(job, names.CHECK_COMMAND)
     if check and not _checked_nodes(job, service, view):
         _check_programs(job, names.CHECK_COMMAND)
-    elif check and not _is_seen_passing(job, service) and (failure := _run_check(job, node, check)):
-        advice = f"On {node}, read the log of the software that it checks."
-        job.error(SERVER_SILENT, f"the check command fails on {node} ({failure})", advice)
+    elif check and not _is_seen_passing(job, service):
+        failure = _run_check(job, node, check)
+        if failure and _check_programs(job, names.CHECK_COMMAND):
+            advice = f"On {node}, read the log of the software that it checks."
+            job.error(SERVER_SILENT, f"the check command fails on {node} ({failure})", advice)
 
 
 def _is_seen_passing(job: Job, service: Service) -> bool:

@@ -27,6 +27,7 @@ TEST_TIMEOUT_MS = 20_000
 """Well within the minute that a node has for examining all of its services."""
 COMMAND_LENGTH_MAX, LINE_LENGTH_MAX = 2_000, 200
 _QUOTED = re.compile(r"""\\.|'[^']*'|"(?:\\.|[^"\\])*\"""")
+_VARIABLE = re.compile(r"\$[A-Z][A-Z0-9_]+|\$\{[A-Z][A-Z0-9_]+\}|\$\(\w[^)]*\)")
 _OF_SHELL = re.compile(r"[|<>;`]|&&|&(?!\S)|\$[\w{(]+")
 
 
@@ -51,11 +52,22 @@ def parse_command(text: str) -> tuple[str, ...]:
     if found := _OF_SHELL.search(_QUOTED.sub("-", text)):
         raise ValueError(
             f"the command runs without a shell, so '{found[0]}' would only be an argument. "
-            "Use a script, or quote it"
+            f"Use a script, or a shell: {shlex.join(('sh', '-c', text))}"
         )
     if not argv or not re.fullmatch(r"/[^=]+|[^/=-][^/=]*", argv[0]):
         raise ValueError("a command begins with the name or the absolute path of a program")
     return argv
+
+
+def is_shell(program: str) -> bool:
+    """Say whether a name or a path is that of a Bourne shell."""
+    return bool(re.fullmatch(r"(a|ba|da|k|mk|z)?sh[0-9.]*", program.rpartition("/")[2]))
+
+
+def find_literal_variable(argv: Sequence[str]) -> str:
+    """Return a variable among a command's arguments that no shell will expand, or ""."""
+    found = None if any(map(is_shell, argv)) else _VARIABLE.search(" ".join(argv))
+    return found[0] if found else ""
 
 
 def parse_user(name: str) -> str:
