@@ -23,6 +23,7 @@ from paceline.model.status import NodeKind, NodeStatus
 from paceline.problems.known import Known
 from paceline.problems.network import dead_interfaces_under
 from paceline.problems.service_files import file_problems
+from paceline.problems.unit_timeouts import unit_timeout_problems
 from paceline.problems.unsynced_files import unsynced_problems
 from paceline.services.probe_obstacles import find_probe_obstacles
 from paceline.services.readiness import (
@@ -66,6 +67,7 @@ def readiness_problems(known: Known) -> Iterator[Problem]:
             if each.failed and each.node not in holders:
                 yield _failed_earlier(service, each)
         yield from _differences(service, results, holders)
+        yield from unit_timeout_problems(known.snapshot.configuration, results)
         yield from unsynced_problems(service, results)
         yield from file_problems(known, service, results, holders)
         yield from _certificates(service, results, holders, known.now_ms)

@@ -66,6 +66,7 @@ from paceline.commands.service.take_over import (
     taking_over,
     was_serving,
 )
+from paceline.commands.service.unit_timeouts import with_unit_timeouts
 from paceline.commands.service.verify import examine_standbys
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
@@ -225,8 +226,7 @@ def _with_given_check(job: Job, plan: Plan) -> Plan:
 
 
 def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
-    commands = (
-        *render(*plan.parts),
+    settings = (
         *order_changes(job, plan),
         *bans(job, plan),
         *group_settings(job, plan),
@@ -234,13 +234,14 @@ def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
         *preference_changes(recipe, job, plan),
         record(recipe, job, plan, planned_check(plan)),
     )
-    result = job.steps.check_configure(commands)
+    result = job.steps.check_configure((*render(*plan.parts), *settings))
     plan.check_result(result)
     check_can_finish(job.ports, job.request.waits, [configuring(parse_cib(result))])
     found = agree_on_units(job, dict.fromkeys(job.nodes, (*plan.units, *plan.timers)))
     offer_ports(job, plan)
     # What can fail comes first: until its units are stopped, the old service is still up.
     prepare_nodes(job, plan)
+    commands = (*render(*with_unit_timeouts(job, plan.parts)), *settings)
     with taking_over(job, found):
         if plan.prepare is None:
             job.steps.configure(commands)

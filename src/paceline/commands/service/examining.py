@@ -24,6 +24,7 @@ from paceline.commands.service.preflight import check_software, check_unused_por
 from paceline.commands.service.preparing import find_missing_files
 from paceline.commands.service.recipe import Job, Plan, address_of
 from paceline.commands.service.sync.watching import examine_files
+from paceline.commands.service.unit_timeouts import read_unit_timeouts
 from paceline.commands.service.user_commands import examine_commands
 from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, find_resources, places, primitives
@@ -126,6 +127,7 @@ def _with_facts(result: Readiness, job: Job, plan: Plan, host: HostInspected) ->
         is_outdated=any(each.outdated for each in plan.files),
         address=address,
         ports=tuple((each, each in listening) for each in (*plan.ports, *plan.more_ports)),
+        unit_timeouts=tuple(read_unit_timeouts(job, result.node, plan.parts)),
     )
 
 

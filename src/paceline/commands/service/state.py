@@ -7,7 +7,7 @@ from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Ports
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps
-from paceline.commands.request.waiting import wait_limit_ms, wait_until_idle
+from paceline.commands.request.waiting import WAIT_MS_DEFAULT, wait_limit_ms, wait_until_idle
 from paceline.commands.service.recipe import Job
 from paceline.display.checks import caveat_text, check_of, check_text, first_pass_remedies
 from paceline.display.problems import problem_line, remedy_text
@@ -24,8 +24,6 @@ from paceline.services.checks.results import results_of, verdict_of
 CHECK_WAIT_MS_MAX = 15_000
 """The API services notice a new check within two seconds; the rest is for a loaded machine."""
 CHECK_POLL_MS = 300
-SETTLE_MS_MAX = 10 * 60_000
-"""Longer than the usual timeouts of a stop and a start."""
 
 
 def retry_failed_starts(steps: Steps, ports: Ports, resources: Sequence[str]) -> None:
@@ -54,7 +52,7 @@ def has_given_up(job: Job, resources: Sequence[str]) -> bool:
 
 def wait_until_settled(job: Job, resources: Sequence[str]) -> None:
     """Wait until the cluster has done its work for them. Raises InvalidRequestError."""
-    answer = wait_until_idle(job.request, job.ports, SETTLE_MS_MAX, resource_ids=resources)
+    answer = wait_until_idle(job.request, job.ports, WAIT_MS_DEFAULT, resource_ids=resources)
     if not answer.is_ok:
         raise refusal("wait-failed", f"service '{job.name}' has not settled: {answer.message}")
 

@@ -5,6 +5,7 @@ from contextlib import contextmanager
 from posixpath import basename
 
 from paceline.commands.request.questions import ask_yes_no
+from paceline.commands.request.waiting import WAIT_MS_DEFAULT
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.ports.host_calls import InspectHost, RunProgram, UnitState
@@ -71,16 +72,21 @@ def disable(job: Job, node: str, units: Sequence[str], *, stops: bool) -> None:
     """
     words = ("systemctl", "disable", "--now") if stops else ("systemctl", "disable")
     if not (links := _read_unit_links(job, node, units)):
-        job.hosts.change(node, RunProgram(argv=(*words, *units)))
+        job.hosts.change(node, _awaited(*words, *units))
         return
     if stops:
-        job.hosts.change(node, RunProgram(argv=("systemctl", "stop", *units)))
+        job.hosts.change(node, _awaited("systemctl", "stop", *units))
     try:
         job.hosts.change(node, RunProgram(argv=("systemctl", "disable", "--no-reload", *units)))
     finally:
         for path, target in sorted(links - _read_unit_links(job, node, units)):
             job.hosts.change(node, RunProgram(argv=("ln", "-s", "--", target, path)))
     job.hosts.change(node, RunProgram(argv=("systemctl", "daemon-reload")))
+
+
+def _awaited(*argv: str) -> RunProgram:
+    """A unit may take long to stop or to start, and systemd enforces its timeouts."""
+    return RunProgram(argv=argv, timeout_ms=WAIT_MS_DEFAULT)
 
 
 def _read_unit_links(job: Job, node: str, units: Sequence[str]) -> set[tuple[str, str]]:
@@ -110,4 +116,4 @@ def put_back(job: Job, found: Found) -> None:
         active = [name for name, unit in units.items() if unit.is_active]
         for verb, names in (("enable", enabled), ("start", active)):
             if names:
-                job.hosts.change(node, RunProgram(argv=("systemctl", verb, *names)))
+                job.hosts.change(node, _awaited("systemctl", verb, *names))

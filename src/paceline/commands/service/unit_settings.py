@@ -17,8 +17,14 @@ _NEEDS = ("Wants", "Requires", "BindsTo")
 _PROPERTIES = (
     "LoadState", "ActiveState", "Type", "FragmentPath", "DropInPaths", "ExecStart", "User", "Group",
     "DynamicUser", "Environment", "EnvironmentFiles", "WorkingDirectory", "RootDirectory",
-    "RootImage", *OWN_FOLDERS, *_NEEDS,
+    "RootImage", *OWN_FOLDERS, *_NEEDS, "TimeoutStartUSec", "TimeoutStopUSec", "TimeoutUSec",
+    "NotifyAccess", "ExecCondition", "ExecStartPre", "ExecStartPost", "ExecStop", "ExecStopPost",
 )  # fmt: skip
+_SPAN_UNITS_MS = {
+    "y": 31_557_600_000, "month": 2_629_800_000, "w": 604_800_000, "d": 86_400_000, "h": 3_600_000,
+    "min": 60_000, "s": 1000, "ms": 1,
+}  # fmt: skip
+"""Source: systemd.time(7)."""
 _COMMAND = re.compile(r"\{ path=(.*?) ; argv\[\]=(.*?) ; ignore_errors=")
 _FILE = re.compile(r"^(/.*) \(ignore_errors=(yes|no)\)$", re.MULTILINE)
 _ASSIGNMENT = re.compile(r"""^[ \t]*(\w+)[ \t]*=[ \t]*(?:"([^"]*)"|'([^']*)'|(.*))""", re.MULTILINE)
@@ -39,6 +45,20 @@ class UnitSettings:
         with suppress(ValueError):
             return shlex.split(self.get(name).replace(r"\$", "$"))
         return []
+
+    def count(self, name: str) -> int:
+        """Return how many commands a property such as `ExecStartPre` has."""
+        return len(self.get(name).splitlines())
+
+    def timeout_ms(self, task: str) -> int | None:
+        """Return the timeout of `start` or `stop`: None if it is unlimited, 0 if none is shown.
+
+        systemd writes a time like `1min 30s`. Sockets and mounts have one timeout for both.
+        """
+        span = self.get(f"Timeout{task.capitalize()}USec") or self.get("TimeoutUSec")
+        parts = re.findall(r"(\d+(?:\.\d+)?)([a-z]+)", span)
+        total_ms = sum(float(number) * _SPAN_UNITS_MS.get(unit, 0) for number, unit in parts)
+        return None if span == "infinity" else round(total_ms)
 
     @property
     def program(self) -> str:

@@ -79,6 +79,7 @@ from paceline.commands.service.shared_options import (
 from paceline.commands.service.state import wait_for_check, wait_until_running, wait_until_settled
 from paceline.commands.service.sync.configured import forget_generation
 from paceline.commands.service.take_over import Found, agree_on_units, taking_over
+from paceline.commands.service.unit_timeouts import with_unit_timeouts
 from paceline.commands.service.user_commands import try_new_check
 from paceline.commands.service.verify import examine_standbys
 from paceline.display.services import is_disabled, serving_nodes
@@ -239,7 +240,10 @@ def _resource_changes(job: Job, old: Plan, new: Plan) -> Iterator[Words]:
             advice=_ADD_AGAIN,
         )
     present = {str(each.id): each for each in configured_primitives(job)}
-    return resource_changes(old.parts, new.parts, present)
+    known = {*present, *resources_in(old.parts)}
+    return resource_changes(
+        old.parts, with_unit_timeouts(job, new.parts, except_for=known), present
+    )
 
 
 def _change_checks(job: Job, plan: Plan, old: Plan, before: Job, recorded: Job) -> dict[str, str]:

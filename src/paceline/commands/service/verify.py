@@ -28,6 +28,7 @@ from paceline.commands.service.sync.left_out import DIFFERS, UNCOMPARED, compare
 from paceline.commands.service.sync.site import FileNodes
 from paceline.display.checks import caveat_lines
 from paceline.display.dates import date_text
+from paceline.display.problems import remedy_text
 from paceline.display.service_files import difference_lines, left_out_of, left_out_text
 from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
@@ -35,6 +36,7 @@ from paceline.model.service.readiness import READINESS_PREFIX, Firewall, Obstacl
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
+from paceline.problems.unit_timeouts import unit_timeout_problems
 from paceline.services.failover.marks import Mark, marks_of
 from paceline.services.failover.rule import find_failover_rules
 from paceline.services.maintenance import is_in_maintenance
@@ -77,7 +79,10 @@ def verify(request: Request, ports: Ports) -> Outcome:
     lines: list[str] = []
     for service, _ in services:
         main = service.resources[0]
-        lines += _lines(service, [x for x in results if x.resource == main], known, ports.now_ms())
+        own = [each for each in results if each.resource == main]
+        lines += _lines(service, own, known, ports.now_ms())
+        for problem in unit_timeout_problems(now.configuration, own):
+            lines += (f"  warning: {problem.title}", f"    -> {remedy_text(problem.remedies[0])}")
         lines += (f"  {each}" for each in caveat_lines(now, main))
     return Outcome(text="\n".join(lines) if asked else "No services.", status=status)
 

@@ -217,13 +217,14 @@ def _short_timeouts(member: Member, short: Sequence[tuple[Operation, int, int]])
         consequence="On a busy node a healthy operation can time out, which counts as a failure."
         + (" A failed stop gets the node fenced." if is_stop else ""),
         remedy="Raise the timeouts",
-        commands=(
-            shlex.join(
-                ["pcs", "resource", "update", member.id]
-                + [word for each, _, ms in short for word in _with_timeout(each, ms)]
-            ),
-        ),
+        commands=(timeouts_command(member.id, short),),
     )
+
+
+def timeouts_command(resource_id: str, short: Sequence[tuple[Operation, int, int]]) -> str:
+    """Return the command that changes each operation from its first timeout to its second."""
+    words = (word for each, _, ms in short for word in _with_timeout(each, ms))
+    return shlex.join(("pcs", "resource", "update", resource_id, *words))
 
 
 def _with_timeout(operation: Operation, timeout_ms: int) -> list[str]:

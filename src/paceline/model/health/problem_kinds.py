@@ -71,6 +71,7 @@ PROBLEM_KINDS = {
     "hook-failed": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "not-ready": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "readiness-hint": ProblemKind(Alert.NEVER, InStatus.HINTED),
+    "unit-timeout": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "readiness-unknown": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "failed-earlier": ProblemKind(Alert.NEVER, InStatus.HINTED, is_reminder=True),
     "failover-in-doubt": ProblemKind(Alert.NEVER, InStatus.HINTED),

@@ -77,6 +77,15 @@ class Setup(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The warm server passes the service's check at the node's own address."""
 
 
+class UnitTimeout(Struct, frozen=True, kw_only=True):
+    """How long systemd lets the unit of a primitive `start` or `stop`, and the timeout for that."""
+
+    resource: str
+    task: str
+    needed_ms: int
+    advised_ms: int
+
+
 class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What was found on one node. `unchecked` says why it could not be examined."""
 
@@ -111,6 +120,8 @@ class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """A checksum of each difference from other nodes that this examination saw. None from 0.4.0."""
     files: FileState | None = None
     """Those that `service sync` copies. None if there are none, or while a sync changes them."""
+    unit_timeouts: tuple[UnitTimeout, ...] = ()
+    """Only those that are longer than usual."""
 
     @property
     def may_catch_up(self) -> bool:

@@ -25,7 +25,6 @@ from paceline.display.services import serving_nodes
 from paceline.model.errors import refusal
 from paceline.model.service.readiness import Setup
 from paceline.model.service.services import TIMER_PREFIX
-from paceline.model.values.durations import parse_duration_ms
 from paceline.ports.host_calls import InspectHost, RunProgram
 from paceline.services.records import read_services
 
@@ -158,7 +157,8 @@ def _check_new(
         job.error("not-installed", message, advice)
     elif taken := managed & {timer, unit, unit.removesuffix(".service")}:
         raise refusal("already-managed", f"--timer: the cluster itself starts {min(taken)}")
-    elif not _stops_in_time(limit := _show(job, node, unit).get("TimeoutStopUSec")):
+    elif not _stops_in_time(shown := _show(job, node, unit)):
+        limit = shown.get("TimeoutStopUSec")
         job.error(
             "slow-stop",
             f"{unit} on {node} may take too long to stop ({limit}), and the node would be fenced",
@@ -172,12 +172,9 @@ def _check_new(
         )
 
 
-def _stops_in_time(limit: str) -> bool:
-    """systemd writes a time like `1min 30s`, or `infinity`."""
-    try:
-        return sum(map(parse_duration_ms, limit.split())) <= STOP_MS_MAX
-    except ValueError:
-        return False
+def _stops_in_time(settings: UnitSettings) -> bool:
+    limit_ms = settings.timeout_ms("stop")
+    return limit_ms is not None and limit_ms <= STOP_MS_MAX
 
 
 def _examine(job: Job, plan: Plan, node: str) -> Setup | None:
