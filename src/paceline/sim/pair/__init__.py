@@ -9,6 +9,7 @@ drawing      the history of a seed
 shrinking    a simpler history with the same harm
 record       what could be seen of a run from outside
 judge        counts the harm
+comparing    the stories in which one release does more harm than another
 
 These run the product:
 

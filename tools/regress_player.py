@@ -1,0 +1,61 @@
+"""Play histories with one release's product in this checkout's simulated world.
+
+`regress_releases.py` starts it with the release's folder. Its first line of output is empty, or
+says which part the release lacks. It then answers each history on standard input with a line of
+JSON: the harms and the timeline, or only a traceback.
+"""
+
+import sys
+import traceback
+from functools import cache
+from importlib import import_module
+from importlib.util import module_from_spec, spec_from_file_location
+from pathlib import Path
+
+import msgspec
+
+CHECKOUT = Path(__file__).resolve().parent.parent
+ADDED_FIELDS = (("paceline.replica.effects", "ProbeNetwork", "is_for_clients", True),)
+"""Fields that the world reads and 0.6.0 lacks, with the value that says what it did."""
+
+
+def main(release: Path) -> int:
+    """Answer until standard input ends."""
+    try:
+        _import_with_todays_world(release)
+        from paceline.sim.pair.history import NODES, History
+        from paceline.sim.pair.world import play
+        from paceline.sim.trace import format_story
+
+        init = cache(import_module("record_clusters").run_init)
+    except ImportError as error:
+        print(str(error).partition(" (/")[0], flush=True)
+        return 1
+    print(flush=True)
+    for line in sys.stdin:
+        answer: dict[str, object]
+        try:
+            run = play(msgspec.json.decode(line, type=History), init)
+            timeline = "\n".join((*run.record.exceptions, format_story(run.lines, NODES)))
+            answer = {"harms": run.harms, "timeline": timeline}
+        except Exception:  # Whatever a release raises is a finding.
+            answer = {"error": traceback.format_exc()}
+        print(msgspec.json.encode(answer).decode(), flush=True)
+    return 0
+
+
+def _import_with_todays_world(release: Path) -> None:
+    """Take `paceline` and the tests' hosts from the release, but `paceline.sim` from here."""
+    sys.path[:0] = map(str, (release / "src", release, CHECKOUT / "tests/sim/pair"))
+    for module, name, field, value in ADDED_FIELDS:
+        kind = getattr(import_module(module), name)
+        if not hasattr(kind, field):
+            setattr(kind, field, value)
+    spec = spec_from_file_location("paceline.sim", CHECKOUT / "src/paceline/sim/__init__.py")
+    if spec is None:
+        raise ImportError("this checkout has no simulator")
+    sys.modules[spec.name] = module_from_spec(spec)
+
+
+if __name__ == "__main__":
+    sys.exit(main(Path(sys.argv[1])))
