@@ -6,10 +6,11 @@ from tests.commands.service.test_add import NODES, WEB, Cluster
 from tests.services.still_cluster import StillCluster
 
 from paceline.commands.request.snapshots import cluster_of
-from paceline.model.service.observation import Outcome
+from paceline.model.service.observation import Answer, Outcome
 from paceline.scheduler import schedule
 from paceline.services.observer import Interfaces
-from paceline.services.warm_server import OWN_SERVER
+
+NOT_FOUND = Answer(outcome=Outcome.MISSING, status=404)
 
 
 @pytest.fixture(scope="module")
@@ -24,7 +25,7 @@ def snapshot(tmp_path_factory):
 
 def watch(snapshot, own):
     still = StillCluster(snapshot)
-    still.answer = lambda node, x: own[node] if x.place == OWN_SERVER else Outcome.SERVED
+    still.answer = lambda node, x: own[node] if x.place == node else Outcome.SERVED
     for number, each in enumerate(still.watches.values(), 1):
         each.follow_interfaces(Interfaces(addresses=(f"192.168.222.{number}/24",)), 0)
     return still.wait(3)
@@ -39,9 +40,9 @@ def moves(still):
     ("active", "standby", "is_moved"),
     [
         (Outcome.SERVED, Outcome.ERROR, False),
-        (Outcome.SERVED, Outcome.MISSING, False),
-        (Outcome.MISSING, Outcome.REFUSED, False),
-        (Outcome.MISSING, Outcome.MISSING, True),
+        (Outcome.SERVED, NOT_FOUND, False),
+        (NOT_FOUND, Outcome.REFUSED, False),
+        (NOT_FOUND, NOT_FOUND, True),
         (Outcome.REFUSED, Outcome.REFUSED, True),
     ],
 )
@@ -80,7 +81,7 @@ def test_one_failed_run_of_a_check_command_does_not_lower_the_answer(tmp_path):
     failures = []
 
     def answer(node, asked):
-        is_meant = (node, asked.place) == ("node2", OWN_SERVER) and asked.target.command
+        is_meant = (node, asked.place) == ("node2", "node2") and asked.target.command
         return failures.pop() if is_meant and failures else Outcome.SERVED
 
     still.answer = answer

@@ -78,6 +78,8 @@ class Attention:
     is_checker: bool
     alarm_ms: int | None
     condition: Condition
+    server_ms: int | None = None
+    """The longest pause between two requests to this node's warm server, while that runs."""
 
 
 class Observer:
@@ -106,7 +108,9 @@ class Observer:
         self._crowded_ms = 0
         """When the kernel last showed many requests in progress."""
         self._holder, self._holder_ms = "", 0
-        self._interfaces, self._address, self._election_address = Interfaces(), "", ""
+        self._interfaces, self._election_address = Interfaces(), ""
+        self.address = ""
+        """This node's own address in the network of the service."""
 
     def learn(self, more: Passes) -> None:
         """Take over what another node, or an earlier process, knows of passed checks."""
@@ -149,7 +153,7 @@ class Observer:
                 self._answered_ms.clear()
         own = map(ip_interface, interfaces.addresses if self._links else ())
         near = (each.ip for each in own if ip_address(self._watched.addresses[0]) in each.network)
-        self._address = str(next(near, ""))
+        self.address = str(next(near, ""))
 
     def observation(self, now_ms: int) -> Observation:
         """Return all that this node has found."""
@@ -157,7 +161,7 @@ class Observer:
         return Observation(
             sent_ms=now_ms,
             holder=self._holder,
-            address=self._address,
+            address=self.address,
             sightings=tuple(self._sightings[each] for each in sorted(self._sightings)),
             links=tuple(self._links.values()),
             traffic=self._traffic[0],
@@ -168,7 +172,9 @@ class Observer:
 
     def plan(self, evidence: Evidence, attention: Attention, now_ms: int) -> None:
         """Choose the questions to ask from now on, and forget the answers to all others."""
-        pauses_ms = dict(self._questions(evidence, attention, now_ms))
+        pauses_ms: dict[Question, int] = {}
+        for question, pause_ms in self._questions(evidence, attention, now_ms):
+            pauses_ms[question] = min(pause_ms, pauses_ms.get(question, pause_ms))
         wanted = {(each.check, each.place) for each in pauses_ms if isinstance(each, AskServer)}
         wanted |= {(check, LAST_RIGHT) for check, place in wanted if place == AT_SERVICE}
         self._sightings = {key: each for key, each in self._sightings.items() if key in wanted}
@@ -235,6 +241,10 @@ class Observer:
                 is_routine = not is_needed or (is_holder and place == self._node)
                 own_ms = max(ROUTINE_MS, pause_ms) if is_routine else pause_ms
                 yield self._request(check, place, host), own_ms
+        if attention.server_ms and self.address:
+            for check in watched.checks:
+                host = "" if check.command else self.address
+                yield self._request(check, self._node, host), attention.server_ms
         if is_holder and watched.requests and attention.condition is not Condition.SERVING:
             question = AskKernel(
                 resource=name,

@@ -32,6 +32,7 @@ from paceline.services.observer import Attention, Observer
 from paceline.services.older_nodes import OlderWitnesses
 from paceline.services.questions import AskServer, Question, Reply
 from paceline.services.survey import Survey, Watched
+from paceline.services.warm_server import WarmServer
 
 TICK_MS, ALARM_TICK_MS, CALM_TICK_MS = 200, 2_000, 10_000
 """How often a service is looked at without news: early in a trouble, later, and if all is well."""
@@ -78,6 +79,13 @@ class ServiceWatch:
         self._failback: Failback | None = None
         if watched.preference and watched.preference.node == self._node:
             self._failback = Failback(watched.preference.after_ms)
+        self._server = WarmServer(watched, self._node)
+
+    @property
+    def server_answer(self) -> dict[str, str]:
+        """The attribute of this node's warm server, if that can be asked."""
+        can_be_asked = self.watched.server and self.watched.checks and self.observer.address
+        return {self._server.attribute: self._server.value} if can_be_asked else {}
 
     def follow(self, survey: Survey, now_ms: int) -> None:
         """Take a new state of the cluster."""
@@ -85,7 +93,8 @@ class ServiceWatch:
         standing = self._inbox.receive(survey.standing_of(self.watched), urgent_since_ms, now_ms)
         if now_ms - self.look_ms > ALARM_TICK_MS:
             self._sent = None  # This process has stood still, and may count as silent.
-        if standing != self._standing:
+        self._server.follow(survey, standing, now_ms)
+        if standing != self._standing or self._server.is_awaited:
             self.look_ms = now_ms
         self._survey, self._standing = survey, standing
         self._decision = standing.decision or self._decision
@@ -106,7 +115,8 @@ class ServiceWatch:
         is_reported = not self._reporter or any(
             each.node == self._node and not each.problem for each in self._standing.results
         )
-        if self._alarms or not is_reported or before != _essence(self.observer.observation(now_ms)):
+        is_awaited = self._alarms or not is_reported or self._server.is_awaited
+        if is_awaited or before != _essence(self.observer.observation(now_ms)):
             self.look_ms = now_ms
         if asked_ms is None or not isinstance(question, AskServer):
             return
@@ -121,7 +131,10 @@ class ServiceWatch:
         result = self._report(evidence, now_ms, wall_ms)
         marks = self._decide(evidence, condition, now_ms)
         attention = Attention(
-            is_checker=self._reporter is not None, alarm_ms=self._alarm_ms, condition=condition
+            is_checker=self._reporter is not None,
+            alarm_ms=self._alarm_ms,
+            condition=condition,
+            server_ms=self._server.score(evidence, now_ms),
         )
         self.observer.plan(evidence, attention, now_ms)
         self.ask_ms, self.look_ms = now_ms, now_ms + self._tick_ms(now_ms)

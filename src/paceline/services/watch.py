@@ -19,7 +19,6 @@ from paceline.model.snapshot import Snapshot
 from paceline.services.observer import Interfaces
 from paceline.services.questions import (
     AbortConnections,
-    AskServer,
     Effect,
     Publish,
     Question,
@@ -28,7 +27,6 @@ from paceline.services.questions import (
 )
 from paceline.services.service_watch import ServiceWatch, Wanted
 from paceline.services.survey import Survey, read_watched
-from paceline.services.warm_server import OWN_SERVER, WarmServer
 
 RESEND_MS = 2_000
 """A change that the cluster's state does not show by then is sent again."""
@@ -48,7 +46,6 @@ class NodeWatch:
         self._configuration: Configuration | None = None
         self._survey: Survey | None = None
         self._services: dict[str, ServiceWatch] = {}
-        self._servers: dict[str, WarmServer] = {}
         self._leftovers: list[str] = []
         self._sent: dict[tuple[str, str], tuple[str | None, int]] = {}
         self._aborted: dict[str, set[str]] = {}
@@ -56,9 +53,7 @@ class NodeWatch:
     @property
     def due_ms(self) -> int | None:
         """When `step` has work without any news; None if nothing is watched."""
-        looks = (min(each.look_ms, each.ask_ms) for each in self._services.values())
-        asks = (each.due_ms for each in self._servers.values() if each.due_ms is not None)
-        return min((*looks, *asks), default=None)
+        return min((min(x.look_ms, x.ask_ms) for x in self._services.values()), default=None)
 
     def follow(self, snapshot: Snapshot, now_ms: int) -> None:
         """Take the cluster's state, with the private attributes among the others.
@@ -77,8 +72,6 @@ class NodeWatch:
             self.follow_interfaces(self._interfaces, now_ms)
         for service in self._services.values():
             service.follow(survey, now_ms)
-        for server in self._servers.values():
-            server.follow(survey)
         self._leftovers = [
             name
             for name in survey.attributes.get(survey.node, ())
@@ -97,24 +90,10 @@ class NodeWatch:
         for service in self._services.values():
             service.observer.follow_interfaces(replace(interfaces, addresses=fixed), now_ms)
             service.look_ms = now_ms
-        self._servers = dict(self._find_servers(now_ms))
-
-    def _find_servers(self, now_ms: int) -> Iterator[tuple[str, WarmServer]]:
-        for name, service in self._services.items():
-            watched, address = service.watched, service.observer.observation(now_ms).address
-            if watched.server and watched.checks and address and self._survey:
-                server = self._servers.get(name)
-                if server is None or server.subject != (watched, address):
-                    server = WarmServer(watched, address)
-                    server.follow(self._survey)
-                yield name, server
 
     def take(self, question: Question, reply: Reply, *, now_ms: int, wall_ms: int) -> None:
         """Take the reply to a question. Every question must get one."""
-        if isinstance(question, AskServer) and question.place == OWN_SERVER:
-            if server := self._servers.get(question.resource):
-                server.take(question, reply)
-        elif service := self._services.get(question.resource):
+        if service := self._services.get(question.resource):
             service.take(question, reply, now_ms, wall_ms)
 
     def step(self, *, now_ms: int, wall_ms: int) -> list[Effect]:
@@ -134,7 +113,6 @@ class NodeWatch:
         return [
             *(question for each in due for question in each.ask(now_ms)),
             *effects,
-            *(question for each in self._servers.values() for question in each.ask(now_ms)),
             *self._publish(survey, survey.node, self._answers(survey), now_ms, is_private=False),
             *self._publish(survey, survey.node, own, now_ms, is_private=True),
         ]
@@ -142,7 +120,8 @@ class NodeWatch:
     def _answers(self, survey: Survey) -> dict[str, str | None]:
         """Return the attributes of the warm servers. Those that nobody asks any more go."""
         present = (x for x in survey.attributes.get(survey.node, ()) if x.startswith(ANSWER_PREFIX))
-        return dict.fromkeys(present) | {x.attribute: x.value for x in self._servers.values()}
+        wanted = (pair for each in self._services.values() for pair in each.server_answer.items())
+        return dict.fromkeys(present) | dict(wanted)
 
     def _act(self, survey: Survey, name: str, wanted: Wanted, now_ms: int) -> Iterator[Effect]:
         for node, mark in wanted.marks.items():

@@ -38,14 +38,14 @@ def _error(status: int) -> Answer:
 
 _UNREACHABLE = Answer(outcome=Outcome.UNREACHABLE, text="the connection timed out")
 _COMMAND_FAILED = Answer(outcome=Outcome.ERROR, text="exit status 1")
-_FORBIDDEN = Answer(outcome=Outcome.MISSING, text="HTTP status 403")
+_FORBIDDEN = Answer(outcome=Outcome.MISSING, text="HTTP status 403", status=403)
 _ANSWERS = {
     Response.PAGE: Answer(outcome=Outcome.SERVED),
     Response.REFUSAL: Answer(outcome=Outcome.REFUSED, text=REFUSED),
     Response.SILENCE: Answer(outcome=Outcome.NO_ANSWER, text=f"{NO_ANSWER} the timeout"),
     Response.BAD_GATEWAY: _error(502),
     Response.ONLY_SIGNED_IN: _error(500),
-    Response.NOT_FOUND: Answer(outcome=Outcome.MISSING, text="HTTP status 404"),
+    Response.NOT_FOUND: Answer(outcome=Outcome.MISSING, text="HTTP status 404", status=404),
     Response.MAINTENANCE: Answer(outcome=Outcome.MAINTENANCE, text="HTTP status 503"),
 }
 
