@@ -12,6 +12,19 @@ from pathlib import Path
 
 BRANCHES = (ast.If, ast.IfExp, ast.For, ast.While, ast.match_case)
 RESULTS = ("Condition", "Prospect", "Reason")
+PLACING = {
+    "services": "failover/* observer service_watch watch survey inbox failback preference"
+    " warm_server probe_obstacles older_nodes readiness needs",
+    "commands/service": "own_answers",
+    "scheduler/state": "stateless warm_servers working_addresses",
+    "scheduler/transition": "successors warm_moves",
+    "replica/member": "stateless/* announcer",
+    "model": "stateless gateways",
+    "adapters/host": "neighbors known_hosts uplinks client_network address_probes replies"
+    " connections",
+    "daemon": "network_survey stateless",
+}
+"""By folder: all modules that have a say in which node gets an address."""
 
 
 def count_branches(node: ast.AST) -> int:
@@ -51,6 +64,12 @@ def main(source: str = "src") -> None:
     judging = nodes_of(*(folder / f"{x}.py" for x in ("diagnosis", "prospects", "policies")))
     classes = (x for x in nodes_of(folder / "memory.py") if isinstance(x, ast.ClassDef))
     names = {each.id for each in nodes_of(*files) if isinstance(each, ast.Name)}
+    placing = [
+        file
+        for parent, modules in PLACING.items()
+        for module in modules.split()
+        for file in Path(source, "paceline", parent).glob(f"{module}.py")
+    ]
     counts = {
         "rules": sum(count_results(x) for x in judging if isinstance(x, ast.FunctionDef)),
         "branches": sum(map(count_branches, nodes_of(*files))),
@@ -58,6 +77,9 @@ def main(source: str = "src") -> None:
         "time constants": sum("_MS" in each for each in names),
         "remembered fields": sum(isinstance(x, ast.AnnAssign) for one in classes for x in one.body),
         "lines": sum(len(each.read_text().splitlines()) for each in files),
+        f"branches in all {len(placing)} files that place an address": sum(
+            map(count_branches, nodes_of(*placing))
+        ),
     }
     for name, count in counts.items():
         print(f"{count:5} {name}")
