@@ -36,3 +36,8 @@ def length_text(length_ms: int) -> str:
     if seconds < 48 * 3600:
         return f"{seconds // 3600} h {seconds % 3600 // 60} min"
     return f"{seconds // (24 * 3600)} days"
+
+
+def due_text(at_ms: int, now_ms: int) -> str:
+    """Return `in 4 s` for something that is due within about a minute, or `now`."""
+    return f"in {-((now_ms - at_ms) // 1000)} s" if at_ms > now_ms else "now"

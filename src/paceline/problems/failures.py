@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from paceline.cib.fencing.ability import find_unfenceable
-from paceline.display.dates import date_text
+from paceline.display.dates import date_text, due_text
 from paceline.display.diagnosis.operations import diagnose_operation, main_failure
 from paceline.display.problems import names_text
 from paceline.display.reasons.causes import failure_text
@@ -53,10 +53,26 @@ def _count(known: Known, name: str) -> int:
 
 def _find_expiry_ms(known: Known, name: str) -> int:
     """Return when `failure-timeout` will have cleared all failures; 0 if never or unknown."""
-    parts = (each for each in known.situation.parts if each.name == name) if known.situation else ()
-    counts = (x for each in parts for x in each.reasons.causes if x.code == "fail-count")
-    times = [int(dict(each.facts).get("expires_ms", 0)) for each in counts]
+    times = [int(facts.get("expires_ms", 0)) for facts in _count_facts(known, name)]
     return max(times) if times and all(times) else 0
+
+
+def _count_facts(known: Known, name: str) -> list[dict[str, str]]:
+    parts = (each for each in known.situation.parts if each.name == name) if known.situation else ()
+    return [dict(x.facts) for each in parts for x in each.reasons.causes if x.code == "fail-count"]
+
+
+def _retry_text(known: Known, name: str) -> str:
+    """Return a sentence about the next try of a service that no other node can run, or ""."""
+    tries = [
+        (min(int(facts[key]) for key in ("retry_ms", "expires_ms") if key in facts), facts["node"])
+        for facts in _count_facts(known, name)
+        if "retry_ms" in facts
+    ]
+    if not tries:
+        return ""
+    at_ms, node = min(tries)
+    return f"The cluster tries it again on {node} {due_text(at_ms, known.now_ms)}."
 
 
 def _problem(
@@ -98,7 +114,7 @@ def _problem(
         else Severity.WARNING,
         subject=resource(name),
         title=f"{'fence device ' * is_device}{name} {what}{where} ({diagnosis.cause})",
-        cause=f"{diagnosis.change} {cause}".strip(),
+        cause=" ".join(filter(None, (_retry_text(known, name), diagnosis.change, cause))),
         evidence=diagnosis.evidence,
         remedies=remedies,
         since_ms=min(each.last_rc_change_ms for each in failures if each.task == main.task),

@@ -70,6 +70,7 @@ from paceline.scheduler.transition.remote_unknown_state import (
     find_doubts,
     order_after_doubts,
 )
+from paceline.scheduler.transition.retries import make_retries
 from paceline.scheduler.transition.unconfirmed import hold_dependents_of_unconfirmed
 from paceline.scheduler.transition.unfencing import make_unfence_actions
 from paceline.scheduler.transition.warm_moves import order_warm_moves
@@ -174,6 +175,7 @@ def _make_actions(
     order_after_activations(work, unheard)
     order_anti_colocations(work)
     make_cleanup_actions(work, reader)
+    make_retries(work, reader.counts)
     order_remote_actions(work)
     order_after_doubts(work, doubts)
     make_fence_actions(work)

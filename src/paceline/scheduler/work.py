@@ -670,6 +670,8 @@ class Work:
         """By the first primitive of each service, which chooses the node for all."""
         self.to_forget: list[Resource] = []
         """Removed resources whose history goes with a later plan, once they were stopped."""
+        self.retries: dict[tuple[str, str], int] = {}
+        """When the ban of a service's part is lifted, by its name for the agent and the node."""
         self.anon_ids: dict[str, Resource] = {}
 
     @property

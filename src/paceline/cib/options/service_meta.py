@@ -1,4 +1,4 @@
-"""The meta attributes that record a service and an end-to-end check. The scheduler ignores them."""
+"""The meta attributes that record a service and an end-to-end check."""
 
 import re
 from typing import NamedTuple

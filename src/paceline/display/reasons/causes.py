@@ -319,7 +319,10 @@ def _fail_count(facts: dict[str, str]) -> str:
     text = f"Its fail count on {node} is {count}{limit}"
     if "reached" in facts:
         text += ", so it cannot run there (migration-threshold)"
-    if "expires_ms" in facts:
+    if "retry_ms" in facts:
+        when = date_text(int(facts["retry_ms"]))
+        text += f"; no other node can run its service, so it is tried again at {when}"
+    elif "expires_ms" in facts:
         text += f"; the count expires at {date_text(int(facts['expires_ms']))} (failure-timeout)"
     elif "reached" in facts:
         text += f" until you run `pcs resource cleanup {_argument(facts)}`"

@@ -36,6 +36,7 @@ from paceline.replica.log.history_rows import MONITORS, is_probe
 from paceline.replica.log.log import Log
 from paceline.replica.log.plan_run import START_LIKE
 from paceline.replica.member.batches import Batches
+from paceline.replica.member.failure_streaks import tell_streak
 from paceline.replica.member.inherited_failures import InheritedFailures
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.own_activations import OwnActivations
@@ -360,6 +361,7 @@ class Execution:
             report, failure = report_takeover(report, result.entry, begun.taken_from, known)
             if failure:
                 self._outlet.note("warning", "takeover-failed", failure)
+        tell_streak(report, self._identity.node, self._log, self._outlet, self._settings)
         self._report(report, is_urgent=not (is_probe(action) and report.is_expected))
         if change is not None and change.step is HoldStep.TAKEN:
             self._report_inherited(self._inherited.find_on_remote(change))

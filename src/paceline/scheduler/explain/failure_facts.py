@@ -86,4 +86,5 @@ def count_facts(work: Work, counts: FailCounts, rsc: Resource, node: Node) -> di
         "threshold": format_score(threshold) if threshold < INFINITY else "",
         "reached": "true" if threshold and count >= threshold else "",
         "expires_ms": str(counts.expires_ms(rsc, node) or ""),
+        "retry_ms": str(work.retries.get((rsc.agent_id, node.name), "")),
     }

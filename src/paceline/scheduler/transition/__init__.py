@@ -10,6 +10,7 @@ Begin with `primitives` and `ordering`. Roughly in the order in which they run:
     activations           starts wait for whatever an activation record says may be active
     anti_colocation       a resource leaves before its opposite arrives
     cleanup               clear expired fail counts
+    retries               lift the bans of a service that no node can run
     remote_unknown_state  what may run behind a lost connection starts nowhere else
     remote_ordering       actions on a remote or guest node depend on its connection
     fencing, unfencing    fence unclean nodes; unfence nodes before they need it

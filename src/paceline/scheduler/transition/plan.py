@@ -34,6 +34,7 @@ from paceline.scheduler.state.remote import is_line_broken
 from paceline.scheduler.transition.break_cycles import Edges, cut_loops
 from paceline.scheduler.transition.propagate_flags import is_possible, is_required, leaves
 from paceline.scheduler.transition.recurring import OTHER_AGENT
+from paceline.scheduler.transition.retries import RETRIED
 from paceline.scheduler.transition.successors import (
     changes_readiness,
     find_successors,
@@ -89,6 +90,7 @@ def make_plan(work: Work) -> Plan:
         has_more=any(_is_stopped(rsc) for rsc in work.to_forget)
         # A hard error bans until its record is cleared.
         or any(each.task == "clear_failcount" and each.reason == OUTDATED for each in chosen)
+        or any(each.task == "clear_failcount" and each.reason == RETRIED for each in chosen)
         # A new agent is probed once the history of the old one is gone.
         or any(each.task == "delete" and each.reason == OTHER_AGENT for each in chosen)
         or any(_lets_others_go(rsc) or _reloads_later(rsc) for rsc in work.primitives())

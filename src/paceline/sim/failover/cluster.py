@@ -18,6 +18,7 @@ from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.service.check_result import results_in
 from paceline.model.service.decision import decisions_in
 from paceline.model.service.readiness import readiness_in
+from paceline.model.service.retries import STREAK_PREFIX, streak_after_failure
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, OperationOutcome
 from paceline.scheduler import schedule
@@ -245,12 +246,23 @@ class Cluster:
         node = next(each for each in world.snapshot.status.nodes if each.name == action.node)
         if action.task == "clear_failcount":
             node = replace(node, history=tuple(x for x in node.history if x.rc == x.target_rc))
+        if not is_ok:
+            node = _with_streak(
+                node, self._nodes[action.node], action.resource, world.snapshot.status.now_ms
+            )
         self._nodes[action.node] = node
         if not is_ok:
             self._site.log(action.node, f"the {action.task} of {action.resource} fails")
         if not is_ok or action.task == "clear_failcount":
             self._replan()
         self._record()
+
+
+def _with_streak(node: NodeStatus, before: NodeStatus, resource: str, now_ms: int) -> NodeStatus:
+    """Return a node after a failure, with the attribute that its daemon would set."""
+    name, values = STREAK_PREFIX + resource, dict(node.attributes)
+    values[name] = streak_after_failure(dict(before.attributes), resource, now_ms).text
+    return replace(node, attributes=tuple(sorted(values.items())))
 
 
 def _is_barred(node: NodeStatus) -> bool:

@@ -1,0 +1,105 @@
+"""A service that no other node can run is tried again within seconds."""
+
+from itertools import pairwise
+
+import pytest
+from test_lone_boot import NO_FENCING, boot_node2_alone, serving
+from test_stateless import web
+from test_stateless_shown import said
+
+from paceline.model.service.retries import STREAK_ENDS_S, Streak, read_streak
+from paceline.sim.agents import Trouble
+from paceline.sim.client_network import GATEWAY
+
+RECORD = "pcs resource meta v paceline-service=v paceline-service-kind=unit"
+
+
+def fail_starts(cluster, node, runs, resource="w"):
+    trouble = cluster.machine(node).agents.troubles[resource, "start"] = Trouble("refuse", runs)
+    return trouble
+
+
+def kill_server(cluster, node):
+    cluster.world.services.stop("w", node, what="died")
+
+
+def times_of_failures_s(cluster, trouble, seconds):
+    found = []
+    for second in range(seconds):
+        runs = trouble.runs
+        cluster.wait(1)
+        found += [second] * (runs - trouble.runs)
+    return found
+
+
+def last_node(cluster, runs):
+    cluster.change("pcs node standby node1")
+    kill_server(cluster, "node2")
+    return fail_starts(cluster, "node2", runs)
+
+
+def test_pause_doubles_and_the_overview_tells_it():
+    with web(2, RECORD) as cluster:
+        times = times_of_failures_s(cluster, last_node(cluster, 5), 60)
+        for (first, later), pause in zip(pairwise(times), (2, 4, 8, 16), strict=True):
+            assert pause - 1 <= later - first <= pause + 4
+        assert "The cluster tries it again on node2 in" in said(cluster, "paceline overview")
+        cluster.wait(35)
+        assert serving(cluster) == ["node2"]
+
+
+def test_service_that_has_failed_on_all_nodes_is_retried():
+    with web(2, RECORD) as cluster:
+        troubles = [fail_starts(cluster, node, 1) for node in ("node1", "node2")]
+        cluster.change("pcs resource disable w-clone")
+        cluster.do("pcs resource enable w-clone")
+        cluster.wait(15)
+        assert ([each.runs for each in troubles], len(serving(cluster))) == ([0, 0], 1)
+
+
+def test_node_stays_banned_while_another_serves():
+    with web(2, RECORD) as cluster:
+        trouble = fail_starts(cluster, "node2", 1)
+        kill_server(cluster, "node2")
+        cluster.wait(30)
+        assert (trouble.runs, cluster.nodes_of("w")) == (0, ["node1"])
+
+
+@pytest.mark.parametrize("changes", [(), (RECORD, "pcs resource update w op start on-fail=stop")])
+def test_resource_made_by_hand_or_told_to_stay_stopped_is_not_retried(changes):
+    with web(2, *changes) as cluster:
+        trouble = last_node(cluster, 1)
+        cluster.wait(30)
+        assert (trouble.runs, cluster.nodes_of("w")) == (0, [])
+
+
+def test_retry_does_not_wait_for_a_plan_that_cannot_end():
+    group = ("pcs resource create d ocf:heartbeat:Dummy", "pcs resource meta d paceline-service=d")
+    with web(2, NO_FENCING, *group) as cluster:
+        cluster.world.network.disconnect(GATEWAY, 600_000)
+        cluster.do("pcs resource disable d")
+        cluster.wait(5)
+        cluster.unplug("node1")
+        cluster.wait(10)
+        fail_starts(cluster, "node2", 2, "d")
+        cluster.do("pcs resource enable d", on="node2")
+        cluster.wait(25)
+        assert (serving(cluster), cluster.nodes_of("d")) == ([], ["node2"])
+
+
+def test_node_that_boots_alone_retries_without_quorum():
+    with web(2, RECORD) as cluster:
+        boot_node2_alone(cluster)
+        trouble = fail_starts(cluster, "node2", 1)
+        kill_server(cluster, "node2")
+        cluster.wait(25)
+        assert (trouble.runs, serving(cluster)) == (0, ["node2"])
+
+
+def test_streak_counts_only_failed_retries_and_ends_after_a_quiet_time():
+    streak = Streak().after_failure(1000, was_cleared=True).after_failure(1001, was_cleared=False)
+    assert streak.pause_s == 2
+    assert read_streak(streak.after_failure(1003, was_cleared=True).text).pause_s == 4
+    assert Streak(9, 1000).after_failure(1000 + STREAK_ENDS_S, was_cleared=True).pause_s == 2
+    assert Streak(99, 1000).pause_s == 60
+    assert read_streak("-1 x") == Streak()
