@@ -44,7 +44,7 @@ from paceline.model.errors import InvalidRequestError, PacelineError
 from paceline.model.health.node_report import NodeReport
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.rights import ENABLE, Right
-from paceline.model.status import ChangeOrigin, ClusterStatus
+from paceline.model.status import ChangeOrigin, ClusterStatus, EngineOutage
 from paceline.model.text.plain_text import as_plain_json, as_plain_text
 from paceline.model.values.node_name import find_name
 from paceline.ports.clock import Clock
@@ -227,11 +227,13 @@ class Answerer:
         stamp_of: ProcessStamp | None = None,
         figures: Callable[[], dict[str, str]] = dict,
         is_engine_blocked: Callable[[], bool] = lambda: False,
+        find_engine_outage: Callable[[], EngineOutage | None] = lambda: None,
         reports: Callable[[], tuple[NodeReport, ...]] = tuple,
         run_aside: RunAside = asyncio.to_thread,
     ) -> None:
         """Answer for this node; `figures` are those of the adapters, for people."""
         self._is_engine_blocked = is_engine_blocked
+        self._find_engine_outage = find_engine_outage
         self._figures = figures
         self._reports = reports
         self._run_aside = run_aside
@@ -405,8 +407,12 @@ class Answerer:
             if shown.is_read_only:
                 parts["is_read_only"] = True
         if Part.STATUS in ask.parts and shown.status is not None:
-            is_blocked = self._is_engine_blocked()
-            status = replace(shown.status, is_engine_blocked=is_blocked, reports=reports)
+            status = replace(
+                shown.status,
+                is_engine_blocked=self._is_engine_blocked(),
+                engine_outage=self._find_engine_outage(),
+                reports=reports,
+            )
             parts["status"] = msgspec.Raw(as_plain_json(msgspec.json.encode(status)))
         return msgspec.json.encode(parts) + b"\n"
 

@@ -62,6 +62,7 @@ from paceline.daemon.checking import (
 )
 from paceline.daemon.device_checks import DeviceChecks
 from paceline.daemon.driver import Driver
+from paceline.daemon.engine_restart import EngineRestarter
 from paceline.daemon.hooks import Hooks
 from paceline.daemon.late_edit import LateEdit
 from paceline.daemon.lifetimes import LifetimeKeeper
@@ -179,6 +180,7 @@ class Daemon:
         )
         self._lifetimes = LifetimeKeeper(self._settings.runtime_dir, self._notes, loop)
         self._survey = NetworkSurvey(self._notes, loop)
+        self._restarter = EngineRestarter(os.environ, clock, self._notes.say)
 
     async def run(self) -> int:
         """Run until we leave; return the exit status."""
@@ -227,7 +229,7 @@ class Daemon:
                 return 0
             self._life.keep_node(identity.node_id, identity.node)
             if engine.is_away:
-                inlet(EngineLost())
+                self._from_engine(EngineLost(), engine, inlet)
             folders = _folders(self._settings, self._boot_id)
             executor = AgentExecutor(
                 inlet,
@@ -315,6 +317,7 @@ class Daemon:
                 devices=devices,
                 addresses=executor.addresses,
                 read_addresses=replica.active_addresses,
+                read_token_ms=engine.token_ms,
             )
         finally:
             self._notifier.tell("STOPPING=1")
@@ -403,6 +406,7 @@ class Daemon:
             number = event.address.node_id
             if me is not None and number != me.node_id:
                 raise InvariantError(f"this node's id changed from {me.node_id} to {number}")
+        self._restarter.hear(event)
         inlet(event)
         if isinstance(event, EngineConnected):
             self._tell_watchdog_times(engine, inlet)
@@ -543,6 +547,7 @@ class Daemon:
         devices: DeviceChecks,
         addresses: AddressRepair,
         read_addresses: Callable[[], tuple[VirtualAddress, ...]],
+        read_token_ms: Callable[[], int],
     ) -> int:
         """Serve until the replica leaves; return its exit status."""
         self._driver = driver
@@ -555,6 +560,7 @@ class Daemon:
             find_plan_error=trial,
             figures=figures,
             is_engine_blocked=lambda: self._is_engine_blocked,
+            find_engine_outage=lambda: self._restarter.outage,
             reports=reporter.reports,
         )
         server = SocketServer(self._settings.runtime_dir, answerer, self._notes.say)
@@ -568,7 +574,10 @@ class Daemon:
         secrets = node_paths(os.environ).secrets
         driver.on_line = lambda effect: dialer.carry_out(with_secrets(secrets, effect))
         stateless = StatelessAddresses(
-            inlet, self._clock, self._survey.networks, self._lifetimes.choose
+            inlet,
+            self._clock,
+            self._survey.networks,
+            self._lifetimes.choose,
         )
         driver.on_address = stateless.carry_out
         if self._start_state == "standby":
@@ -582,7 +591,14 @@ class Daemon:
             await server.open()
         restart.remove()
         self._notifier.tell(f"READY=1\nSTATUS=node {identity.node}")
+        restarting = self._restarter.run(
+            identity.node_id,
+            lambda: driver.replica.configuration,
+            read_token_ms,
+            self._is_stop_wanted.is_set,
+        )
         keepers = [
+            asyncio.ensure_future(restarting),
             asyncio.ensure_future(self._feed_watchdog()),
             asyncio.ensure_future(self._leave_when_asked(driver, identity)),
             asyncio.ensure_future(edit.bring_in(driver, answerer)),

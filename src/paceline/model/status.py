@@ -272,6 +272,16 @@ class Repetition(Struct, frozen=True, gc=False, kw_only=True):
         )
 
 
+class EngineOutage(Struct, frozen=True, gc=False, kw_only=True):
+    """Corosync is down on the node that was asked. Without the other fields, it has not crashed."""
+
+    since_ms: int = 0
+    restart_ms: int = 0
+    """When the daemon starts it again."""
+    why_left_down: str = ""
+    """Why the daemon does not, although it has crashed."""
+
+
 class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     """The whole status at one position of the log.
 
@@ -305,6 +315,7 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     behind: tuple[NodeName, ...] = ()
     is_engine_blocked: bool = False
     """Corosync lives on this node and takes no messages: the cluster can decide nothing."""
+    engine_outage: EngineOutage | None = None
     refusals: tuple[Refusal, ...] = ()
     """What the interlock has refused, until a cleanup of the resource."""
     repetitions: tuple[Repetition, ...] = ()

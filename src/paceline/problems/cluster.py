@@ -8,12 +8,14 @@ from paceline.cib.edit.property_values import is_valid
 from paceline.cib.options.cluster_options import CLUSTER_OPTIONS, Kind
 from paceline.cib.options.known_option import Effect
 from paceline.cib.parse.option_names import HOLD
+from paceline.display.dates import due_text
 from paceline.display.problems import names_are, names_text
 from paceline.display.status.activations import record_groups, record_text
 from paceline.display.status.view import places, primitives
 from paceline.model.health.problem import Problem, Remedy, Severity, node, problem_id, resource
 from paceline.model.identifiers import base_name
 from paceline.model.secrecy.remote_key_attribute import NO_REMOTE_KEY
+from paceline.model.status import EngineOutage
 from paceline.model.values.booleans import is_true
 from paceline.problems.known import Known
 from paceline.problems.services import services
@@ -38,6 +40,8 @@ def quorum_problems(known: Known) -> Iterator[Problem]:
                 ),
             ),
         )
+    if outage := known.snapshot.status.engine_outage:
+        yield _corosync_down(known, outage)
     if not view.is_quorate:
         yield _no_quorum(known)
     if (names := ", ".join(view.awaited)) and view.is_quorate:
@@ -78,6 +82,33 @@ def quorum_problems(known: Known) -> Iterator[Problem]:
         )
 
 
+def _corosync_down(known: Known, outage: EngineOutage) -> Problem:
+    here = known.view.local_node
+    cause = f"Without Corosync, {here} has no quorum and knows nothing of the other nodes."
+    start = "Start it"
+    if outage.restart_ms:
+        cause += (
+            f" It has crashed, and is started again {due_text(outage.restart_ms, known.now_ms)}."
+        )
+        start = "To start it at once"
+    elif outage.why_left_down:
+        cause += f" It has crashed, and is not started again, because {outage.why_left_down}."
+        start = "When that is safe, start it"
+    else:
+        cause += " Paceline starts it again only if systemd reports that it has crashed."
+    return Problem(
+        code="corosync-down",
+        severity=Severity.ERROR,
+        title=f"Corosync is not running on {here}",
+        cause=cause,
+        remedies=(
+            Remedy(text=f"{start}, on {here}", command="pcs cluster start"),
+            Remedy(text="See why it ended", command="journalctl -u corosync -n 50"),
+        ),
+        since_ms=outage.since_ms,
+    )
+
+
 def _end_the_wait(awaited: tuple[str, ...]) -> tuple[Remedy, ...]:
     return (
         Remedy(text="Start it", command=join(("pcs", "cluster", "start", *awaited))),
@@ -90,6 +121,15 @@ def _end_the_wait(awaited: tuple[str, ...]) -> tuple[Remedy, ...]:
 
 
 def _no_quorum(known: Known) -> Problem:
+    if known.snapshot.status.engine_outage:
+        return Problem(
+            code="no-quorum",
+            severity=Severity.ERROR,
+            title="no quorum",
+            cause="There is no quorum without Corosync.",
+            remedies=(Remedy(text="Start it", command="pcs cluster start"),),
+            caused_by=("corosync-down",),
+        )
     corosync = known.corosync
     members = [each for each in known.view.nodes if each.kind == "member"]
     missing = [each.name for each in members if not each.is_online]

@@ -360,6 +360,7 @@ class Replica:
                 self._regroup(())
             case EngineLost():
                 self._outlet.switch(is_engine_up=False)
+                self._self_fencing.engine_lost()
                 self._regroup(self._membership.engine_lost())
             case NodesConfigured():
                 self._membership.nodes_configured(event)

@@ -25,6 +25,11 @@ SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/sbin:/usr/local/bin"
 
 _INSTANCE = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}")
 _PROPERTIES = ("ActiveState", "UnitFileState")
+_CLEAN_ENDS = (
+    (str(os.CLD_EXITED), "0"),
+    (str(os.CLD_KILLED), str(signal.SIGTERM.value)),
+    (str(os.CLD_KILLED), str(signal.SIGINT.value)),
+)
 _SYSTEMDS_OWN = ("/usr/bin/systemctl", "/bin/systemctl")
 _WORDS: dict[ServiceAction, tuple[str, ...]] = {
     ServiceAction.START: ("start",),
@@ -96,6 +101,17 @@ class SystemctlServices:
         """Return the states; "unknown" where the runner does not answer."""
         return self._begin_show(services)()
 
+    def has_crashed(self, service: Service) -> bool:
+        """Say whether it is down because its main process failed, or was killed.
+
+        The state alone does not tell: Corosync's unit also fails after a clean exit, in `ExecStop`.
+        """
+        wanted = "--property=ActiveState,ExecMainCode,ExecMainStatus"
+        answer = self._run(("show", wanted, f"{service.value}.service"), ASK_MS_MAX).out
+        found = _properties_in(answer.decode(errors="replace"))
+        end = found.get("ExecMainCode"), found.get("ExecMainStatus")
+        return found.get("ActiveState") == "failed" and end not in _CLEAN_ENDS
+
     def begin_states(self, services: Sequence[Service]) -> Callable[[], tuple[ServiceState, ...]]:
         """Begin to ask for the states; return what waits for them.
 
@@ -135,12 +151,13 @@ def _answer_of(asking: "subprocess.Popen[bytes]") -> str:
         return ""
 
 
+def _properties_in(paragraph: str) -> dict[str, str]:
+    return dict(line.split("=", 1) for line in paragraph.splitlines() if "=" in line)
+
+
 def _states_in(answer: str, services: Sequence[Service]) -> tuple[ServiceState, ...]:
     """Read what `systemctl show` says: a paragraph of NAME=VALUE for each unit, as asked for."""
-    found = [
-        dict(line.split("=", 1) for line in paragraph.splitlines() if "=" in line)
-        for paragraph in answer.split("\n\n")
-    ]
+    found = [_properties_in(paragraph) for paragraph in answer.split("\n\n")]
     found += [{}] * (len(services) - len(found))
     return tuple(map(_state_of, services, found))
 

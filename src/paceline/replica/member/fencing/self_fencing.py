@@ -46,6 +46,10 @@ class SelfFencing:
         elif self._had_quorum and self._is_demanded():
             self._outlet.set_timer_once(self._timer, CONFIRM_MS)
 
+    def engine_lost(self) -> None:
+        """The next Corosync begins without quorum, as after a boot, and that is no loss."""
+        self._had_quorum = False
+
     def _is_demanded(self) -> bool:
         """Say whether the policy applies: not in maintenance mode, nor during a clean shutdown."""
         settings = self._settings.read()
