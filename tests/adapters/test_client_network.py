@@ -82,7 +82,9 @@ def test_daemon_tells_the_replica_what_it_has_found(net):
             operation_id="1", addresses=(), target="n", devices=(net.address,), **more
         )
         with net.node.entered():
-            StatelessAddresses(events.put_nowait, FakeClock(), net.networks, print).carry_out(probe)
+            StatelessAddresses(
+                events.put_nowait, FakeClock(), net.networks, print, print
+            ).carry_out(probe)
         return await asyncio.wait_for(events.get(), 60)
 
     net.node.run(f"ip route add default via {net.gateway}")

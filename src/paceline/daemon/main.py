@@ -52,6 +52,7 @@ from paceline.adapters.thread_pool import start_threads
 from paceline.adapters.watchdog.device import can_be_disarmed
 from paceline.adapters.watchdog.feeder import WatchdogFeeder
 from paceline.daemon.abandoned_changes import AbandonedChanges
+from paceline.daemon.address_watch import AddressWatch
 from paceline.daemon.addresses import repair_policy
 from paceline.daemon.announcement import make_announcement
 from paceline.daemon.answers import Answerer, Checker, PlanTrial
@@ -180,6 +181,7 @@ class Daemon:
         )
         self._lifetimes = LifetimeKeeper(self._settings.runtime_dir, self._notes, loop)
         self._survey = NetworkSurvey(self._notes, loop)
+        self._address_watch = AddressWatch(clock)
         self._restarter = EngineRestarter(os.environ, clock, self._notes.say)
 
     async def run(self) -> int:
@@ -291,6 +293,7 @@ class Daemon:
                 devices.faults,
                 self._survey.unreached,
                 hooks.faults,
+                self._address_watch.obstacles,
             )
             reporter = Reporter(driver, identity, self._clock, own, replica.shared_reports)
             upgrade = Upgrade(
@@ -578,6 +581,7 @@ class Daemon:
             self._clock,
             self._survey.networks,
             self._lifetimes.choose,
+            self._address_watch.hear,
         )
         driver.on_address = stateless.carry_out
         if self._start_state == "standby":
@@ -604,6 +608,7 @@ class Daemon:
             asyncio.ensure_future(edit.bring_in(driver, answerer)),
             asyncio.ensure_future(report_remote_key(driver, identity, read_key)),
             asyncio.ensure_future(self._survey.run(driver, read_addresses)),
+            asyncio.ensure_future(self._address_watch.run(driver, self._survey.networks)),
             asyncio.ensure_future(devices.run(driver, identity)),
             asyncio.ensure_future(AbandonedChanges(driver, answerer, self._notes.say).run()),
             asyncio.ensure_future(addresses.follow(repair_policy(driver, self._notes))),

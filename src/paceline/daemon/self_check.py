@@ -116,11 +116,12 @@ class SelfCheck:
         device_faults: Callable[[], tuple[DeviceFault, ...]] = tuple,
         unreached: Callable[[], tuple[tuple[str, str], ...]] = tuple,
         hook_faults: Callable[[], tuple[HookFault, ...]] = tuple,
+        obstacles: Callable[[], tuple[tuple[str, str], ...]] = tuple,
     ) -> None:
         """Look at nothing yet. The functions return the report's fields of the same names."""
         self._shortage, self._plan_error = shortage, plan_error
         self._device_faults, self._unreached = device_faults, unreached
-        self._hook_faults = hook_faults
+        self._hook_faults, self._obstacles = hook_faults, obstacles
         self._node, self._folders, self._environment = node, folders, environment
         self._paths = node_paths(environment)
         self._files = LocalNodeFiles(self._paths)
@@ -159,6 +160,7 @@ class SelfCheck:
             device_faults=self._device_faults()[:NAMES_MAX],
             hook_faults=self._hook_faults()[:NAMES_MAX],
             unreached=self._unreached()[:NAMES_MAX],
+            obstacles=self._obstacles()[:NAMES_MAX],
             dead_interfaces=tuple(
                 replace(each, since_ms=since)
                 for each in self._interfaces.dead()[:NAMES_MAX]

@@ -20,7 +20,7 @@ from paceline.replica.effects import (
     ProbeNetwork,
     WatchLinks,
 )
-from paceline.replica.events import Event, NetworkProbed
+from paceline.replica.events import AddressProbed, Event, NetworkProbed
 
 
 class StatelessAddresses:
@@ -32,15 +32,20 @@ class StatelessAddresses:
         clock: Clock,
         networks: ClientNetworks,
         limit_lifetimes: Callable[[tuple[str, ...]], None],
+        on_probed: Callable[[AddressProbed], None],
     ) -> None:
-        """Give events to `handler`, on the running loop."""
+        """Give events to `handler`, on the running loop; a probe's answer also to `on_probed`."""
         loop = asyncio.get_running_loop()
 
         def from_thread(event: Event) -> None:
             with suppress(RuntimeError):  # The daemon has ended.
                 loop.call_soon_threadsafe(handler, event)
 
-        self._probes = AddressProbes(handler, loop, networks)
+        def probed(event: AddressProbed) -> None:
+            on_probed(event)
+            handler(event)
+
+        self._probes = AddressProbes(probed, loop, networks)
         self._limit_lifetimes = limit_lifetimes
         self._networks, self._from_thread = networks, from_thread
         self.silence = LinkSilence(clock.now_ms, from_thread)

@@ -7,6 +7,7 @@ from paceline.model.health.problem import Problem, Remedy, ServiceState, flatten
 from paceline.model.health.problem_kinds import PROBLEM_KINDS, InStatus
 
 ALL_IS_WELL = "No problems found"
+HELD = "held by a node that is out of contact"
 NAMES_MAX = 3
 """How many names a title lists before it says "and 5 more"."""
 STATUS_CODES = tuple(code for code, x in PROBLEM_KINDS.items() if x.in_status is InStatus.LISTED)
@@ -14,6 +15,7 @@ _PCS_WORDING = {"no-fence-device": "No stonith devices and stonith-enabled is no
 _STATES = {
     ServiceState.DOWN: "DOWN",
     ServiceState.UNKNOWN: "DOWN or out of reach",
+    ServiceState.HELD: HELD,
     ServiceState.AT_RISK: "at risk",
 }
 
@@ -42,7 +44,7 @@ def impact_text(problem: Problem) -> str:
 
 def down_since_ms(problem: Problem) -> int:
     """Return when the outage began; 0 if there is none, or that is unknown."""
-    down = (each for each in problem.affected if each.state is not ServiceState.AT_RISK)
+    down = (each for each in problem.affected if each.is_down)
     return min((each.since_ms for each in down if each.since_ms), default=0)
 
 

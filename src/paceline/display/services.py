@@ -38,8 +38,12 @@ def primitive_names(view: StatusView, resources: Sequence[str]) -> list[str]:
 
 
 def service_state(view: StatusView, main: str, nodes: Sequence[str]) -> str:
-    """Return "running", "disabled" or "down" for a service that serves on these nodes."""
-    return "running" if nodes else "disabled" if is_disabled(view, main) else "down"
+    """Return "running", "disabled", "held" or "down" for a service that serves on these nodes."""
+    if nodes:
+        return "running"
+    if is_disabled(view, main):
+        return "disabled"
+    return "held" if view.is_held_elsewhere(main) else "down"
 
 
 def is_disabled(view: StatusView, resource: str) -> bool:

@@ -83,6 +83,8 @@ class NoSuccessor(StrEnum):
     UNMANAGED = "unmanaged"
     STOPPED = "stopped"
     HOLDER_LOST = "holder-lost"
+    HELD = "held"
+    UNHEARD = "unheard"
     CHANGING = "changing"
     NO_READY_NODE = "no-ready-node"
     CUT_OFF = "cut-off"

@@ -10,6 +10,7 @@ not: it may be a cluster file system.
 
 from collections.abc import Iterator
 from ipaddress import ip_address
+from typing import NamedTuple
 
 from paceline.model.configuration import (
     Bundle,
@@ -24,10 +25,12 @@ from paceline.model.configuration import (
     Primitive,
     TicketConstraint,
 )
+from paceline.model.health.node_report import ANSWERED, UNHEARD
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import Agent
 from paceline.model.resource_tree import own_meta, primitives_in, with_inner
 from paceline.model.service.services import OTHER_RESOURCES
+from paceline.model.serving import serving_in
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, NodeKind
 from paceline.model.values.booleans import is_true
@@ -105,6 +108,32 @@ def find_possible_holders(status: ClusterStatus) -> tuple[NodeName, ...]:
         if node.kind is NodeKind.MEMBER and not node.is_online
         if node.is_lost or not node.is_seen or status.is_pair
     )
+
+
+class AddressWait(NamedTuple):
+    """Why `node` does not have a stateless address that one of the absent `holders` may have.
+
+    With `is_answered`, the address answers. Otherwise no host at all answers that node.
+    """
+
+    node: str
+    holders: tuple[NodeName, ...]
+    is_answered: bool
+
+
+def find_address_waits(snapshot: Snapshot) -> dict[str, AddressWait]:
+    """Return what the members' probes have found, by the top-level resource of the addresses."""
+    status, found = snapshot.status, dict[str, AddressWait]()
+    reports = [each for each in status.reports if each.obstacles]
+    if not reports or not (holders := find_possible_holders(status)):
+        return found
+    active = {each.resource for each in serving_in(status)}
+    for top, addresses in find_stateless(snapshot.configuration).items():
+        for report in reports if active.isdisjoint(addresses) else ():
+            words = {dict(report.obstacles).get(each) for each in addresses.values()}
+            if words == {ANSWERED} or (UNHEARD in words and top not in found):
+                found[top] = AddressWait(report.node, holders, is_answered=words == {ANSWERED})
+    return found
 
 
 def is_all_stateless(configuration: Configuration) -> bool:

@@ -82,6 +82,6 @@ def _marked(incident: Problem, acknowledgement: Acknowledgement | None, now_ms: 
 
 def _order(problem: Problem) -> tuple[bool, int, int, bool]:
     """Problems of equal weight keep the order of the checks."""
-    down = sum(each.state is not ServiceState.AT_RISK for each in problem.affected)
+    down = sum(each.is_down for each in problem.affected)
     is_over = kind_of(problem.code).is_reminder and not problem.consequences
     return problem.acknowledged is not None, problem.severity.rank, -down, is_over

@@ -237,7 +237,9 @@ def _absent(known: Known, state: NodeState) -> Problem:
         start = replace(start, text="If it is up and does not rejoin by itself, start it")
         found = _about(state, "node-offline", "is offline", warning, cause, start)
     connection = () if is_member else (problem_id("resource-failed", state.container or name),)
-    return replace(found, caused_by=("no-quorum", *connection))
+    waits = (top for top, wait in view.address_waits.items() if name in wait.holders)
+    held = (problem_id("address-held", top) for top in waits)
+    return replace(found, caused_by=("no-quorum", *connection, *held))
 
 
 def _is_stateless(known: Known) -> bool:

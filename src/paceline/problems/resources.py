@@ -28,6 +28,7 @@ from paceline.problems.known import Known
 from paceline.problems.nodes import ABSENT, ids_of
 from paceline.problems.placement import Blame, blame_for_no_node, blame_for_no_promotion, waits_for
 from paceline.problems.services import lacks_promoted, missing_parts, services
+from paceline.problems.stateless import held_parts
 from paceline.services.checks.configured import read_checks
 from paceline.services.records import read_services
 
@@ -52,7 +53,8 @@ def service_problems(known: Known) -> Iterator[Problem]:
     if known.view.settings.stop_all or (known.sees_configuration and not known.situation):
         return
     parts = {str(each.state.id): each for each in known.situation.parts} if known.situation else {}
-    for top in services(known.view):
+    held = held_parts(known)
+    for top in (each for each in services(known.view) if each.id not in held):
         missing = missing_parts(top)
         if missing:
             first = next((each for each in missing if each.is_failed), missing[0])
@@ -153,6 +155,7 @@ def _outage(known: Known, top: ResourceState, name: str, blame: Blame) -> Iterat
         affected=(Impact(service=top.id, state=state, since_ms=since_ms),),
         since_ms=since_ms,
         caused_by=(
+            *_awaited(known, top),
             problem_id("interlock-refused", name),
             problem_id("no-progress", name),
             *(each.id for each in blame.causes),
@@ -161,6 +164,10 @@ def _outage(known: Known, top: ResourceState, name: str, blame: Blame) -> Iterat
             "waiting-for-node",
         ),
     )
+
+
+def _awaited(known: Known, top: ResourceState) -> tuple[str, ...]:
+    return (problem_id("address-awaited", top.id),) if top.id in known.view.address_waits else ()
 
 
 def _lost(state: ResourceState, part: Part | None) -> Blame | None:
@@ -237,7 +244,7 @@ def _without_ticket(top: ResourceState, part: Part) -> Problem:
 
 def _changing(known: Known, top: ResourceState, part: Part, *, is_down: bool = False) -> Problem:
     """Return a start, stop or move. It is an outage if a fault made it necessary."""
-    faults = faults_behind(known, top) if is_down else ()
+    faults = (*_awaited(known, top), *faults_behind(known, top)) if is_down else ()
     since_ms = down_since_ms(known, top) if is_down else 0
     # A node that has booted alone cannot know whether its partner serves.
     state = ServiceState.UNKNOWN if top.id in known.view.without_quorum else ServiceState.DOWN
@@ -249,7 +256,7 @@ def _changing(known: Known, top: ResourceState, part: Part, *, is_down: bool = F
         cause=_reasons(part),
         affected=(Impact(service=top.id, state=state, since_ms=since_ms),) if is_down else (),
         since_ms=since_ms,
-        caused_by=faults,
+        caused_by=("corosync-down", *faults),
     )
 
 

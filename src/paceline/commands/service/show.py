@@ -21,12 +21,14 @@ from paceline.commands.service.answers import all_options, changeable_of
 from paceline.commands.service.kinds import find_recipe_of, installed_recipes, why_unavailable
 from paceline.commands.service.lookup import make_job, unknown_service
 from paceline.commands.service.plugins import load_plugins
+from paceline.display.address_waits import confirmations, wait_text
 from paceline.display.caveats import standing_caveats
 from paceline.display.checks import caveat_text, check_text, state_of_checks
 from paceline.display.dates import length_text
 from paceline.display.decisions import decision_text
 from paceline.display.failback import failback_text
 from paceline.display.paragraphs import columns
+from paceline.display.problems import HELD, remedy_text
 from paceline.display.service_files import file_lines, files_record
 from paceline.display.services import service_state, serving_nodes
 from paceline.display.status.view import StatusView, find_resources, view_of
@@ -67,6 +69,8 @@ class Shown:
     decision: Decision | None
     lacking: tuple[str, ...] = ()
     """A sentence for each service that it needs and that is down."""
+    waiting: str = ""
+    """Why its stateless address is not here while a node is out of contact, and what ends that."""
     failback: str = ""
     """What it waits for, while it runs on another node than its preferred one."""
     is_in_maintenance: bool = False
@@ -92,7 +96,7 @@ class Shown:
         """What the service waits for, and what the cluster does about that."""
         is_said = self.lacking and self.decision and self.decision.needs
         decided = "It stays where it is." if is_said else decision_text(self.decision)
-        return [each for each in (*self.lacking, decided, self.failback) if each]
+        return [each for each in (*self.lacking, self.waiting, decided, self.failback) if each]
 
     @property
     def notes(self) -> list[str]:
@@ -139,6 +143,7 @@ def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict
         lacking = find_down_needs(cluster, main) if service.needs else {}
         is_away = nodes and main in preferences and preferences[main].node not in nodes
         found[name] = Shown(
+            waiting=_waiting_text(view, main),
             failback=failback_text(cluster, main) if is_away else "",
             lacking=tuple(f"It needs {need.name}, which {why}." for need, why in lacking.items()),
             service=replace(service, answers=present_answers(configuration, service)),
@@ -152,6 +157,12 @@ def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict
             results=results_of(cluster.status, check) if check else (),
         )
     return found
+
+
+def _waiting_text(view: StatusView, main: str) -> str:
+    if (wait := view.address_waits.get(main)) is None:
+        return ""
+    return " ".join((wait_text(view, wait, main), *map(remedy_text, confirmations(view, wait))))
 
 
 def _agent_name(agent: Agent) -> str:
@@ -270,6 +281,8 @@ def show(request: Request, ports: Ports) -> Outcome:
     if shown.is_in_maintenance:
         end = f"{request.program} service unmaintenance {service.name}"
         state = f"in maintenance, last seen {state} (to end that: {end})"
+    elif shown.state == "held":
+        state = HELD
     elif shown.state == "down":
         state += f" (to see why: {request.program} why {service.resources[0]})"
     lines = [f"Service: {service.name} ({service.kind or 'made by hand'})", f"State: {state}"]

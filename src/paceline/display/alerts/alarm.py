@@ -24,7 +24,7 @@ from paceline.display.alerts.wording import (
 )
 from paceline.display.problems import down_since_ms, problem_line
 from paceline.model.health.alert_message import AlertMessage
-from paceline.model.health.problem import Impact, Kind, Problem, ServiceState, Severity, flattened
+from paceline.model.health.problem import Impact, Kind, Problem, Severity, flattened
 
 CALM_MS = 5_000
 """What fails again within this time belongs to the same incident."""
@@ -122,7 +122,7 @@ def _covered_ms(spans: Iterable[Span]) -> int:
 
 def _down(problems: Sequence[Problem]) -> Iterator[Impact]:
     impacts = (impact for each in problems for impact in each.affected)
-    return (each for each in impacts if each.state is not ServiceState.AT_RISK)
+    return (each for each in impacts if each.is_down)
 
 
 def _grave_facts(critical: Sequence[Problem], mishaps: Iterable[str]) -> Iterator[str]:

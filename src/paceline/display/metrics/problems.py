@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from paceline.display.metrics.families import Family, gauge
-from paceline.model.health.problem import Problem, ServiceState, Severity
+from paceline.model.health.problem import Problem, Severity
 
 
 def problem_families(problems: Sequence[Problem]) -> Iterator[Family]:
@@ -37,6 +37,6 @@ def problem_families(problems: Sequence[Problem]) -> Iterator[Family]:
             ({"service": impact.service}, 1)
             for each in problems
             for impact in each.affected
-            if impact.state is not ServiceState.AT_RISK
+            if impact.is_down
         ),
     )

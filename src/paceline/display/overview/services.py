@@ -9,7 +9,6 @@ from paceline.display.checks import state_of_checks
 from paceline.display.overview.records import Item, Level, Overview, ServiceRow, worst
 from paceline.display.overview.situation import Situation
 from paceline.display.services import primitive_names, service_state, serving_nodes
-from paceline.model.health.problem import ServiceState
 from paceline.model.service.check_result import CheckResult
 from paceline.model.service.check_settings import ServiceCheck
 from paceline.model.status import ClusterStatus
@@ -92,8 +91,8 @@ def _levels_of_problems(overview: Overview) -> dict[str, list[Level]]:
     found: dict[str, list[Level]] = {}
     for concern in overview.roots:
         for impact in () if concern.acknowledged else concern.affected:
-            is_up = impact.state is ServiceState.AT_RISK
-            found.setdefault(impact.service, []).append(Level.WARNING if is_up else concern.level)
+            level = concern.level if impact.is_down else Level.WARNING
+            found.setdefault(impact.service, []).append(level)
     return found
 
 

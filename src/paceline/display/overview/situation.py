@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from paceline.display.overview.records import Level
+from paceline.display.problems import HELD
 from paceline.display.status.view import StatusView, places, primitives, view_of_current
 from paceline.model.configuration import DateExpression
 from paceline.model.explanation import Explanation, NodeExplanation
@@ -29,6 +30,8 @@ class Part:
     state: ResourceState
     top: ResourceState
     reasons: Explanation
+    is_held_elsewhere: bool = False
+    """It is a stateless address that answers from a node that is out of contact."""
 
     @property
     def name(self) -> str:
@@ -78,7 +81,12 @@ def situation_of(snapshot: Snapshot) -> Situation:
         snapshot=snapshot,
         view=view,
         parts=tuple(
-            Part(state=each, top=top, reasons=reasons[each.id])
+            Part(
+                state=each,
+                top=top,
+                reasons=reasons[each.id],
+                is_held_elsewhere=view.is_held_elsewhere(top.id),
+            )
             for top in view.resources
             for each in _shown_primitives(top)
             if each.id in reasons
@@ -148,6 +156,8 @@ def judge_node(node: NodeState, view: StatusView) -> tuple[str, Level]:
 def judge_part(part: Part, on: ActiveOn | None) -> tuple[str, Level]:
     """Return how a resource is on a node where it is active; with None, one that is nowhere."""
     state = part.state
+    if part.is_held_elsewhere and not state.is_disabled:
+        return HELD, Level.WARNING
     if on is None:
         if "start" in part.next_tasks:
             return "about to start", Level.BUSY

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable, Iterator
 
 from paceline.display.problems import problem_line, remedy_text
-from paceline.model.health.problem import Kind, Problem, ServiceState, Severity, Subject, flattened
+from paceline.model.health.problem import Kind, Problem, Severity, Subject, flattened
 
 HEADING = "Problem: "
 
@@ -19,7 +19,7 @@ def problems_about(problems: Iterable[Problem], subjects: Collection[Subject]) -
             or any(
                 Subject(Kind.RESOURCE, each.service) in subjects
                 for each in root.affected
-                if each.state is not ServiceState.AT_RISK
+                if each.is_down
             )
         )
     ]

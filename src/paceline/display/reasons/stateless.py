@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from paceline.display.problems import HELD
 from paceline.model.explanation import Explanation, NoSuccessor
 
 NO_SUCCESSOR = {
@@ -9,6 +10,8 @@ NO_SUCCESSOR = {
     NoSuccessor.UNMANAGED: "it is unmanaged or in maintenance",
     NoSuccessor.STOPPED: "it is stopped, or is to be stopped",
     NoSuccessor.HOLDER_LOST: "the node that held it is lost and not fenced yet",
+    NoSuccessor.HELD: f"it is {HELD}",
+    NoSuccessor.UNHEARD: "it waits until some host answers its next node",
     NoSuccessor.CHANGING: "it is being started, stopped or moved",
     NoSuccessor.NO_READY_NODE: "no other node is ready to run it",
     NoSuccessor.CUT_OFF: "the node that would take it does not reach its network or gateway",
@@ -17,7 +20,7 @@ NO_SUCCESSOR = {
 
 def start_condition(node: str) -> str:
     """Return what the start on a node waits for while another node is lost."""
-    return f"no other host answers for the address, and {node} reaches the gateway"
+    return f"no other host answers for the address, and {node} reaches the gateway or any host"
 
 
 def stateless_lines(explanation: Explanation) -> Iterator[str]:

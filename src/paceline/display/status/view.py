@@ -28,7 +28,7 @@ from paceline.model.state import (
     NodeState,
     ResourceState,
 )
-from paceline.model.stateless import find_without_quorum
+from paceline.model.stateless import AddressWait, find_address_waits, find_without_quorum
 from paceline.model.status import (
     ChangeOrigin,
     ClusterStatus,
@@ -83,6 +83,8 @@ class StatusView(Struct, frozen=True, kw_only=True):
     """Nodes without whose copies of the configuration nothing goes on here."""
     without_quorum: frozenset[str] = frozenset()
     """The parts of a pair's stateless services, while they run although there is no quorum."""
+    address_waits: Mapping[str, AddressWait] = {}
+    """The stateless addresses that the network does not show to be free, by top-level resource."""
     is_engine_blocked: bool = False
     """Corosync takes no messages here."""
     blocking_records: tuple[BlockingRecord, ...] = ()
@@ -112,6 +114,10 @@ class StatusView(Struct, frozen=True, kw_only=True):
         if self.unfiltered is None or resource.kind == "primitive":
             return resource
         return next(iter(find_resources(self.unfiltered.resources, resource.id)), resource)
+
+    def is_held_elsewhere(self, top: str) -> bool:
+        """Say whether a stateless address answers from a node that is out of contact."""
+        return top in self.address_waits and self.address_waits[top].is_answered
 
     def description(self, resource: ResourceState) -> str:
         """Return a resource's description, "" if it has none or none is to be shown."""
@@ -251,6 +257,7 @@ def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> Sta
         version=status.dc_version or options.get("dc-version", "") or "unknown",
         is_quorate=status.is_quorate,
         without_quorum=find_without_quorum(snapshot),
+        address_waits=find_address_waits(snapshot),
         updated_ms=updated_ms,
         last_change=change,
         feature_set=status.feature_set if status.local_node else "",

@@ -17,6 +17,8 @@ DISK_LOW_BYTES, DISK_LOW_PERCENT = 1024 * MIB, 10
 COROSYNC_CONF, COROSYNC_KEY, REMOTE_KEY = "corosync.conf", "corosync-key", "remote-key"
 """The names of the shared files."""
 UNREACHED_NETWORK, UNREACHED_GATEWAY = "network", "gateway"
+ANSWERED, UNHEARD = "answered", "unheard"
+"""Another host answers for an address; or no host at all answers the node that would take it."""
 CLOCK_APART_MS = 10_000
 """Clocks that differ by more than this are a problem."""
 
@@ -138,6 +140,8 @@ class NodeReport(Struct, frozen=True, kw_only=True, omit_defaults=True):
     hook_faults: tuple[HookFault, ...] = ()
     unreached: tuple[tuple[str, str], ...] = ()
     """Active virtual IPs, each with what this node does not reach: its `network` or `gateway`."""
+    obstacles: tuple[tuple[str, str], ...] = ()
+    """Stateless addresses that this node's probe does not find free: `answered` or `unheard`."""
     has_checked_needs: bool = False
     """Whether the next two fields were determined. They follow a change within a few seconds."""
     missing: tuple[str, ...] = ()

@@ -63,6 +63,8 @@ class ServiceState(StrEnum):
     DOWN = "down"
     UNKNOWN = "unknown"
     """It may be running on a node that this partition cannot see."""
+    HELD = "held"
+    """Its stateless address answers, from a node that this partition cannot see."""
     AT_RISK = "at-risk"
     """It is up, and may not survive the next failure."""
 
@@ -73,6 +75,11 @@ class Impact(Struct, frozen=True, kw_only=True):
     service: str
     state: ServiceState = ServiceState.DOWN
     since_ms: int = 0
+
+    @property
+    def is_down(self) -> bool:
+        """Whether clients get no service, as far as this partition can tell."""
+        return self.state in (ServiceState.DOWN, ServiceState.UNKNOWN)
 
 
 class Remedy(Struct, frozen=True, kw_only=True):

@@ -46,6 +46,7 @@ PROBLEM_KINDS = {
     "node-silent": ProblemKind(Alert.NEVER, InStatus.LISTED),
     "recorded-active": ProblemKind(Alert.NEVER, InStatus.LISTED),
     "address-awaited": ProblemKind(Alert.NEVER, InStatus.LISTED),
+    "address-held": ProblemKind(Alert.NEVER, InStatus.LISTED),
     "node-assumed-down": ProblemKind(Alert.NEVER, InStatus.LISTED),
     "no-fence-device": ProblemKind(Alert.NEVER, InStatus.LISTED),
     "watchdog-ignored": ProblemKind(Alert.NEVER, InStatus.LISTED),

@@ -1,7 +1,8 @@
 """Explain the stateless addresses: who succeeds their holder, or why nobody does."""
 
 from paceline.model.explanation import NoSuccessor, Stateless
-from paceline.model.stateless import find_possible_holders
+from paceline.model.identifiers import ResourceId
+from paceline.model.stateless import find_address_waits, find_possible_holders
 from paceline.scheduler.transition.plan import make_plan
 from paceline.scheduler.transition.successors import changes_readiness, stateless_resources
 from paceline.scheduler.work import Resource, Work
@@ -14,6 +15,8 @@ def explain_stateless(work: Work) -> dict[str, Stateless]:
     cut_off = {x.id for x in tops if x.id in named and _is_cut_off(work, x, named[x.id])}
     named = {name: node for name, node in named.items() if name not in cut_off}
     why_none = dict.fromkeys(cut_off, NoSuccessor.CUT_OFF)
+    for name, wait in find_address_waits(work.snapshot).items():
+        why_none[ResourceId(name)] = NoSuccessor.HELD if wait.is_answered else NoSuccessor.UNHEARD
     return {
         rsc.id: Stateless(
             successor=named.get(top.id, ""),

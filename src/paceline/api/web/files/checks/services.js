@@ -20,7 +20,7 @@ import { setting } from "./setting.js";
  * @typedef {object} Service See commands/service/availability.py.
  * @property {string} name
  * @property {string | null} kind null for one that was made by hand.
- * @property {"running" | "disabled" | "down"} state
+ * @property {"running" | "disabled" | "held" | "down"} state
  * @property {boolean} is_in_maintenance
  * @property {string[]} nodes
  * @property {string[]} resources
@@ -75,7 +75,7 @@ export function open(place, { name, query }, signal) {
 
 /** @type {(service: Service) => Level} */
 function levelOf({ state, check, condition, is_in_maintenance }) {
-  if (is_in_maintenance) return "warning";
+  if (is_in_maintenance || state === "held") return "warning";
   if (state === "disabled") return "off";
   if (state === "down" || check?.finding === "failing" || CUT_OFF.includes(condition ?? ""))
     return "broken";
@@ -85,6 +85,7 @@ function levelOf({ state, check, condition, is_in_maintenance }) {
 /** @param {Service} service */
 function stateText({ state, nodes, check, condition, is_in_maintenance }) {
   if (is_in_maintenance) return `in maintenance${nodes.length ? ` on ${nodes.join(", ")}` : ""}`;
+  if (state === "held") return "held by a node that is out of contact";
   if (!nodes.length) return state;
   const where = `running on ${nodes.join(", ")}`;
   if (condition === "maintenance") return `showing a maintenance page, ${where}`;
