@@ -46,3 +46,15 @@ def test_sockets_of_a_warm_unit_run_with_it_on_all_nodes(pair):
     assert "unbound.socket" in pair.refused("pcs service update dns --stateless=no --warm=no")
     pair.run("paceline service remove dns")
     assert drop_in not in pair.system("node2").paths
+
+
+def test_update_does_not_wait_for_the_slow_start_of_another_service(pair):
+    pair.run(f"{DNS} --warm")
+    plain = pair.replicas.agent
+    pair.replicas.agent = lambda x: (
+        None if (x.action.resource, x.action.task) == ("db", "start") else plain(x)
+    )
+    pair.run("pcs resource create db systemd:redis-server op start timeout=2h")
+    pair.run("paceline service update dns --warm=no")
+    assert pair.shown("dns")["resources"] == ["dns"]
+    assert "Starting" in pair.run("pcs status resources db")

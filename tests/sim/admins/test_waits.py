@@ -208,3 +208,19 @@ def test_no_node_is_idle_after_a_recheck_has_halted_a_plan() -> None:
         while not any(each.daemon.replica.is_idle() for each in cluster.world.machines):
             cluster.wait(0.001)
         assert len(set(cluster.nodes_of("web")) - {old}) == 2
+
+
+def test_commands_do_not_wait_for_the_plan_after_a_slow_stop_of_another_group() -> None:
+    with calm_cluster() as cluster:
+        create(cluster, "web", "node2")
+        cluster.change(
+            f"pcs resource create disk {DUMMY} --group db",
+            f"pcs resource create slow {DUMMY} op stop timeout=900s --group db",
+            "pcs resource meta db resource-stickiness=100",
+            "pcs resource meta web resource-stickiness=100",
+        )
+        delay(cluster, "slow", "stop", "linger")
+        cluster.do("pcs resource disable db", "pcs resource restart web")
+        cluster.do("pcs resource move web node3")
+        assert place(cluster, "web") == "node3"
+        assert cluster.nodes_of("slow"), "the slow stop is still under way"

@@ -7,7 +7,12 @@ from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Ports
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import Steps
-from paceline.commands.request.waiting import WAIT_MS_DEFAULT, wait_limit_ms, wait_until_idle
+from paceline.commands.request.waiting import (
+    WAIT_MS_DEFAULT,
+    wait_for_resources,
+    wait_limit_ms,
+    wait_until_idle,
+)
 from paceline.commands.service.recipe import Job
 from paceline.display.checks import caveat_text, check_of, check_text, first_pass_remedies
 from paceline.display.problems import problem_line, remedy_text
@@ -52,7 +57,7 @@ def has_given_up(job: Job, resources: Sequence[str]) -> bool:
 
 def wait_until_settled(job: Job, resources: Sequence[str]) -> None:
     """Wait until the cluster has done its work for them. Raises InvalidRequestError."""
-    answer = wait_until_idle(job.request, job.ports, WAIT_MS_DEFAULT, resource_ids=resources)
+    answer = wait_for_resources(job.request, job.ports, WAIT_MS_DEFAULT, resources, lambda _: True)
     if not answer.is_ok:
         raise refusal("wait-failed", f"service '{job.name}' has not settled: {answer.message}")
 
