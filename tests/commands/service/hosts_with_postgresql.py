@@ -24,6 +24,8 @@ def run_program(program: RunProgram) -> HostChanged:
         return HostChanged(out=AGENTS.metadata(agent).decode())
     if program.argv == ("locale", "-a"):
         return HostChanged(out="C\nC.utf8\nen_US.utf8\n")
+    if program.argv[1:2] == ("-C",):
+        return HostChanged(out="5432" if program.argv[2] == "port" else "")
     return HostChanged(out="initdb (PostgreSQL) 15.8 (Debian)")
 
 

@@ -2,6 +2,7 @@
 
 import ipaddress
 import secrets
+from collections.abc import Iterator
 from contextlib import suppress
 
 from paceline.commands.peers.files import send_files
@@ -27,12 +28,13 @@ from paceline.commands.service.builtin.postgresql.timeouts import (
     timeout_parameters,
 )
 from paceline.commands.service.builtin.postgresql.tuning import (
+    as_json,
     check_agents_know,
     check_release,
     prepare_reload,
     restart,
 )
-from paceline.commands.service.lookup import configured_primitives, parameter_of
+from paceline.commands.service.lookup import configured_primitives, narrow_job, parameter_of
 from paceline.commands.service.parts import (
     Clone,
     Colocation,
@@ -82,7 +84,8 @@ def plan(job: Job) -> Plan:
     if not job.is_configured:
         _check_cluster(job)
         _check_later_options(job)
-    found, port = survey(_without_offline_nodes(job)), job.answers["port"]
+    found = survey(_without_offline_nodes(job))
+    job, port = narrow_job(job, job.name, {**job.answers, "port": found.port}), found.port
     if not job.is_configured:
         check_selinux(job, found, job.nodes)
     return Plan(
@@ -96,18 +99,29 @@ def plan(job: Job) -> Plan:
         detected={
             "bin-dir": found.bin_dir,
             "data-dir": found.data_dir,
+            "port": port,
             "synchronous": job.answers["synchronous"] * (_mode(job) is Mode.SYNCHRONOUS),
             "max-lag": _lag_limit(job),
         },
         adjust=lambda: [*_adjust(job, found), *_update_promote(job)],
         prepare=lambda: _store_password(job),
-        finish=lambda: _start_standbys(job),
+        finish=lambda: _finish(job, found),
         examine=lambda node: _examine(job, found, node),
         notes=(
             f"Clients connect to {address_of(job)}, port {port}. To create a user for them, run on"
             f" the primary: runuser -u postgres -- createuser -p {port} --pwprompt NAME",
+            *_moved_files(found),
         ),
     )
+
+
+def _moved_files(found: Survey) -> Iterator[str]:
+    if found.config_dir:
+        yield (
+            f"The configuration is now in {found.data_dir}, and {found.config_dir} no longer has "
+            "any effect on the server. Debian's pg_lsclusters shows it as down: do not start it "
+            "with pg_ctlcluster."
+        )
 
 
 def _without_offline_nodes(job: Job) -> Job:
@@ -314,6 +328,7 @@ def _parts(job: Job, found: Survey) -> tuple[Part, ...]:
         "rejoin": answers["rejoin"],
         "locale": answers["locale"],
         **timeout_parameters(job),
+        "settings": as_json(found.settings),
         PASSWORD: SECRET_WORD,
     }
     database = Resource(
@@ -361,6 +376,12 @@ def _store_password(job: Job) -> None:
         f'cibsecret -C set {job.name} {PASSWORD} "$(openssl rand -hex 24)"',
         lambda: send_files(job.request, job.ports, job.nodes, [secret]),
     )
+
+
+def _finish(job: Job, found: Survey) -> None:
+    for node, change in found.port_changes:
+        job.hosts.change(node, change)
+    _start_standbys(job)
 
 
 def _start_standbys(job: Job) -> None:
@@ -456,7 +477,11 @@ RECIPE = Recipe(
             type=OptionType.PATH,
         ),
         Option(
-            name="port", is_advanced=True, help="TCP port", type=OptionType.PORT, default="5432"
+            name="port",
+            is_advanced=True,
+            help="TCP port; an existing database keeps its own",
+            type=OptionType.PORT,
+            default="5432",
         ),
         Option(
             name="clients", label="Allowed clients", help="Network that may log in with a password"

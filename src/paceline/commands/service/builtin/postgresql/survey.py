@@ -1,10 +1,15 @@
 """Find PostgreSQL on the nodes, and refuse to touch data that the user has not named."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from posixpath import dirname
 
+from paceline.commands.service.builtin.postgresql.existing import (
+    Existing,
+    read_existing,
+    read_last_start,
+)
 from paceline.commands.service.recipe import Job, report_missing
 from paceline.model.postgresql.attributes import ELECTION_FILE, VERSION_MIN
 from paceline.ports.host_calls import HostChange, HostInspected, InspectHost, RunProgram, WriteFile
@@ -27,7 +32,8 @@ class Survey:
 
     `config_dir` is set if an existing database has its configuration outside the data directory.
     `occupied` are the standbys whose data is replaced. `units` and `changes` keep the system from
-    starting a server on the same port or directory.
+    starting a server on the same port or directory. `settings` are kept from an existing database.
+    `port_changes` let Debian's `psql` and other clients find it on every node.
     """
 
     bin_dir: str
@@ -36,6 +42,9 @@ class Survey:
     occupied: tuple[str, ...]
     units: tuple[str, ...]
     changes: tuple[tuple[str, HostChange], ...]
+    port: str
+    settings: Mapping[str, str]
+    port_changes: tuple[tuple[str, HostChange], ...]
 
 
 def survey(job: Job) -> Survey:
@@ -63,11 +72,15 @@ def survey(job: Job) -> Survey:
     )
     hosts = job.inspect(wanted)
     occupied = tuple(node for node, host in hosts.items() if _check_data(job, node, host, data_dir))
-    rivals = {
-        node: _find_rivals(host, data_dir, job.answers["port"]) for node, host in hosts.items()
-    }
-    config_dir = _find_config(job, hosts[source], data_dir) if source else ""
+    config_dir, existing = "", Existing()
+    if source:
+        given = read_last_start(job, data_dir)
+        config_dir = _find_config(job, hosts[source], data_dir, given.get("config_file", ""))
+        job.request.findings.stop_if_errors()
+        existing = read_existing(job, bin_dir, data_dir, config_dir, given)
     job.request.findings.stop_if_errors()
+    port = job.answers["port"] if job.request.has("port") or not source else existing.port
+    rivals = {node: _find_rivals(host, data_dir, port) for node, host in hosts.items()}
     instances = sorted({"-".join(one.split("/")[-2:]) for each in rivals.values() for one in each})
     units = [f"postgresql@{instance}" for instance in instances]
     changes: list[tuple[str, HostChange]] = [
@@ -79,6 +92,7 @@ def survey(job: Job) -> Survey:
     if source and election in hosts[source].paths:
         # An earlier service left it, and the agent would wait for the votes of that one's nodes.
         changes.append((source, RunProgram(argv=("rm", "-f", election), user="postgres")))
+    changes += ((source, each) for each in existing.copies)
     return Survey(
         bin_dir=bin_dir,
         data_dir=data_dir,
@@ -86,6 +100,9 @@ def survey(job: Job) -> Survey:
         occupied=occupied,
         units=tuple(units if family == "debian" else ("postgresql", f"postgresql-{version}")),
         changes=tuple(changes),
+        port=port,
+        settings=existing.settings,
+        port_changes=tuple(_port_changes(hosts, data_dir, port)) if source else (),
     )
 
 
@@ -187,15 +204,29 @@ def _find_rivals(host: HostInspected, data_dir: str, port: str) -> list[str]:
     ]
 
 
+def _port_changes(
+    hosts: Mapping[str, HostInspected], data_dir: str, port: str
+) -> Iterator[tuple[str, HostChange]]:
+    """Debian's pg_wrapper(1) takes the port from the instance in /etc/postgresql."""
+    for node, host in hosts.items():
+        for folder, settings in _debian_instances(host).items():
+            if settings.get("data_directory") == data_dir and settings["port"] != port:
+                instance = folder.split("/")[-2:]
+                yield node, RunProgram(argv=("pg_conftool", *instance, "set", "port", port))
+
+
 def _is_started_at_boot(host: HostInspected, folder: str) -> bool:
     state = host.paths.get(f"{folder}/start.conf")
     return state is None or bool(re.search(r"^\s*auto\b", state.text, re.MULTILINE))
 
 
-def _find_config(job: Job, host: HostInspected, data_dir: str) -> str:
+def _find_config(job: Job, host: HostInspected, data_dir: str, last_used: str) -> str:
+    instances = _debian_instances(host)
+    if not job.answers["config-dir"] and dirname(last_used) in instances:
+        return dirname(last_used)  # A file in the data directory may be left from a restore.
     if job.answers["config-dir"] or f"{data_dir}/postgresql.conf" in host.paths:
         return job.answers["config-dir"].rstrip("/")
-    for folder, settings in _debian_instances(host).items():
+    for folder, settings in instances.items():
         if settings.get("data_directory") == data_dir:
             return folder
     message = f"cannot find the postgresql.conf of {data_dir} on {job.answers['from']}"

@@ -43,7 +43,7 @@ def set_settings(request: Request, ports: Ports) -> Outcome:
     job = find_database_job(request, ports, name)
     database = read_replication(job).database
     settings, rules = _edited(request, database, pairs)
-    values = {"settings": _as_json(settings), "hba_rules": _as_json(rules)}
+    values = {"settings": as_json(settings), "hba_rules": as_json(rules)}
     _check(job, database, values)
     prepare_reload(job)
     words = [
@@ -82,7 +82,7 @@ def _edited(
     return settings, [rule for rule in rules if rule != removed or not request.has("remove-hba")]
 
 
-def _as_json(value: Mapping[str, str] | Sequence[str]) -> str:
+def as_json(value: Mapping[str, str] | Sequence[str]) -> str:
     return json.dumps(value, sort_keys=True, separators=(",", ":")) if value else ""
 
 
