@@ -44,7 +44,11 @@ def diagnose(known: Known, name: str) -> Diagnosis:
     change = find_change_before(known.changes, main, configuration)
     if main.interval_ms and _count(known, name) == 1 and serving_nodes(known.view, (name,)):
         change = None  # It has recovered with that change, so undoing it could only do harm.
-    return diagnose_operation(main, configuration, others=failures, change=change)
+    timeouts = (x for each in known.snapshot.status.readiness for x in each.unit_timeouts)
+    advised = (x.advised_ms for x in timeouts if (x.resource, x.task) == (name, main.task))
+    return diagnose_operation(
+        main, configuration, others=failures, change=change, advised_ms=max(advised, default=0)
+    )
 
 
 def _count(known: Known, name: str) -> int:

@@ -6,6 +6,7 @@ import pytest
 from tests.commands.service.test_add import NODES, Cluster
 
 from paceline.cib.tree import parse_cib
+from paceline.model.status import OperationOutcome
 from paceline.ports.host_calls import HostChanged, RunProgram
 
 ADD = "paceline service add unit db --unit redis-server --address 192.168.222.40/24 --take-over"
@@ -105,6 +106,20 @@ def test_existing_service_is_kept_and_warned_until_the_advice_is_followed(cluste
 
     set_unit(cluster, ["node2"], TimeoutStartUSec="20min")
     assert "timeout=22min" in warnings(cluster)[0]["remedies"][0]["command"]
+
+
+def test_advice_after_an_aborted_start_has_the_units_time(cluster):
+    cluster.run(ADD)
+    set_unit(cluster, TimeoutStartUSec="15min")
+    cluster.run("paceline service verify db")
+    plain = cluster.replicas.agent
+    cluster.replicas.agent = lambda x: (
+        OperationOutcome.TIMED_OUT
+        if (x.action.resource, x.action.task) == ("db-unit", "start")
+        else plain(x)
+    )
+    cluster.replicas.pcs("resource restart db-unit")
+    assert "raise the start timeout to 990s" in cluster.replicas.pcs("overview --json")[1]
 
 
 def test_existing_service_with_systemds_default_timeouts_gets_no_warning(cluster):

@@ -246,7 +246,7 @@ def _timeout(case: Case) -> Advice:
     operation = _operation(case)
     attributes = dict(operation.attributes) if operation else {}
     old_ms = _timeout_ms(attributes.get("timeout", ""), failure.exec_ms)
-    new = format_duration(max(RAISED_TIMEOUT_MS_MIN, 2 * old_ms))
+    new = format_duration(max(RAISED_TIMEOUT_MS_MIN, 2 * old_ms, case.advised_ms))
     interval = operation.interval if operation else ""
     # `update` replaces the whole operation, so its other attributes are repeated.
     attributes = {"interval": interval or "0s", **attributes, "timeout": new}

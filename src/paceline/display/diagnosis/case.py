@@ -31,6 +31,8 @@ class Case:
     primitive: Primitive | None
     nodes: tuple[str, ...]
     line: str = ""
+    advised_ms: int = 0
+    """The timeout that the failed task should have, by the settings of its systemd unit."""
 
     @property
     def name(self) -> str:

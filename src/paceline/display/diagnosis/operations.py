@@ -39,6 +39,7 @@ def diagnose_operation(
     *,
     others: Sequence[FailedOperation] = (),
     change: ConfigChange | None = None,
+    advised_ms: int = 0,
 ) -> Diagnosis:
     """Return why an operation failed, and what to do.
 
@@ -52,6 +53,7 @@ def diagnose_operation(
         primitive=find_effective_primitive(configuration, base_name(failure.resource)),
         nodes=tuple(sorted({failure.node, *alike})),
         line=symptom.line,
+        advised_ms=advised_ms,
     )
     kind, (cause, fixes) = symptom.kind, ADVICE[symptom.kind](case)
     if case.is_device and kind is not FailureKind.MISSING_AGENT:
