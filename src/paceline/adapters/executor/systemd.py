@@ -35,6 +35,8 @@ RETRY_SECONDS = 0.2
 JOB_POLL_SECONDS = 1.0
 WATCH_SECONDS = 2.0
 """How long a service must stay up for its start to count; Pacemaker 2 waits as long."""
+SLOW_START_SECONDS = 3.0
+"""A start that takes longer is worth two more reloads of systemd. See `_unorder_if_slow`."""
 TRANSITION_POLL_SECONDS = 0.2
 JOBS_KEPT_MAX = 1000
 OK, GENERIC, NOT_INSTALLED, NOT_RUNNING = 0, 1, 5, 7
@@ -168,9 +170,14 @@ class SystemdUnits:
         A job is also `done` if a condition is not met, and for a simple service before its program
         is even looked for. So a service is watched for a moment, within the timeout.
         """
-        answer = await self._job(unit, "StartUnit")
+        unordering = asyncio.create_task(self._unorder_if_slow(unit))
+        try:
+            answer = await self._job(unit, "StartUnit")
+        finally:
+            unordering.cancel()
         if answer.rc != OK:
             return answer
+        await self._write_override(unit)
         path, clock = await self._unit_path(unit), asyncio.get_running_loop().time
         state = await self._settled_state(path)
         seconds = min(self._watch_seconds, (until - clock()) / 2)
@@ -278,14 +285,24 @@ class SystemdUnits:
 
     # Drop-ins
 
-    async def _write_override(self, unit: str) -> None:
+    async def _unorder_if_slow(self, unit: str) -> None:
+        """Take `Before=` out of the drop-in for the rest of a slow start.
+
+        Otherwise systemd would not restart the daemon until that start has ended, and the other
+        nodes would fence this one meanwhile.
+        """
+        await asyncio.sleep(SLOW_START_SECONDS)
+        await self._write_override(unit, is_ordered=False)
+
+    async def _write_override(self, unit: str, *, is_ordered: bool = True) -> None:
         """Write the drop-in if there is room for it: a unit without it is better than none."""
         folder = self._runtime / f"{unit}.d"
         text = (
             "# Written by Paceline while the cluster runs this unit; removed when it stops.\n"
             f"[Unit]\nDescription=Cluster-controlled {unit}\n"
-            "Before=paceline.service paceline-remote.service\n"
         )
+        if is_ordered:
+            text += "Before=paceline.service paceline-remote.service\n"
         if unit.endswith(".service"):
             text += "\n[Service]\nRestart=no\n"
         path = folder / OVERRIDE_NAME
