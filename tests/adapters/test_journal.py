@@ -11,6 +11,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from tests.forgetful_disk import ForgetfulDisk
+from tests.full_disk import small_disk
 
 from paceline.adapters.storage.cib_mirror import (
     OLDER_FOLDER,
@@ -64,7 +65,7 @@ def test_journal_of_a_newer_release_is_refused_and_left_as_it_is(tmp_path: Path)
     journal.write_bytes(newer)
     with pytest.raises(OtherFormatError, match=r"format 2.*paceline upgrade undo"):
         JournalFile(tmp_path).open()
-    assert [path.name for path in tmp_path.iterdir()] == ["journal"]
+    assert {path.name for path in tmp_path.iterdir()} == {"journal", "journal.spare"}
     assert journal.read_bytes() == newer
 
 
@@ -481,3 +482,18 @@ def test_configuration_that_lost_and_cannot_be_kept_is_told(tmp_path: Path) -> N
         await journal.close()
 
     asyncio.run(asyncio.wait_for(play(), 20))
+
+
+def test_journal_is_written_through_checkpoints_on_a_disk_that_stays_full(tmp_path: Path) -> None:
+    with small_disk(tmp_path / "disk") as disk:
+        file = JournalFile(disk.folder)
+        file.open()
+        file.append((entry(0, checkpoint=b"first"),))
+        for number in range(1, 30):
+            disk.fill()
+            checkpoint = bytes([number]) * 50_000 if number % 5 == 0 else None
+            file.append((entry(number, bytes([number]) * 9000, checkpoint=checkpoint),))
+        file.close()
+        stored = JournalFile(disk.folder).open()
+    assert stored.checkpoint == bytes([25]) * 50_000
+    assert [each[0] for each in stored.records] == [25, 26, 27, 28, 29]

@@ -463,6 +463,9 @@ def test_web_server_stops_soon_when_a_client_fell_silent(lab: Lab) -> None:
 
 @pytest.mark.smoke
 def test_change_is_taken_with_a_warning_that_names_the_disk_when_one_is_full(lab: Lab) -> None:
+    # A folder in its place keeps the journal from using its spare file.
+    spare = "/var/lib/paceline/journal.spare"
+    lab.node("worker1").shell(f"rm {spare} && mkdir {spare}").check()
     lab.fill("worker1")
     try:
         for name, value in (("worker1", "one"), ("worker2", "two")):
@@ -474,6 +477,7 @@ def test_change_is_taken_with_a_warning_that_names_the_disk_when_one_is_full(lab
                 assert value in pcs(lab, node.name, "node attribute")
     finally:
         lab.heal()
+        lab.node("worker1").shell(f"rmdir {spare}").check()
 
     def is_acknowledged() -> bool:
         return (

@@ -6,10 +6,15 @@
 What was confirmed is on the disk. After a failed fdatasync the kernel may have dropped what it
 could not write, so nothing of the file's unconfirmed end is trusted: the confirmed part is copied
 to a new file with what follows.
+
+A spare file holds blocks for the time when the disk is full. Of two nodes, both must store a
+change, so without it a database whose data fills the disk could not record its successor.
 """
 
 import asyncio
 import contextlib
+import ctypes
+import errno
 import os
 import time
 from collections import deque
@@ -49,6 +54,11 @@ from paceline.replica.events import JournalFailed, JournalWritten
 from paceline.replica.identity import Stored
 
 JOURNAL_NAME = "journal"
+SPARE_NAME = "journal.spare"
+SPARE_BYTES = 4 * 1024 * 1024
+"""The room in the spare file beyond the length of the journal."""
+_SPARE_STEP_BYTES = 128 * 1024
+_FALLOC_FL_KEEP_SIZE = 1
 RETRY_SECONDS = 1.0
 QUEUE_BYTES_MAX = 512 * 1024 * 1024
 """What may wait for a disk that refuses; a checkpoint makes what waits before it void."""
@@ -198,6 +208,7 @@ class JournalFile:
         self._header = own_header()
         self._digest = first_digest(self._header)
         self._is_suspect = False
+        self._spare, self._spare_bytes = folder / SPARE_NAME, 0
 
     def open(self) -> Stored:
         """Read what is there; put a damaged file aside and go on with its good part.
@@ -263,13 +274,42 @@ class JournalFile:
         raw = b"".join(encoded)
         if self._file < 0 and not checkpoints:
             self._file = os.open(self._path, os.O_RDWR | os.O_APPEND | os.O_CLOEXEC)
-        if checkpoints:
-            self._begin_anew(self._header + raw)
-        elif self._is_suspect:
-            self._begin_anew(os.pread(self._file, self._confirmed_bytes, 0) + raw)
-        else:
-            self._append(raw)
+
+        def whole() -> bytes:
+            before = self._header if checkpoints else os.pread(self._file, self._confirmed_bytes, 0)
+            return before + raw
+
+        try:
+            if checkpoints or self._is_suspect:
+                self._begin_anew(whole())
+            else:
+                self._append(raw)
+        except OSError as error:
+            if error.errno not in (errno.ENOSPC, errno.EDQUOT):
+                raise
+            self._write_into_spare(whole())
         self._digest = digest
+        self._fill_spare(self._confirmed_bytes)
+
+    def _write_into_spare(self, raw: bytes) -> None:
+        """Make the spare file the journal. A former spare file first hands on its unused blocks."""
+        if self._file >= 0:
+            os.ftruncate(self._file, self._confirmed_bytes)
+        self._spare_bytes = 0
+        self._fill_spare(len(raw))
+        self._spare_bytes = 0
+        self._begin_anew(raw, is_in_spare=True)
+
+    def _fill_spare(self, journal_bytes: int) -> None:
+        """Allocate blocks to the empty spare file, as far as the file system can."""
+        wanted = journal_bytes + SPARE_BYTES
+        if self._spare_bytes >= wanted:
+            return
+        with contextlib.suppress(OSError), open(self._spare, "ab", opener=_open_private) as file:
+            if file.tell():  # A crash has left a part of a journal in it.
+                file.truncate(0)
+            while self._spare_bytes < wanted and _allocate(file.fileno(), self._spare_bytes):
+                self._spare_bytes += _SPARE_STEP_BYTES
 
     def close(self) -> None:
         """Let the file go."""
@@ -291,12 +331,12 @@ class JournalFile:
         self._is_suspect = False
         self._confirmed_bytes += len(raw)
 
-    def _begin_anew(self, raw: bytes) -> None:
+    def _begin_anew(self, raw: bytes, *, is_in_spare: bool = False) -> None:
         """Write a whole journal aside and rename it into its place. Raises OSError."""
-        aside = self._path.with_suffix(".new")
-        file = os.open(
-            aside, os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND | os.O_CLOEXEC, 0o600
-        )
+        aside = self._spare if is_in_spare else self._path.with_suffix(".new")
+        # Truncating the spare file would free its blocks.
+        flags = 0 if is_in_spare and _is_empty(aside) else os.O_CREAT | os.O_TRUNC
+        file = os.open(aside, flags | os.O_RDWR | os.O_APPEND | os.O_CLOEXEC, 0o600)
         try:
             _write_all(file, raw)
             os.fdatasync(file)
@@ -311,6 +351,20 @@ class JournalFile:
         self._file = file
         self._confirmed_bytes = len(raw)
         self._is_suspect = False
+
+
+def _open_private(path: str, flags: int) -> int:
+    return os.open(path, flags, 0o600)
+
+
+def _is_empty(path: Path) -> bool:
+    return path.exists() and not path.stat().st_size
+
+
+def _allocate(file: int, offset: int) -> bool:
+    """Allocate blocks without making the file longer, which `os.posix_fallocate` cannot."""
+    span = ctypes.c_int64(offset), ctypes.c_int64(_SPARE_STEP_BYTES)
+    return bool(ctypes.CDLL(None).fallocate64(file, _FALLOC_FL_KEEP_SIZE, *span) == 0)
 
 
 def _write_all(file: int, raw: bytes) -> None:
