@@ -379,6 +379,6 @@ def test_barred_standby_votes_but_is_no_successor() -> None:
         policy=STRICT, guarantee=STRICT.synchronous(1), written=None, standbys=standbys,
         barred={"a"}, is_vote_needed=False,
     )  # fmt: skip
-    assert not find_reason_to_stay(known, is_recovering=False)
+    assert not find_reason_to_stay(known, needs_fencing=True)
     for worse in (replace(known, barred={"a", "b"}), replace(known, standbys=standbys[1:])):
-        assert find_reason_to_stay(worse, is_recovering=False) == "no standby could take over"
+        assert find_reason_to_stay(worse, needs_fencing=True) == "no standby could take over"

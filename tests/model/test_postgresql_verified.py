@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from paceline.model.postgresql.guarantee import Guarantee, Mode, Policy, alone
-from paceline.model.postgresql.primary import Primary, Surroundings, decide
+from paceline.model.postgresql.primary import Primary, Surroundings, awaits_half_record, decide
 from paceline.model.postgresql.report import Report, Standby
 from paceline.model.postgresql.verified import Verified, parse_verified, reported_positions
 from paceline.model.postgresql.wal import Position
@@ -129,3 +129,15 @@ def test_guarantee_returns_only_with_the_unflushed_commits_of_ended_sessions():
     before = replace(REPORT, waiting_from_lsn=ended.waiting_from_lsn)
     assert check(lsn=1000, before=before, **known).guarantee == alone("a", 2)
     assert check(lsn=2000, before=before, **known).guarantee == STRICT.synchronous(2)
+
+
+def test_standby_at_the_fork_that_asks_for_unwritten_wal_needs_a_new_segment():
+    seen = Primary(
+        node="a", position=Position(timeline=2, lsn=150, ancestors=((1, 100),)), flushed_lsn=150,
+        segment_bytes=1000, senders=(), standby_names="",
+    )  # fmt: skip
+    stuck = replace(REPORT, node="b", timeline=1, lsn=100, received_lsn=1000, stuck_since_s=1)
+    assert awaits_half_record(stuck, seen)
+    assert not awaits_half_record(stuck, replace(seen, flushed_lsn=1000))
+    for other in ({"lsn": 900}, {"stuck_since_s": 0}, {"is_paused": True}):
+        assert not awaits_half_record(replace(stuck, **other), seen)

@@ -120,3 +120,19 @@ def test_switchover_that_did_not_help_is_not_taken_back_at_once(tmp_path):
     (decision,) = still.wait(27).status.decisions
     assert (decision.holder, decision.reason) == ("node2", "backing-off")
     assert any(still.wait(1).mark("node2") for _ in range(8))
+
+
+def test_check_fails_while_the_primary_cannot_write_and_leaves_the_move_to_the_agent(tmp_path):
+    cluster, full = added(tmp_path), Fault(code="disk-unwritable", text="the disk is full")
+    publish(cluster, "node1", phase=Phase.PRIMARY, faults=(full,))
+    still = watched(cluster)
+    assert still.seconds_until_marked() is None
+    assert {each.problem for each in still.status.checks if each.is_outage} == {full.text}
+
+
+def test_full_standby_is_no_successor(tmp_path):
+    cluster = added(tmp_path, "--nodes node1,node2")
+    full = Fault(code="disk-unwritable", text="the disk /var of node2 is full")
+    publish(cluster, "node2", phase=Phase.STANDBY, faults=(full,))
+    cluster.replicas.settle()
+    assert f"pg cannot fail over: {full.text}" in cluster.run("paceline service list")

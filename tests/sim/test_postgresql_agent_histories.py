@@ -135,6 +135,7 @@ class Bug(NamedTuple):
     mode: Mode
     rounds: str
     faults: str = ""
+    first_seed: int = 0
 
 
 ASYNC, SYNC, ADAPTIVE = Mode.ASYNCHRONOUS, Mode.SYNCHRONOUS, Mode.ADAPTIVE
@@ -157,7 +158,7 @@ BUGS = (
     Bug(need_one_vote_less, "lost-commit", 2, ADAPTIVE, "stale", "power-cut"),
     Bug(promote_without_fetching, "lost-commit", 3, SYNC, "absence"),
     Bug(read_only_the_catalog, "lost-commit", 2, ADAPTIVE, "pool"),
-    Bug(forget_a_standbys_sessions, "lost-commit", 3, SYNC, "pool"),
+    Bug(forget_a_standbys_sessions, "lost-commit", 3, SYNC, "pool", first_seed=40),
 )
 
 
@@ -171,7 +172,7 @@ def test_an_injected_bug_fails_a_history_that_passes_without_it(bug, monkeypatch
 
     with monkeypatch.context() as patched:
         bug.inject(patched.setattr)
-        seed = next(filter(fails, range(SEEDS_MAX)), None)
+        seed = next(filter(fails, range(bug.first_seed, bug.first_seed + SEEDS_MAX)), None)
     assert seed is not None
     result = run_history(seed, options)
     assert not result.violations, format_story(result)

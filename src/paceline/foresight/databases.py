@@ -30,9 +30,13 @@ def _is_broken(database: Database, node: str) -> bool:
 def find_unfit_successors(now: Snapshot, resource: str) -> dict[str, str]:
     """Return why each standby of a database would not be promoted if the primary were lost."""
     for database in read_databases(now.configuration, now.status):
-        if resource == database.top and database.primary and not database.can_lose_primary:
+        if resource == database.top and database.primary:
+            faults = database.disk_faults
+            unfit = {node: faults[node].text for node in database.standbys if node in faults}
+            if database.can_lose_primary:
+                return unfit
             why = f"too few standbys are known to have the commits of {database.primary}"
-            return dict.fromkeys(database.standbys, why)
+            return dict.fromkeys(database.standbys, next(iter(unfit.values()), why)) | unfit
     return {}
 
 

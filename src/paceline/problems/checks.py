@@ -196,12 +196,13 @@ def _failed(
 
 
 def _find_halting(known: Known, top: str) -> list[str]:
-    """Return the problems with which a database's primary runs, and serves no client."""
+    """Return the problems with which a database's primary runs, and completes no commit."""
     database = find_database(known.snapshot.configuration, known.snapshot.status, top)
     if database is None:
         return []
     keys = (f"{database.primary}:{fault.code}" for fault in database.halting_faults)
-    return [problem_id("database-fault", top, key) for key in keys]
+    waits = [problem_id("commits-wait", top)] * bool(database.disk_outage)
+    return [*(problem_id("database-fault", top, key) for key in keys), *waits]
 
 
 def _cures(known: Known, check: ServiceCheck, seen: CheckResult, place: str) -> tuple[Remedy, ...]:

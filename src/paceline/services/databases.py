@@ -22,7 +22,7 @@ from paceline.model.postgresql.guarantee import (
 from paceline.model.postgresql.report import (
     AT_WORK,
     CRASH_RECOVERY,
-    DISK_STALLED,
+    DISK_FAULTS,
     FAILOVER_REASONS,
     NO_REPLAY,
     REPLAY_BLOCKED,
@@ -92,7 +92,7 @@ class Database:
 
     def is_following(self, node: str) -> bool:
         """Say whether a standby streams, and replays what it receives."""
-        codes = (NO_REPLAY, REPLAY_BLOCKED, DISK_STALLED)
+        codes = (NO_REPLAY, REPLAY_BLOCKED, *DISK_FAULTS)
         is_stuck = node in self.reports and self.reports[node].has_fault(*codes)
         return self.is_streaming(node) and not is_stuck
 
@@ -100,7 +100,19 @@ class Database:
     def halting_faults(self) -> tuple[Fault, ...]:
         """The faults with which the primary runs, and completes no commit."""
         faults = self.reports[self.primary].faults if self.is_observed else ()
-        return tuple(each for each in faults if each.code in (DISK_STALLED, CRASH_RECOVERY))
+        return tuple(each for each in faults if each.code in (*DISK_FAULTS, CRASH_RECOVERY))
+
+    @property
+    def disk_faults(self) -> dict[str, Fault]:
+        """The fault of each node whose disk stalls or refuses writes."""
+        found = ((node, each.find_fault(*DISK_FAULTS)) for node, each in self.reports.items())
+        return {node: fault for node, fault in found if fault}
+
+    @property
+    def disk_outage(self) -> str:
+        """A clause about the disk that keeps clients from committing, or ""."""
+        nodes = (self.primary, *(self.standbys if self.do_commits_wait else ()))
+        return next((self.disk_faults[x].text for x in nodes if x in self.disk_faults), "")
 
     def is_connecting(self, node: str) -> bool:
         """Say whether a standby that does not stream is expected to do so by itself."""
@@ -129,7 +141,7 @@ class Database:
     def can_lose_primary(self) -> bool:
         """Whether the standbys are known to be able to elect a successor."""
         reports = self.reports.values()
-        busy = {x.node for x in reports if x.phase in AT_WORK or x.has_fault(DISK_STALLED)}
+        busy = {x.node for x in reports if x.phase in AT_WORK or x.has_fault(*DISK_FAULTS)}
         return self.guarantee.is_met_by(self.running - busy - {self.primary})
 
     @property

@@ -122,6 +122,10 @@ class ServiceWatch:
             return
         if self._reporter and question.place == AT_SERVICE and isinstance(reply, Answer):
             answer = self.observer.as_judged(question.check, reply)
+            database = self._standing.database
+            if database and database.disk_outage:
+                # The check cannot log in and write. A move is left to the database's agent.
+                answer = Answer(outcome=Outcome.ERROR, text=database.disk_outage)
             self._reporter.see(question.check, answer, wall_ms - (now_ms - asked_ms))
 
     def look(self, now_ms: int, wall_ms: int) -> Wanted:

@@ -27,7 +27,12 @@ from paceline.model.service.databases import REPORT_PREFIX
 from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import AnswerLostError, ChangeAnswer
 from paceline.ports.postgresql.node import View
-from paceline.ports.postgresql.settings import PASSWORD_VARIABLE, AgentError, Settings
+from paceline.ports.postgresql.settings import (
+    PASSWORD_VARIABLE,
+    AgentError,
+    OwnJournalError,
+    Settings,
+)
 
 ANSWER_WAIT_MS = 5_000
 ATTEMPTS_MAX = 10
@@ -97,7 +102,9 @@ class DaemonLink:
         if answer.code == "bad-request" and "'store-attributes'" in answer.message:
             _store_one_by_one(self._node, values, self._environment)
         elif not answer.is_ok:
-            raise AgentError(f"cannot change the attribute {', '.join(values)}: {answer.message}")
+            is_own = answer.waits_for == f"the disk of {self._node}"
+            reason = f"cannot change the attribute {', '.join(values)}: {answer.message}"
+            raise OwnJournalError(reason) if is_own else AgentError(reason)
 
     def _submit(self, values: Mapping[str, str | None]) -> ChangeAnswer:
         """Repeat a request whose answer is lost. Storing the same values twice is harmless."""

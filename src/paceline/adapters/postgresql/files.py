@@ -6,12 +6,12 @@ import re
 import shutil
 from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import BinaryIO
 
 from paceline.adapters.postgresql.archive import SKIPPED_HISTORY
 from paceline.adapters.postgresql.instance import ROLE, SOCKETS, LocalInstance
 from paceline.adapters.postgresql.jobs import log
 from paceline.adapters.postgresql.queries import Psql
+from paceline.adapters.postgresql.trial_write import find_write_failure
 from paceline.adapters.postgresql.validation import HBA, check_rules, check_settings
 from paceline.adapters.postgresql.wal_reader import LocalWalReader
 from paceline.adapters.storage.durable_files import replace_file, sync_folder
@@ -19,11 +19,9 @@ from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.own_settings import RECOVERY_TARGETS, WAITING_LEVELS
 from paceline.model.postgresql.slots import without_own_slot
 from paceline.model.postgresql.wal import parse_history
-from paceline.ports.postgresql.storage import BACKUP_LABEL, STANDBY_SIGNAL, Wiring
+from paceline.ports.postgresql.storage import BACKUP_LABEL, STANDBY_SIGNAL, Wiring, WriteFailure
 
 _MAIN, _AUTO, _OWN = "postgresql.conf", "postgresql.auto.conf", "paceline.conf"
-_PROBE = "pgsql_tmp.paceline"
-"""PostgreSQL's backups and checks ignore files whose names begin so."""
 _INCLUDE = f"include '{_OWN}'"
 _HBA_MARK = "# Paceline"
 _REMOTE_APPLY = r"\s*synchronous_commit\s*=?\s*'?remote_apply\b.*"
@@ -111,17 +109,11 @@ class DataDirectory:
         link = self._path / "pg_wal"
         return str(link.resolve()) if link.is_symlink() else ""
 
-    def try_write(self) -> None:
-        """Flush a write to the file systems of the data, the WAL and the tablespaces.
-
-        An error is an answer too. PostgreSQL stops by itself if it gets one for its WAL.
-        """
-        with self._instance.as_owner(), contextlib.suppress(OSError):
-            folders = (*self._path.glob("pg_tblspc/*/PG_*"), self._path / "pg_wal", self._path)
-            for folder in {each.stat().st_dev: each for each in folders}.values():
-                with contextlib.suppress(OSError), _open_unnamed(folder) as file:
-                    file.write(b"\n")
-                    os.fdatasync(file.fileno())
+    def try_write(self) -> WriteFailure | None:
+        """Flush a write to the file systems of the data, the WAL and the tablespaces."""
+        is_stopped = not self._instance.has_processes()
+        with self._instance.as_owner():
+            return find_write_failure(self._path, is_stopped=is_stopped)
 
     def prepare_node(self) -> None:
         """Make the folders that the server needs, and the password file, which no backup holds."""
@@ -300,16 +292,6 @@ class DataDirectory:
     def _known_timelines(self) -> list[int]:
         paths = (self._path / "pg_wal").glob("[0-9A-F]" * 8 + ".history")
         return [int(path.stem, 16) for path in paths]
-
-
-def _open_unnamed(folder: Path) -> BinaryIO:
-    """The module `tempfile` would add several milliseconds to the start of every action."""
-    try:
-        descriptor = os.open(folder, os.O_TMPFILE | os.O_WRONLY, 0o600)
-    except OSError:  # NFS and some other file systems need a name.
-        descriptor = os.open(folder / _PROBE, os.O_CREAT | os.O_WRONLY, 0o600)
-        (folder / _PROBE).unlink()
-    return open(descriptor, "wb", buffering=0)
 
 
 def _format(settings: Mapping[str, str]) -> str:

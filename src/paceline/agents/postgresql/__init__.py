@@ -6,7 +6,7 @@ The same code runs on real nodes and in the simulator.
     agent           the OCF actions
     monitor         the action that finds the role, and whether the server has failed
     notifications   what makes a change of the primary quicker
-    health          disks that complete no write, and crash recovery that takes too long
+    health          disks that stall or refuse writes, and crash recovery that takes too long
     checks          what a monitor does besides: `primary_check`, `standby_check`
     closed_primary  the check of a primary that the agent cannot log in to
     replay          queries that hold up a standby for which others wait

@@ -16,11 +16,22 @@ from paceline.agents.postgresql.node import EXPECTED, Job, Node, Topic
 from paceline.agents.postgresql.notifications import NOTIFICATIONS
 from paceline.agents.postgresql.promotion import Promotion
 from paceline.agents.postgresql.rebuild import Rebuild
-from paceline.agents.postgresql.stopped import forbid_writes, report_stopped, why_not_started
+from paceline.agents.postgresql.stopped import (
+    forbid_writes,
+    report_end_of_wal,
+    report_stopped,
+    why_not_started,
+)
 from paceline.model.postgresql.attributes import MAY_LOSE
 from paceline.model.postgresql.election import find_objection_to_first_start
 from paceline.model.postgresql.guarantee import Mode
-from paceline.model.postgresql.report import DISK_STALLS, REFUSED_PROMOTION, Phase
+from paceline.model.postgresql.report import (
+    CANNOT_WRITE,
+    DISK_STALLS,
+    DISK_UNWRITABLE,
+    REFUSED_PROMOTION,
+    Phase,
+)
 from paceline.model.postgresql.standby import NO_SCORE, PRIMARY_SCORE
 from paceline.ports.postgresql.node import Ports
 from paceline.ports.postgresql.server import HangError, UnansweredError
@@ -126,15 +137,26 @@ class Agent:
             instance.read_setting("port")  # A mistake in the files fails the start.
             jobs.note(Topic.PARKED)
             report_stopped(node, Phase.STANDBY)
+            self._health.report_writes()
             return SUCCESS
+        self._health.report_writes()
         bring_up(node)
-        is_done = jobs.wait(Job.BRING_UP, START_WAIT_S)
-        self._cluster.refresh()
+        is_done = self._wait_for_server()
         if is_done and not instance.is_running():
             raise AgentError(why_not_started(node) or "PostgreSQL has exited")
         if not is_done and self._cluster.own.phase is not Phase.STANDBY:
             self._cluster.set_score(NO_SCORE)
         return SUCCESS
+
+    def _wait_for_server(self) -> bool:
+        """Say whether the job `bring_up` ends in time. One that waits for its disk will not."""
+        for _ in range(START_WAIT_S):
+            is_done = self._jobs.wait(Job.BRING_UP, 1)
+            self._cluster.refresh()
+            own = self._cluster.own
+            if is_done or (own.phase is Phase.WAITING and own.has_fault(DISK_UNWRITABLE)):
+                break
+        return is_done
 
     def _initialize(self) -> None:
         settings, view = self._settings, self._cluster.view
@@ -164,6 +186,9 @@ class Agent:
             self._end_jobs()
             self._shut_down()
             report_stopped(self._node, Phase.STOPPED, keeps_failure=True)
+        if self._jobs.find_note(Topic.BLOCKS_ELECTION) and self._health.find_write_failure():
+            # A failed stop gets the node fenced, and the others then need its disk no more.
+            raise AgentError(f"{CANNOT_WRITE}, and neither can Paceline, which prevents a failover")
         return SUCCESS
 
     def _end_jobs(self) -> None:
@@ -189,6 +214,7 @@ class Agent:
             yield
 
     def _shut_down(self, *, is_returning: bool = False) -> None:
+        is_primary = self._instance.is_running() and not self._node.is_standby
         try:
             self._instance.shut_down(self._settings.timeout_s / 2, is_returning=is_returning)
         except (AgentError, OSError) as error:
@@ -196,6 +222,8 @@ class Agent:
             self._instance.kill()
         self._jobs.forget(Topic.PROMOTING)
         forbid_writes(self._node)
+        if is_primary and self._health.find_write_failure():
+            report_end_of_wal(self._node)
 
     # ---- promote and demote ----
 
@@ -222,8 +250,11 @@ class Agent:
         node, jobs, settings = self._node, self._jobs, self._settings
         if not self._health.completes_write(self._health.stall_s):
             raise AgentError(DISK_STALLS)
+        failure, is_forced = self._health.find_write_failure(), self._cluster.has(MAY_LOSE)
+        if failure and not (failure.is_tablespace or is_forced):
+            raise AgentError(f"the disk {failure.mount} {failure.trouble}")
+        self._jobs.forget(Topic.UNWRITABLE)
         if jobs.is_running(Job.BRING_UP):
-            is_forced = self._cluster.has(MAY_LOSE)
             limit_s = settings.timeout_s / 2 if is_forced else settings.timeouts.vote_s
             if not jobs.wait(Job.BRING_UP, limit_s):
                 raise AgentError(f"PostgreSQL on {node.name} is not ready")
@@ -244,8 +275,10 @@ class Agent:
             instance.kill()  # The stop that follows reports the data's position.
             return SUCCESS
         # Clients can work during this checkpoint, but not during that of the shutdown.
-        with contextlib.suppress(UnansweredError):
-            self._ports.queries.checkpoint(min(CHECKPOINT_WAIT_S, self._settings.timeout_s / 5))
+        # On a full disk it could crash the server, with commits that no standby has yet.
+        if not self._health.find_write_failure():
+            with contextlib.suppress(UnansweredError):
+                self._ports.queries.checkpoint(min(CHECKPOINT_WAIT_S, self._settings.timeout_s / 5))
         is_leaving = node.name in self._settings.notified["stop"]
         with self._lock_if_possible():
             self._jobs.forget(Topic.PARKED)

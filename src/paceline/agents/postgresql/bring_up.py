@@ -3,6 +3,7 @@
     no usable data --base backup--> recovery --consistent--> standby
     standby --diverged, and may be rebuilt--> pg_rewind or base backup --> recovery
     standby --a limit is too low--> recovery
+    recovery --it fails, and the disk refuses writes--> waiting --they work again--> recovery
 
 Meanwhile the instance counts as started, and its report shows the progress.
 """
@@ -10,10 +11,12 @@ Meanwhile the instance counts as started, and its report shows the progress.
 import math
 
 from paceline.agents.postgresql.checks import check
+from paceline.agents.postgresql.health import Health
 from paceline.agents.postgresql.node import EXPECTED, Job, Node
 from paceline.agents.postgresql.rebuild import Rebuild
 from paceline.agents.postgresql.standby_check import standby_wiring
 from paceline.agents.postgresql.voter import is_called, vote
+from paceline.model.postgresql.attributes import REPLACE_DATA, VOTE
 from paceline.model.postgresql.report import START_FAILED, Fault, Phase
 from paceline.model.postgresql.standby import NO_SCORE, Cure, Obstacle
 from paceline.ports.postgresql.server import HangError, UnansweredError
@@ -28,6 +31,8 @@ SUCCESSOR_ROUNDS, SUCCESSOR_S = 6, 0.5
 """How long a demoted primary waits for the new one, before it starts as a standby."""
 HANG_TEST_S = 15
 """How often a recovery without progress is tested for a hang. No monitor does that meanwhile."""
+DISK_RETRY_S = 2
+"""Between two trial writes of a node that waits for its disk."""
 SHUTDOWN_S_MAX = 300
 STARTS_MAX = 7
 """The WAL can raise each of five limits, and then the timeline may be the wrong one."""
@@ -49,24 +54,63 @@ class BringUp:
 
     def run(self, *, awaits_successor: bool) -> None:
         """Do all that is needed. If that fails, the server is stopped and the report says why."""
-        instance = self._instance
-        try:
-            if instance.is_stopping():
-                instance.shut_down(SHUTDOWN_S_MAX)
-            if awaits_successor:
-                self._wait_for_successor()
-            if not instance.is_running():
-                self._ports.archive.keep_pending()
-                if self._rebuild.needs_copy():
-                    self._rebuild.copy()
-                self.start_standby()
-            self._watch()
-        except EXPECTED as error:
-            self._ports.log(str(error))
-            if not instance.is_running():
+        while True:
+            try:
+                self._try(awaits_successor=awaits_successor)
+            except EXPECTED as error:
+                self._ports.log(str(error))
+                if self._instance.is_running():
+                    return
+                if self._wait_for_disk():
+                    awaits_successor = False
+                    continue
                 reason = str(error).replace("PostgreSQL did not start: ", "")
                 text = f"PostgreSQL cannot start on {self._node.name}: {reason}"
                 self._cluster.publish_phase(Phase.STOPPED, "", Fault(code=START_FAILED, text=text))
+            return
+
+    def _try(self, *, awaits_successor: bool) -> None:
+        instance = self._instance
+        if instance.is_stopping():
+            instance.shut_down(SHUTDOWN_S_MAX)
+        if awaits_successor:
+            self._wait_for_successor()
+        if not instance.is_running():
+            self._ports.archive.keep_pending()
+            if self._rebuild.needs_copy():
+                self._rebuild.copy()
+            self.start_standby()
+        self._watch()
+
+    def _wait_for_disk(self) -> bool:
+        """Wait for as long as the disk refuses writes, and say whether it has refused any.
+
+        A base backup that the user asks for ends the wait too, because it may delete the old data.
+        """
+        cluster, health, has_failed = self._cluster, Health(self._node), False
+        while True:
+            health.completes_write(health.stall_s)
+            cluster.refresh()
+            health.report_writes()
+            if health.find_write_failure() is None:
+                return has_failed
+            has_failed = True
+            with self._node.logging_failure():
+                cluster.publish_phase(Phase.WAITING, "for its disk to take writes")
+                self._vote_while_stopped()
+                if cluster.has(REPLACE_DATA) and cluster.find_primary_node():
+                    self._ports.clock.sleep(DISK_RETRY_S)
+                    return True
+            self._ports.clock.sleep(DISK_RETRY_S)
+
+    def _vote_while_stopped(self) -> None:
+        """Vote by the WAL files, unless that would only hold up a failover that the mode allows."""
+        cluster, last = self._cluster, self._cluster.last_election()
+        was_primary = last is not None and last.node == self._node.name
+        if cluster.find_primary_node() or (was_primary and not cluster.guarantee().is_exact):
+            cluster.post(VOTE, "")
+        else:
+            vote(self._node)
 
     def _wait_for_successor(self) -> None:
         """Wait for the new primary, unless its election needs this node's WAL.

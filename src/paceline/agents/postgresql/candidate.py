@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
+from paceline.agents.postgresql.health import Health
 from paceline.agents.postgresql.node import Node
 from paceline.agents.postgresql.replay import unblock_replay
 from paceline.model.postgresql.attributes import CALL, MAY_LOSE, VOTE
@@ -60,7 +61,7 @@ class Candidate:
         last = cluster.last_election()
         was_primary = last is None or last.node == name
         score = score_without_primary(cluster.score, was_primary=was_primary, could_win=not faults)
-        return score, tuple(faults)
+        return Health(self._node).limit_score(score), tuple(faults)
 
     def win(self, start_standby: Callable[[], None]) -> Mandate:
         """Hold an election, and get the WAL that it asks for. Raises AgentError with the reason."""

@@ -14,7 +14,7 @@ from paceline.model.postgresql.attributes import (
 )
 from paceline.model.postgresql.election import Election, find_last_election
 from paceline.model.postgresql.guarantee import Guarantee, find_guarantee, parse_guarantees
-from paceline.model.postgresql.report import Fault, Phase, Report
+from paceline.model.postgresql.report import DISK_UNWRITABLE, Fault, Phase, Report
 from paceline.model.postgresql.standby import NO_SCORE
 from paceline.model.postgresql.votes import parse_position
 from paceline.model.postgresql.wal import Position
@@ -164,7 +164,18 @@ class Cluster:
         return last.node if report is None or report.phase is Phase.PRIMARY else ""
 
     def publish(self, report: Report) -> None:
-        """Replace this node's report."""
+        """Replace this node's report. An unwritable disk stays in it until the instance stops."""
+        kept = None if report.phase is Phase.STOPPED else self.own.find_fault(DISK_UNWRITABLE)
+        self._publish(report, kept)
+
+    def publish_disk_fault(self, fault: Fault | None) -> None:
+        """Add the fault `DISK_UNWRITABLE` to this node's report, or remove it."""
+        if fault != self.own.find_fault(DISK_UNWRITABLE):
+            self._publish(self.own, fault)
+
+    def _publish(self, report: Report, disk_fault: Fault | None) -> None:
+        others = tuple(each for each in report.faults if each.code != DISK_UNWRITABLE)
+        report = replace(report, faults=(disk_fault, *others) if disk_fault else others)
         before = self.view.reports.get(report.node)
         if before is None or before.phase is not report.phase:
             report = replace(report, since_s=self._ports.clock.wall_s())

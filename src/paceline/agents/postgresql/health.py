@@ -1,17 +1,22 @@
-"""Servers that run and answer, and complete no commit: a stalled disk, or a long crash recovery.
+"""Servers that complete no commit: a disk that stalls or refuses writes, or a long crash recovery.
 
 A write to a frozen disk cannot be interrupted, so a background job makes it, and actions only wait
 for that job. A primary gives up its role after a timeout, but only if that helps its clients.
 """
 
+import json
 import math
+import shlex
 from dataclasses import replace
 
 from paceline.agents.postgresql.node import Job, Node, Topic
 from paceline.model.postgresql.report import (
+    CANNOT_WRITE,
     CRASH_RECOVERY,
+    DISK_FAULTS,
     DISK_STALLED,
     DISK_STALLS,
+    DISK_UNWRITABLE,
     HANGS,
     RECOVERS_TOO_LONG,
     Fault,
@@ -21,7 +26,8 @@ from paceline.model.postgresql.report import (
 from paceline.model.postgresql.standby import BEHIND_SCORE, NO_SCORE
 from paceline.model.postgresql.succession import Succession, find_reason_to_stay
 from paceline.ports.postgresql.server import HangError, Observation
-from paceline.ports.postgresql.settings import AgentError
+from paceline.ports.postgresql.settings import AgentError, OwnJournalError
+from paceline.ports.postgresql.storage import DiskTrouble, WriteFailure
 
 STALL_S = 15
 """A slow disk, or one that is frozen for a snapshot, completes a write within this time."""
@@ -46,12 +52,12 @@ class Health:
     def completes_write(self, limit_s: float) -> bool:
         """Try a write, unless the last one still waits. Say whether it took less than `limit_s`.
 
-        This takes at most a third of the action's time.
+        This takes at most a third of the action's time. A write that fails has completed too.
         """
         with self._node.logging_failure():
             if not self._jobs.is_running(Job.TRY_WRITE):
                 self._jobs.note(Topic.WRITE_BEGUN)
-                self._node.start_job(Job.TRY_WRITE, lambda node: node.ports.files.try_write())
+                self._node.start_job(Job.TRY_WRITE, _try_write)
         left_s = max(0, limit_s - self._age_s(Topic.WRITE_BEGUN))
         return self._jobs.wait(Job.TRY_WRITE, min(left_s, self._node.settings.timeout_s / 3))
 
@@ -89,8 +95,73 @@ class Health:
         return Fault(
             code=DISK_STALLED,
             text=f"the database's disk on {name} completes no write",
-            advice=f"{advice}. {self._outlook(is_recovering=False)}" if is_primary else advice,
+            advice=f"{advice}. {self._outlook(Topic.WRITE_BEGUN)}" if is_primary else advice,
         )
+
+    # ---- a disk that refuses writes ----
+
+    def find_write_failure(self) -> WriteFailure | None:
+        """Return how the last completed write has failed."""
+        note = self._jobs.find_note(Topic.WRITE_FAILURE)
+        if note is None:
+            return None
+        folder, mount, trouble, is_tablespace = json.loads(note.text)
+        return WriteFailure(folder, mount, DiskTrouble(trouble), is_tablespace)
+
+    def limit_score(self, score: int) -> int:
+        """Lower a promotion score if writes fail. A full tablespace is better than no primary."""
+        if (failure := self.find_write_failure()) is None:
+            return score
+        return min(score, BEHIND_SCORE if failure.is_tablespace else NO_SCORE)
+
+    def report_writes(self) -> None:
+        """Report the last write. If that has failed, this must not be the running primary."""
+        cluster, failure = self._cluster, self.find_write_failure()
+        with self._node.logging_failure():
+            cluster.publish_disk_fault(failure and _write_fault(self._node.name, failure))
+            if failure and cluster.view.is_managed:
+                cluster.set_score(self.limit_score(cluster.score))
+
+    def report_failing_primary(self, failure: WriteFailure) -> None:
+        """Report that the primary's write has failed, and what follows from that."""
+        fault = _write_fault(self._node.name, failure)
+        outlook = self._outlook(Topic.UNWRITABLE)
+        self._cluster.publish_disk_fault(replace(fault, advice=f"{outlook}. {fault.advice}"))
+
+    def check_writes(self) -> None:
+        """Raise AgentError if the primary's writes have failed for too long.
+
+        That is no hang: a shutdown lets the standbys have the last WAL.
+        """
+        is_due = False
+        with self._node.logging_failure():
+            is_due = self._is_failover_due(Topic.UNWRITABLE)
+        if is_due:
+            self.resign(NO_SCORE)
+            raise AgentError(CANNOT_WRITE)
+
+    def resign(self, score: int) -> None:
+        """Lower the score of a primary that cannot write, and note if that is not durable."""
+        with self._node.logging_failure():
+            try:
+                self._cluster.set_score(score)
+            except OwnJournalError:
+                if self.has_successor():
+                    self._jobs.note(Topic.BLOCKS_ELECTION)
+                raise
+
+    def has_successor(self) -> bool:
+        """Say whether a standby will take over if the primary's writes go on failing."""
+        has_limit = self._timeouts.disk_s != math.inf
+        return has_limit and not self._find_reason_to_stay(Topic.UNWRITABLE)
+
+    def _has_sent_all_wal(self) -> bool:
+        """Say whether a standby has it. Commits that need no new block may still go on."""
+        own = self._node.ports.wal.find_state()
+        fit = [each for each in self._peers() if each.could_take_over]
+        ends = [replace(x.position, lsn=max(x.lsn, x.received_lsn)) for x in fit]
+        ends += (x.position for x in self._node.ports.queries.ask(x.node for x in fit)[0])
+        return own is not None and any(each.rank >= own.position.rank for each in ends)
 
     # ---- connections ----
 
@@ -115,7 +186,7 @@ class Health:
         fault = Fault(
             code=CRASH_RECOVERY,
             text=f"PostgreSQL on {self._node.name} recovers from a crash, and takes no connections",
-            advice=f"Wait for the recovery. {self._outlook(is_recovering=True)}",
+            advice=f"Wait for the recovery. {self._outlook(Topic.RECOVERING)}",
         )
         rows = tuple(replace(each, state="") for each in cluster.own.standbys)
         cluster.publish(replace(cluster.own, faults=(fault,), standbys=rows))
@@ -139,6 +210,7 @@ class Health:
         """Give a new server its full time, unless it repeats a recovery that took too long."""
         self._jobs.forget(Topic.UNFLUSHED)
         self._jobs.forget(Topic.REFUSING)
+        self._jobs.forget(Topic.BLOCKS_ELECTION)
         if not self._has_given_up():
             self.end_recovery()
 
@@ -159,7 +231,7 @@ class Health:
     def _peers(self) -> list[Report]:
         return [x for x in self._cluster.view.reports.values() if x.node in self._cluster.peers]
 
-    def _find_reason_to_stay(self, *, is_recovering: bool) -> str:
+    def _find_reason_to_stay(self, since: Topic) -> str:
         cluster = self._cluster
         if not cluster.view.is_managed:
             return "it is unmanaged"
@@ -171,27 +243,31 @@ class Health:
             barred=cluster.view.barred,
             is_vote_needed=cluster.view.is_vote_needed,
         )
-        return find_reason_to_stay(known, is_recovering=is_recovering)
+        is_stalled = since in (Topic.WRITE_BEGUN, Topic.UNFLUSHED)
+        reason = find_reason_to_stay(known, needs_fencing=is_stalled)
+        may_lose = since is Topic.UNWRITABLE and not known.guarantee.is_exact
+        if not reason and may_lose and not self._has_sent_all_wal():
+            return "no standby has all of its WAL yet"
+        return reason
 
-    def _limit_s(self, *, is_recovering: bool) -> float:
-        return self._timeouts.recovery_s if is_recovering else self._timeouts.disk_s
+    def _limit_s(self, since: Topic) -> float:
+        return self._timeouts.recovery_s if since is Topic.RECOVERING else self._timeouts.disk_s
 
     def _is_failover_due(self, since: Topic) -> bool:
-        is_recovering, lasts_s = since is Topic.RECOVERING, self._age_s(since)
-        if not lasts_s:
+        if not (lasts_s := self._age_s(since)):
             return False
-        if self._find_reason_to_stay(is_recovering=is_recovering):
-            if any(each.has_fault(DISK_STALLED) for each in self._peers()):
+        if self._find_reason_to_stay(since):
+            if any(each.has_fault(*DISK_FAULTS) for each in self._peers()):
                 self._jobs.note(Topic.SHARED_STALL)
             return False
         if shared := self._jobs.find_note(Topic.SHARED_STALL):
             lasts_s = min(lasts_s, shared.age_s)
-        return lasts_s >= self._limit_s(is_recovering=is_recovering)
+        return lasts_s >= self._limit_s(since)
 
-    def _outlook(self, *, is_recovering: bool) -> str:
-        if (limit_s := self._limit_s(is_recovering=is_recovering)) == math.inf:
+    def _outlook(self, since: Topic) -> str:
+        if (limit_s := self._limit_s(since)) == math.inf:
             return "The primary does not fail over by itself"
-        if reason := self._find_reason_to_stay(is_recovering=is_recovering):
+        if reason := self._find_reason_to_stay(since):
             return f"The primary stays, because {reason}"
         return f"The primary fails over when this has lasted {limit_s:g} s"
 
@@ -199,3 +275,31 @@ class Health:
         with self._node.logging_failure():
             self._cluster.set_score(BEHIND_SCORE)
         return HangError(reason)
+
+
+def _try_write(node: Node) -> None:
+    jobs, failure = node.ports.jobs, node.ports.files.try_write()
+    if failure is None:
+        jobs.forget(Topic.WRITE_FAILURE)
+        jobs.forget(Topic.UNWRITABLE)
+        return
+    jobs.note(Topic.WRITE_FAILURE, json.dumps(failure))
+    if jobs.find_note(Topic.UNWRITABLE) is None:
+        jobs.note(Topic.UNWRITABLE)
+
+
+def _write_fault(name: str, failure: WriteFailure) -> Fault:
+    mount, trouble = shlex.quote(failure.mount), failure.trouble
+    advice = f"Free some space on {name}, but delete nothing in pg_wal; this shows what uses it"
+    command = f"du -xh -d 2 {mount} | sort -h | tail"
+    if trouble is DiskTrouble.NO_INODES:
+        advice = f"Delete files on {name}, but none in pg_wal; this shows where they are"
+        command = f"du -x --inodes -d 2 {mount} | sort -n | tail"
+    elif trouble is DiskTrouble.QUOTA:
+        advice, command = f"Raise the quota on {name}; this shows it", f"repquota {mount}"
+    elif trouble is not DiskTrouble.FULL:
+        advice = f"Repair the file system on {name}; this shows its errors"
+        command = "journalctl -k -p warning"
+    text = f"the disk {failure.mount} of {name} {trouble}"
+    text += f", so PostgreSQL cannot write to {failure.folder}"
+    return Fault(code=DISK_UNWRITABLE, text=text, advice=advice, command=command)

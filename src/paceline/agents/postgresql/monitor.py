@@ -18,7 +18,7 @@ from paceline.agents.postgresql.health import Health
 from paceline.agents.postgresql.node import EXPECTED, Job, Node, Topic
 from paceline.agents.postgresql.stopped import forbid_writes, report_stopped, why_not_started
 from paceline.agents.postgresql.voter import try_logins, vote
-from paceline.model.postgresql.report import HANGS, Phase
+from paceline.model.postgresql.report import CANNOT_WRITE, HANGS, Phase
 from paceline.ports.postgresql.server import HangError, UnansweredError
 from paceline.ports.postgresql.settings import NOT_RUNNING, RUNNING_PROMOTED, SUCCESS, AgentError
 
@@ -68,11 +68,15 @@ class Monitor:
         if has_processes and not health.completes_write(health.stall_s):
             return self._monitor_stalled()
         if self._jobs.is_running(Job.BRING_UP):
+            if has_processes:
+                health.report_writes()
             return SUCCESS
         if not instance.is_running():
             return self._monitor_stopped()
         if instance.is_stopping():
             raise AgentError("PostgreSQL is shutting down, and accepts no connections")
+        if self._is_handing_over():
+            return RUNNING_PROMOTED
         try:
             return self._monitor_running()
         except HangError as error:
@@ -80,6 +84,26 @@ class Monitor:
             if str(error) != HANGS or health.completes_write(health.stall_s):
                 raise
         return self._monitor_stalled()
+
+    def _is_handing_over(self) -> bool:
+        """Report a failed write, and say whether this primary only waits to give up its role.
+
+        It is not checked then. It may crash at any moment, and a check that found it without
+        standbys would record that they lack commits.
+        """
+        health, is_waiting = self._health, False
+        if (failure := health.find_write_failure()) is None:
+            return False
+        if self._node.is_standby:
+            health.report_writes()
+            return False
+        with self._best_effort():
+            health.report_failing_primary(failure)
+            is_waiting = self._cluster.guarantee().is_exact and health.has_successor()
+        if self._is_probe:
+            return False
+        health.check_writes()
+        return is_waiting
 
     def _monitor_running(self) -> int:
         node, instance = self._node, self._instance
@@ -99,6 +123,8 @@ class Monitor:
                 if found.obstacle is not None:
                     bring_up(node)
                 try_logins(node)
+        if self._health.find_write_failure() is None:
+            self._health.report_writes()
         with contextlib.suppress(OSError):  # The programs may be missing during an upgrade.
             self._health.check_connections(is_answered=is_answered)
         return RUNNING_PROMOTED if is_primary else SUCCESS
@@ -130,9 +156,18 @@ class Monitor:
                 is_replaced = last is not None and last.node != node.name and not node.is_standby
                 if is_replaced and self._health.completes_write(self._health.stall_s):
                     forbid_writes(node)
-            elif why := why_not_started(node):
+            elif why := why_not_started(node) or self._blame_disk():
                 node.ports.log(f"ocf-exit-reason:{why}")
         return NOT_RUNNING
+
+    def _blame_disk(self) -> str:
+        """Return an exit reason if the disk refuses writes. A restart in place would not help."""
+        cluster, health = self._cluster, self._health
+        if not (health.completes_write(health.stall_s) and health.find_write_failure()):
+            return ""
+        if cluster.own.phase is Phase.PRIMARY and cluster.view.is_managed:
+            health.resign(health.limit_score(cluster.score))
+        return CANNOT_WRITE
 
     def _tend_parked(self) -> None:
         node, cluster, note = self._node, self._cluster, self._jobs.find_note(Topic.PARKED)
@@ -141,6 +176,9 @@ class Monitor:
         if not node.find_resumable() or (note.age_s > PARKED_S_MAX and not node.is_first):
             unpark(node)
             return
+        if self._health.find_write_failure():
+            self._health.completes_write(self._health.stall_s)
+        self._health.report_writes()
         score, faults = Candidate(node).try_out()
         cluster.publish(replace(cluster.own, faults=faults))
         cluster.set_score(score)

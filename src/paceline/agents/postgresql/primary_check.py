@@ -46,7 +46,9 @@ class PrimaryCheck:
         observed = self._observed(is_undermined=bool(broken))
         decision = primary.decide(observed, self._cluster.own, around)
         faults = [*Health(node).watch_flush(seen), *shown, *self._faults(decision, around)]
-        if decision.needs_wal_switch and self._may_act:
+        reports = self._cluster.view.reports.values()
+        is_awaited = any(primary.awaits_half_record(each, observed) for each in reports)
+        if (decision.needs_wal_switch or is_awaited) and self._may_act:
             faults += self._switch_wal()
         self._publish(decision, around.recorded, faults)
         self._record(decision, around)

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from paceline.agents.postgresql.candidate import Candidate
 from paceline.agents.postgresql.findings import Checked, obstacle_fault, report_of
+from paceline.agents.postgresql.health import Health
 from paceline.agents.postgresql.node import Node
 from paceline.agents.postgresql.premises import outdated_sessions, track_sessions
 from paceline.agents.postgresql.rebuild import Rebuild
@@ -136,6 +137,7 @@ class StandbyCheck:
         if self._primary:
             needs_time = not own.is_open or standby.is_slow(follower, before)
             score = standby.score_beside_primary(obstacle, stuck_s, needs_time=needs_time)
+            score = Health(node).limit_score(score)
         else:
             score, refusal = Candidate(node).try_out()
             faults += refusal

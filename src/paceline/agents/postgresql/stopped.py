@@ -40,6 +40,15 @@ def report_stopped(node: Node, phase: Phase, *, keeps_failure: bool = False) -> 
         cluster.post(VOTE, "")
 
 
+def report_end_of_wal(node: Node) -> None:
+    """Report all WAL of a primary whose shutdown has failed, so that an election loses none."""
+    with node.logging_failure():
+        if node.find_resumable() is None and (state := node.ports.wal.find_state()):
+            node.cluster.refresh()
+            timeline, lsn = state.position.rank
+            node.cluster.publish(replace(node.cluster.own, timeline=timeline, lsn=lsn))
+
+
 def why_not_started(node: Node) -> str:
     """Return the reason that the job `bring_up` has reported, or ""."""
     texts = (each.text for each in node.cluster.own.faults if each.code == START_FAILED)

@@ -56,7 +56,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from paceline.model.postgresql.guarantee import Guarantee, Mode, Policy, is_covered
-from paceline.model.postgresql.report import DISK_STALLED, Phase, Report
+from paceline.model.postgresql.report import DISK_STALLED, DISK_UNWRITABLE, Phase, Report
 from paceline.model.postgresql.verified import Verified, reported_positions, unrestricted
 from paceline.model.postgresql.votes import Vote
 from paceline.model.postgresql.wal import Position, Server, format_ends, parse_ends
@@ -301,11 +301,12 @@ def _find_needed_former(ballot: Ballot, votes: Mapping[str, Position]) -> str:
     """
     former, policy = ballot.former, ballot.policy
     is_needed = policy.mode is Mode.SYNCHRONOUS and len(votes) <= policy.standbys_per_commit
-    returns = any(
-        x.node == former and x.phase is Phase.RECOVERING and not x.has_fault(DISK_STALLED)
-        for x in ballot.reports
-    )
-    if is_needed and returns and former not in votes:
+    report = next((each for each in ballot.reports if each.node == former), None)
+    if not is_needed or report is None or former in votes:
+        return ""
+    if report.has_fault(DISK_UNWRITABLE):
+        return f"commits would wait for {former}, which was the primary and cannot write"
+    if report.phase is Phase.RECOVERING and not report.has_fault(DISK_STALLED):
         return f"commits would wait for {former}, which was the primary and is still recovering"
     return ""
 

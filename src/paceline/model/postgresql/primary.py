@@ -104,6 +104,17 @@ def decide(seen: Primary, before: Report, around: Surroundings) -> Decision:
     )
 
 
+def awaits_half_record(standby: Report, seen: Primary) -> bool:
+    """Say whether a standby waits for the rest of a record that the former primary never wrote.
+
+    A full disk stops a primary at the end of a WAL segment, usually within a record. The standby
+    asks for the next segment, and learns that the record is void only once that exists.
+    """
+    fork = standby.timeline, standby.lsn
+    is_at_fork = fork in seen.position.ancestors and not standby.stands_still
+    return is_at_fork and bool(standby.stuck_since_s) and standby.received_lsn > seen.flushed_lsn
+
+
 def _decide_synchronous(
     seen: Primary, before: Report, standbys: tuple[Standby, ...], around: Surroundings
 ) -> Decision:

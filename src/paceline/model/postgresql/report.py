@@ -17,6 +17,9 @@ UNOBSERVED = "unobserved"
 START_FAILED = "start-failed"
 DISK_STALLED, CRASH_RECOVERY = "disk-stalled", "crash-recovery"
 """The codes of the faults with which a running primary completes no commit."""
+DISK_UNWRITABLE = "disk-unwritable"
+"""The code of the fault that a disk refuses writes: it is full, read-only or broken."""
+DISK_FAULTS = (DISK_STALLED, DISK_UNWRITABLE)
 NEEDS_REJOIN, NO_REPLAY = "needs-rejoin", "replay"
 """The codes of the faults with which a standby does not follow its primary."""
 REPLAY_BLOCKED = "replay-blocked"
@@ -26,8 +29,9 @@ REFUSED_PROMOTION = "not promoted: "
 HANGS = "PostgreSQL does not answer new connections"
 """The exit reason of a monitor that has found the server running, and of no use to new clients."""
 DISK_STALLS = "PostgreSQL's disk completes no write"
+CANNOT_WRITE = "PostgreSQL cannot write to its disk"
 RECOVERS_TOO_LONG = "PostgreSQL's crash recovery takes too long"
-FAILOVER_REASONS = (HANGS, DISK_STALLS, RECOVERS_TOO_LONG)
+FAILOVER_REASONS = (HANGS, DISK_STALLS, CANNOT_WRITE, RECOVERS_TOO_LONG)
 """After a monitor with such an exit reason, a restart in place would not help."""
 _STANDBY = re.compile(r"([^\s,]+),(\w+),(\d{1,20}),(\d{1,20})")
 
@@ -41,7 +45,7 @@ class Phase(StrEnum):
     REWINDING = "rewinding"
     COPYING = "copying"
     WAITING = "waiting"
-    """It needs a base backup, and cannot get one now."""
+    """It needs a base backup and cannot get one now, or its disk refuses writes."""
     STOPPED = "stopped"
 
 
@@ -145,10 +149,14 @@ class Report:
         """Say whether it has a fault with one of these codes."""
         return any(each.code in codes for each in self.faults)
 
+    def find_fault(self, *codes: str) -> Fault | None:
+        """Return its first fault with one of these codes."""
+        return next((each for each in self.faults if each.code in codes), None)
+
     @property
     def could_take_over(self) -> bool:
         """Whether it is a standby of which nothing is known that would prevent its promotion."""
-        is_unfit = self.has_fault(NEEDS_REJOIN, DISK_STALLED)
+        is_unfit = self.has_fault(NEEDS_REJOIN, *DISK_FAULTS)
         is_unfit |= self.has_fault(NO_REPLAY) and not self.is_paused
         return self.phase is Phase.STANDBY and not is_unfit
 

@@ -4,7 +4,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, replace
 
 from paceline.model.postgresql.guarantee import Guarantee, Mode, Policy, is_covered
-from paceline.model.postgresql.report import Report
+from paceline.model.postgresql.report import DISK_UNWRITABLE, Report
 from paceline.model.postgresql.standby import BACKLOG_BYTES_MIN
 from paceline.model.postgresql.wal import Position
 
@@ -25,14 +25,16 @@ class Succession:
     is_vote_needed: bool
 
 
-def find_reason_to_stay(known: Succession, *, is_recovering: bool) -> str:
+def find_reason_to_stay(known: Succession, *, needs_fencing: bool) -> str:
     """Return why a failover would not help, or "".
 
-    A crash recovery ends by itself, and begins again if it is interrupted. A stalled disk may never
-    come back, and its node will probably be fenced.
+    A server on a stalled disk probably cannot be stopped, and then its node `needs_fencing`.
     """
     fit, policy = [each for each in known.standbys if each.could_take_over], known.policy
-    ends = {x.node: replace(x.position, lsn=max(x.lsn, x.received_lsn)) for x in fit}
+    # A standby with a full disk still votes.
+    full = (x for x in known.standbys if x.has_fault(DISK_UNWRITABLE) and x.timeline)
+    voters = (*fit, *(full if known.guarantee.needs_waiting else ()))
+    ends = {x.node: replace(x.position, lsn=max(x.lsn, x.received_lsn)) for x in voters}
     allowed = [each for each in fit if each.node not in known.barred]
     if not (allowed and is_covered(known.guarantee, policy, ends, known.written)):
         return "no standby could take over"
@@ -40,7 +42,7 @@ def find_reason_to_stay(known: Succession, *, is_recovering: bool) -> str:
         return "the standbys are still replaying its WAL"
     if policy.mode is Mode.SYNCHRONOUS and len(fit) <= policy.standbys_per_commit:
         return "a successor's commits would wait for this node"
-    if not is_recovering and known.is_vote_needed:
+    if needs_fencing and known.is_vote_needed:
         return "the cluster would lose quorum if its node were fenced"
     return ""
 

@@ -56,6 +56,10 @@ class AgentError(Exception):
         self.status = status
 
 
+class OwnJournalError(AgentError):
+    """A change is not durable, only because this node cannot write Paceline's journal."""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Settings:
     """The parameters, which the agent's metadata describes; this node; the action's timeout.

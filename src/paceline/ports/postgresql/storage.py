@@ -5,7 +5,8 @@ All methods raise AgentError or OSError.
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
-from typing import Protocol
+from enum import StrEnum
+from typing import NamedTuple, Protocol
 
 from paceline.model.postgresql.report import Fault
 from paceline.model.postgresql.wal import Server
@@ -32,6 +33,26 @@ class Wiring:
         return self.is_detour or not self.source
 
 
+class DiskTrouble(StrEnum):
+    """Why a disk refuses writes. Each value ends a sentence about the disk."""
+
+    FULL = "is full"
+    NO_INODES = "is full (no free inodes)"
+    QUOTA = "is full (disk quota exceeded)"
+    READ_ONLY = "is read-only"
+    ERRORS = "returns I/O errors"
+
+
+class WriteFailure(NamedTuple):
+    """A folder of the database that takes no writes, and the mount point of its file system."""
+
+    folder: str
+    mount: str
+    trouble: DiskTrouble
+    is_tablespace: bool = False
+    """The disks of the data directory and the WAL work, so the rest of the database does."""
+
+
 class Files(Protocol):
     """The local data directory. A copy of the primary brings all of its files along."""
 
@@ -53,8 +74,11 @@ class Files(Protocol):
     def wal_folder(self) -> str:
         """Return where `pg_wal` leads if it is a link, or ""."""
 
-    def try_write(self) -> None:
-        """Flush a write to each disk of the database, however long that takes. No file is left."""
+    def try_write(self) -> WriteFailure | None:
+        """Flush a write to each disk of the database, however long that takes. No file is left.
+
+        The WAL's disk also fails if it has no room for another segment.
+        """
 
     def prepare_node(self) -> None:
         """Make the folders that the server needs, and the password file, which no backup holds."""

@@ -6,7 +6,7 @@ Each function takes the world and a machine, and may let time pass.
 from collections.abc import Callable, Mapping
 
 from paceline.model.postgresql.guarantee import Mode
-from paceline.sim.postgresql.server import FLUSH_S, REPLAY_BYTES_PER_S, Host, Role
+from paceline.sim.postgresql.server import FLUSH_S, REPLAY_BYTES_PER_S, Full, Host, Role
 from paceline.sim.postgresql.world import World
 
 Fault = Callable[[World, Host], None]
@@ -79,6 +79,24 @@ def _freeze_briefly(world: World, _host: Host) -> None:
     host.is_frozen = True
     world.kernel.sleep(world.chance.uniform(2, 20))
     host.thaw()
+
+
+def _fill_briefly(world: World, _host: Host) -> None:
+    host = world.last_primary
+    host.full = world.chance.choice(list(Full))
+    world.kernel.sleep(world.chance.uniform(2, 20))
+    host.full = None
+
+
+def _fill(world: World, host: Host) -> None:
+    host.full = world.chance.choice(list(Full))
+
+
+def _fill_with_wal(world: World, host: Host) -> None:
+    """Leave no room for WAL, and write more than a segment of it."""
+    host.full = world.chance.choice((Full.DATA, Full.WAL))
+    world.kernel.sleep(world.chance.uniform(0, 10))
+    _write(world, 20 * MB)
 
 
 def _stall(world: World, host: Host) -> None:
@@ -193,7 +211,7 @@ def end_all(world: World) -> None:
     for host in world.hosts.values():
         host.thaw()
         host.is_receiver_stalled = host.refuses_logins = host.runs_reports = False
-        host.lacks_client_network = False
+        host.lacks_client_network, host.full = False, None
         host.flush_s, host.replay_bytes_per_s = FLUSH_S, REPLAY_BYTES_PER_S
         if (server := host.server) is not None:
             server.is_hung = server.is_paused = False
@@ -232,6 +250,9 @@ BLOWS: Mapping[str, Fault] = {
 FAULTS: Mapping[str, Fault] = {
     **HARMLESS,
     **BLOWS,
+    "full-disk": _fill,
+    "full-wal": _fill_with_wal,
+    "short-full-disk": _fill_briefly,
     "stall": _stall,
     "stopped-sender": _stop_sender,
     "no-client-network": _cut_client_network,

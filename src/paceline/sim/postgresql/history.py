@@ -12,7 +12,7 @@ from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.timeouts import DEFAULTS_S
 from paceline.sim.postgresql.faults import BLOWS, FAULTS, HARMLESS, end_all
 from paceline.sim.postgresql.judge import Violation
-from paceline.sim.postgresql.server import REPLAY_BYTES_PER_S, Host
+from paceline.sim.postgresql.server import REPLAY_BYTES_PER_S, Full, Host
 from paceline.sim.postgresql.world import FENCE_S, World
 
 ROUNDS = 3
@@ -157,7 +157,7 @@ class _History:
             return
         hosts = [world.hosts[node] for node in partition.nodes]
         usable = [x.name for x in hosts if _has_data(x) and x.name not in world.placement.banned]
-        if usable and not any(each.is_frozen for each in hosts):
+        if usable and not any(each.is_frozen or each.full for each in hosts):
             node = self._chance.choice(usable)
             if not world.accept_data_loss(
                 node, REPAIR_S if all(map(_is_fast, hosts)) else REPLAY_S
@@ -310,6 +310,34 @@ class _History:
             self._kernel.wait_for(world.find_primary, 40)
         self._perhaps_accept_loss()
 
+    def shortage(self) -> None:
+        """Disks fill. The primary hands over if a standby has room, and stays if none has."""
+        world, judge, old = self._world, self._judge, self._world.last_primary
+        victims = self._chance.sample(
+            list(world.hosts.values()), self._chance.randint(1, len(world.hosts))
+        )
+        kind = self._pick(("full-disk", "full-wal"))
+        server, lost, tries = old.server, judge.lost_commits, judge.full_promotions
+        for host in sorted(victims, key=lambda each: each is old):
+            self._inject(kind if host is old else "full-disk", host)
+        if kind == "full-wal" and old not in victims:
+            self._inject(kind, victims[0])
+        self._kernel.sleep(DEFAULTS_S["disk_timeout"] + FAILOVER_S / 2)
+        spare = len(world.hosts) - len(victims)
+        needed = 2 if judge.mode is Mode.SYNCHRONOUS else 1
+        if spare >= needed:
+            self._expect_commits("although enough nodes have room")
+            if world.last_primary.full:
+                judge.violate("no-failover", "the primary's disk is full, and a standby has room")
+        has_crashed = kind == "full-wal" and old in victims
+        may_stop = has_crashed or old.full is Full.DATA or (old in victims and spare >= needed)
+        if old.server is not server and not may_stop:
+            judge.violate("needless-failover", "a primary was stopped, and none could do better")
+        if judge.lost_commits > lost and not has_crashed:
+            judge.violate("lost-commit", "the handover from a full disk has lost commits")
+        if judge.full_promotions > tries + 1:
+            judge.violate("full-promoted", "the cluster keeps promoting a node with a full disk")
+
     def pool(self) -> None:
         """Sessions outlive their role's lower `synchronous_commit`. Then the primary is lost."""
         world, chance, primary = self._world, self._chance, self._world.find_primary()
@@ -357,5 +385,6 @@ ROUND_KINDS: Mapping[str, Callable[[_History], None]] = {
     "absence": _History.absence,
     "desertion": _History.desertion,
     "pool": _History.pool,
+    "shortage": _History.shortage,
 }
 _WEIGHTED_KINDS = (*ROUND_KINDS, *("failover", "storm") * 3)

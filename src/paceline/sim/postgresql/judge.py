@@ -7,7 +7,7 @@ from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT, Mode
 from paceline.sim.postgresql.directory import common_count
 from paceline.sim.postgresql.membership import Membership
 from paceline.sim.postgresql.network import Network
-from paceline.sim.postgresql.server import Commit, Postmaster, Role
+from paceline.sim.postgresql.server import Commit, Full, Postmaster, Role
 
 COMMIT_S = 0.7
 """Between two commits of the client."""
@@ -44,6 +44,8 @@ class Judge:
         self._wanted = self.mode = mode
         self._monitored_s = -math.inf
         self._candidates: dict[str, Postmaster] = {}
+        self.full_promotions = 0
+        """How often the cluster has tried to promote a node that has no room for its WAL."""
         for host in network.hosts.values():
             host.on_writable.append(self._check_new_primary)
             host.on_acknowledged.append(self._check_acknowledged)
@@ -110,7 +112,8 @@ class Judge:
 
     def before_action(self, node: str, action: str) -> None:
         """Remember the server of a candidate that is a healthy standby."""
-        server = self._network.hosts[node].server
+        server, full = self._network.hosts[node].server, self._network.hosts[node].full
+        self.full_promotions += action == "promote" and full in (Full.DATA, Full.WAL)
         if action == "promote" and server and server.role is Role.STANDBY and server.is_open:
             self._candidates[node] = server
         elif action != "demote":

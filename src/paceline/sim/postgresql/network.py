@@ -154,6 +154,9 @@ def _transfer(stream: Stream) -> None:
     limit_lsn = own.wal[-1].end + STREAM_BYTES_PER_S * STEP_S
     while len(own.wal) < count and own.wal[-1].end < limit_lsn:
         record = theirs.wal[len(own.wal)]
+        if not standby.host.has_room_for(record.start, record.end):
+            standby.receiver = None
+            break
         if record.timeline != own.wal[-1].timeline:
             if not standby.has_replayed_all:
                 break

@@ -5,6 +5,7 @@ start --after a crash--> crash recovery --all WAL replayed--> primary --a backen
 start --after a clean shutdown--> primary
 """
 
+import errno
 import math
 import re
 from collections.abc import Callable
@@ -14,7 +15,14 @@ from enum import Enum, auto
 from paceline.model.postgresql.sessions import Session
 from paceline.ports.postgresql.settings import AgentError
 from paceline.ports.postgresql.storage import BACKUP_LABEL, STANDBY_SIGNAL
-from paceline.sim.postgresql.directory import RECORD_BYTES, Directory, Kind, Record, State
+from paceline.sim.postgresql.directory import (
+    RECORD_BYTES,
+    SEGMENT_BYTES,
+    Directory,
+    Kind,
+    Record,
+    State,
+)
 from paceline.sim.postgresql.processes import Kernel
 
 REPLAY_BYTES_PER_S, FLUSH_S = 100e6, 0.005
@@ -34,6 +42,16 @@ class Role(Enum):
     STANDBY = auto()
     CRASH_RECOVERY = auto()
     PRIMARY = auto()
+
+
+class Full(Enum):
+    """Which disk of a machine is full."""
+
+    DATA = auto()
+    """No file can be written, so no server starts, and a primary's checkpoint crashes it."""
+    WAL = auto()
+    """A primary crashes when it needs the next WAL segment. A standby still starts."""
+    TABLESPACE = auto()
 
 
 @dataclass(slots=True, eq=False)
@@ -88,6 +106,7 @@ class Host:
     is_frozen: bool = False
     """Writes to the database's disk block, and the processes that wait for them cannot die."""
     has_stuck_processes: bool = False
+    full: Full | None = None
     is_receiver_stalled: bool = False
     refuses_logins: bool = False
     """SQL from other nodes is refused. Physical replication logs in to no database, and works."""
@@ -113,6 +132,17 @@ class Host:
         """Wait for one write to the database's disk."""
         self.kernel.sleep(self.flush_s)
         self.kernel.wait_for(lambda: not self.is_frozen)
+
+    def write_file(self) -> None:
+        """Wait for the write of a file in the data directory. Raises OSError."""
+        self.flush()
+        if self.full is Full.DATA:
+            raise OSError(errno.ENOSPC, "No space left on device")
+
+    def has_room_for(self, start: int, end: int) -> bool:
+        """Say whether the WAL can grow from one position to another."""
+        is_full = self.full in (Full.DATA, Full.WAL)
+        return not is_full or start // SEGMENT_BYTES == end // SEGMENT_BYTES
 
     def thaw(self) -> None:
         """Let the disk complete its writes again."""
@@ -248,7 +278,8 @@ class Postmaster:
 
     def _end_recovery(self) -> None:
         directory, last = self.directory, self.replayed
-        if not self.is_consistent:  # "WAL ends before consistent recovery point"
+        # "WAL ends before consistent recovery point", or "No space left on device"
+        if not self.is_consistent or self.host.full in (Full.DATA, Full.WAL):
             self.host.kill_server()
         elif self.role is Role.CRASH_RECOVERY:
             self._become_primary()
@@ -302,6 +333,10 @@ class Postmaster:
         if not self.can_write:
             return None
         for offset in range(0, size, _CHUNK_BYTES):
+            end = self.replayed.end
+            if not self.host.has_room_for(end, end + min(_CHUNK_BYTES, size - offset)):
+                self.crash_backend()
+                return None
             self.write(Kind.CHANGE, min(_CHUNK_BYTES, size - offset))
         is_lowered = session is not None and self.sessions[session]
         commit = Commit(self, self.replayed, self.replayed_count - 1, is_lowered)
@@ -349,6 +384,9 @@ class Postmaster:
     def checkpoint(self) -> None:
         """Write a checkpoint, or on a standby a restartpoint."""
         directory = self.directory
+        if self.host.full is Full.DATA:
+            self.crash_backend()
+            return
         if self.role is Role.PRIMARY:
             self.write(Kind.CHECKPOINT)
         directory.checkpoint = directory.last_checkpoint(self.replayed_count)
@@ -395,7 +433,9 @@ class Postmaster:
 
     def write_shutdown_checkpoint(self) -> None:
         """Make the shutdown a clean one. The WAL senders still run afterwards."""
-        if self.role is not Role.CRASH_RECOVERY and self.directory.state is not State.SHUT_DOWN:
+        if self.host.full is Full.DATA:
+            self.host.kill_server()
+        elif self.role is not Role.CRASH_RECOVERY and self.directory.state is not State.SHUT_DOWN:
             self.checkpoint()
             is_primary = self.role is Role.PRIMARY
             self.directory.state = State.SHUT_DOWN if is_primary else State.SHUT_DOWN_IN_RECOVERY

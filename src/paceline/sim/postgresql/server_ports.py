@@ -95,7 +95,8 @@ class ModelInstance(HostPort):
         directory = self._host.get_directory()
         checkpoint = directory.wal[directory.checkpoint]
         reached = Position(timeline=checkpoint.timeline, lsn=checkpoint.start + 1)
-        if directory.consistent_count > directory.checkpoint + 1:
+        is_crashed = directory.state is State.IN_PRODUCTION and not self._host.server
+        if directory.consistent_count > directory.checkpoint + 1 and not is_crashed:
             needed = directory.wal[: directory.consistent_count][-1]
             reached = Position(timeline=needed.timeline, lsn=needed.end)
         return Control(
@@ -154,7 +155,7 @@ class ModelInstance(HostPort):
     ) -> None:
         host = self._host
         self._kernel.sleep(START_S)
-        host.flush()
+        host.write_file()
         if self.has_processes():
             self.kill()
             raise AgentError("PostgreSQL did not start: could not bind its port")
@@ -167,7 +168,7 @@ class ModelInstance(HostPort):
             raise AgentError("PostgreSQL did not start: it has exited")
 
     def promote(self) -> None:
-        self._host.flush()
+        self._host.write_file()
         server = self._host.server
         if server is None or server.role is not Role.STANDBY:
             raise AgentError("pg_ctl failed: cannot promote server; server is not in standby mode")

@@ -5,10 +5,17 @@ from collections.abc import Callable, Iterable, Mapping
 from paceline.model.postgresql.report import Fault
 from paceline.model.postgresql.wal import Server
 from paceline.ports.postgresql.settings import AgentError
-from paceline.ports.postgresql.storage import BACKUP_LABEL, CONTROL_FILE, STANDBY_SIGNAL, Wiring
+from paceline.ports.postgresql.storage import (
+    BACKUP_LABEL,
+    CONTROL_FILE,
+    STANDBY_SIGNAL,
+    DiskTrouble,
+    Wiring,
+    WriteFailure,
+)
 from paceline.sim.postgresql.directory import Kind, common_count, new_directory
 from paceline.sim.postgresql.network import reaches
-from paceline.sim.postgresql.server import Postmaster
+from paceline.sim.postgresql.server import Full, Postmaster
 from paceline.sim.postgresql.server_ports import PROGRAM_S, HostPort, settings_of
 
 COPY_S = 2
@@ -27,7 +34,7 @@ class ModelFiles(HostPort):
 
     def write(self, name: str, text: str) -> None:
         if self._host.get_directory().files.get(name) != text:
-            self._host.flush()
+            self._host.write_file()
             self._host.get_directory().files[name] = text
 
     def remove(self, name: str) -> None:
@@ -41,8 +48,12 @@ class ModelFiles(HostPort):
     def wal_folder(self) -> str:
         return ""
 
-    def try_write(self) -> None:
+    def try_write(self) -> WriteFailure | None:
         self._host.flush()
+        if (full := self._host.full) is None:
+            return None
+        folder = f"/{full.name.lower()}"
+        return WriteFailure(folder, folder, DiskTrouble.FULL, is_tablespace=full is Full.TABLESPACE)
 
     def prepare_node(self) -> None:
         self._kernel.sleep(PROGRAM_S)
@@ -56,7 +67,7 @@ class ModelFiles(HostPort):
 
     def configure(self, wiring: Wiring) -> None:
         if self._host.get_directory().wiring != wiring:
-            self._host.flush()
+            self._host.write_file()
             self._host.get_directory().wiring = wiring
 
     def prepare_start(self, wiring: Wiring) -> None:
@@ -96,13 +107,13 @@ class ModelFiles(HostPort):
 
 
 class ModelCopier(HostPort):
-    """`pg_rewind` and `pg_basebackup`. The disk always has room."""
+    """`pg_rewind` and `pg_basebackup`."""
 
     def is_unfinished(self) -> bool:
         return self._host.is_copy_unfinished
 
     def keep_copy(self) -> str:
-        self._host.flush()
+        self._host.write_file()
         return "/data.diverged"
 
     def rewind(self, primary: Server, say: Callable[[str], None]) -> None:
@@ -131,6 +142,8 @@ class ModelCopier(HostPort):
 
     def check_room(self, primary: Server, *, is_discarding: bool) -> None:
         self._kernel.sleep(PROGRAM_S)
+        if self._host.full is Full.DATA:
+            raise AgentError("the disk has no room for a base backup")
 
     def discard(self) -> None:
         self._host.flush()

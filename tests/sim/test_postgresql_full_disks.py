@@ -1,0 +1,138 @@
+"""The agent on disks that refuse writes."""
+
+import pytest
+from tests.sim.test_postgresql_situations import next_primary, start  # noqa: F401  # a fixture
+
+from paceline.model.postgresql.guarantee import Mode
+from paceline.model.postgresql.report import DISK_UNWRITABLE
+from paceline.ports.postgresql.settings import OwnJournalError
+from paceline.sim.postgresql.faults import MB, end_all
+from paceline.sim.postgresql.node_ports import ModelLink
+from paceline.sim.postgresql.server import Full
+
+# ruff: noqa: F811  # The fixture is imported.
+
+
+def fill(world, full, *nodes, then_s=0):
+    for node in nodes:
+        world.hosts[node].full = full
+    world.kernel.sleep(then_s)
+
+
+def fault_of(world, node):
+    return world.membership.find_working().reports[node].find_fault(DISK_UNWRITABLE)
+
+
+def recovers(world):
+    end_all(world)
+    is_whole = world.kernel.wait_for(world.is_healthy, 40)
+    world.kernel.sleep(7)
+    return is_whole and not any(fault_of(world, node) for node in world.hosts)
+
+
+@pytest.mark.parametrize(
+    ("nodes", "mode", "full"),
+    [
+        (2, Mode.ADAPTIVE, Full.DATA),
+        (2, Mode.ASYNCHRONOUS, Full.TABLESPACE),
+        (3, Mode.SYNCHRONOUS, Full.WAL),
+    ],
+)
+def test_a_primary_hands_over_after_the_timeout_and_returns_as_a_standby(start, nodes, mode, full):
+    world = start(nodes, mode)
+    fill(world, full, "n1", then_s=55)
+    assert world.last_primary.name == "n1"
+    assert "of n1 is full" in fault_of(world, "n1").text
+    world.kernel.sleep(25)
+    assert next_primary(world, 0) != "n1"
+    assert fault_of(world, "n1")
+    assert not world.judge.lost_commits
+    assert recovers(world)
+
+
+def test_a_disk_that_is_full_for_moments_moves_nothing(start):
+    world = start(2, Mode.ADAPTIVE)
+    server = world.find_primary()
+    for _ in range(3):
+        fill(world, Full.DATA, "n1", then_s=40)
+        fill(world, None, "n1", then_s=8)
+    assert world.find_primary() is server
+
+
+def test_a_primary_stays_while_all_are_full_and_gets_time_to_be_freed_last(start):
+    world = start(2, Mode.ADAPTIVE)
+    server = world.find_primary()
+    fill(world, Full.WAL, "n1", "n2", then_s=100)
+    assert "no standby could take over" in fault_of(world, "n1").advice
+    fill(world, None, "n2", then_s=30)
+    assert recovers(world)
+    assert world.find_primary() is server
+
+
+def test_the_only_standby_with_room_takes_over_with_the_vote_of_a_full_one(start):
+    world = start(3, Mode.ADAPTIVE)
+    fill(world, Full.DATA, "n2")
+    world.hosts["n2"].kill_server()
+    fill(world, Full.DATA, "n1", then_s=90)
+    assert next_primary(world, 0) == "n3"
+
+
+def test_a_primary_keeps_commits_that_its_mode_would_allow_to_lose(start):
+    world = start(2, Mode.ASYNCHRONOUS)
+    server = world.find_primary()
+    world.hosts["n2"].is_receiver_stalled = True
+    fill(world, Full.DATA, "n1", then_s=90)
+    assert world.find_primary() is server
+    assert "all of its WAL" in fault_of(world, "n1").advice
+
+
+def test_commits_that_a_failed_shutdown_has_not_sent_are_not_given_up(start):
+    world = start(2, Mode.ASYNCHRONOUS)
+    fill(world, Full.DATA, "n1")
+    while world.instances["n1"].pending != "demote":
+        assert world.kernel.now_s < 200
+        world.kernel.sleep(0.05)
+    world.hosts["n2"].is_receiver_stalled = True
+    assert world.hosts["n1"].server.commit().is_acknowledged
+    world.kernel.sleep(90)
+    assert recovers(world)
+    assert not world.judge.lost_commits
+
+
+@pytest.mark.parametrize("full", [Full.DATA, Full.WAL])
+def test_a_primary_that_runs_out_of_wal_is_replaced_at_once(start, full):
+    world = start(3, Mode.SYNCHRONOUS)
+    fill(world, full, "n1")
+    world.find_primary().commit(20 * MB)
+    assert next_primary(world, 25) != "n1"
+    assert not world.judge.full_promotions
+
+
+def test_a_synchronous_pair_waits_for_the_wal_of_its_full_primary(start):
+    world = start(2, Mode.SYNCHRONOUS)
+    fill(world, Full.DATA, "n1")
+    world.find_primary().commit(20 * MB)
+    world.kernel.sleep(90)
+    assert not world.judge.full_promotions
+    assert recovers(world)
+
+
+def test_a_full_tablespace_on_all_nodes_prevents_no_failover(start):
+    world = start(3, Mode.SYNCHRONOUS)
+    fill(world, Full.TABLESPACE, *world.hosts, then_s=10)
+    world.membership.power_off("n1")
+    assert next_primary(world, 40) != "n1"
+
+
+def test_a_primary_that_keeps_its_successor_from_being_recorded_is_fenced(start, monkeypatch):
+    world, store = start(2, Mode.ADAPTIVE), ModelLink.store
+
+    def store_without_journal(link, values):
+        store(link, values)
+        if world.hosts["n1"].is_on:
+            is_own = world.kernel.current.node == "n1"
+            raise OwnJournalError("not yet safe") if is_own else OSError("not yet safe")
+
+    monkeypatch.setattr(ModelLink, "store", store_without_journal)
+    fill(world, Full.DATA, "n1", then_s=100)
+    assert next_primary(world, 0) == "n2"
