@@ -9,9 +9,10 @@ from random import Random
 from paceline.lab.layout import PUBLIC
 from paceline.lab.postgresql.chores import CHORES
 from paceline.lab.postgresql.database import SERVICE, WAIT_S, Database
+from paceline.lab.postgresql.full_disks import FULL_DISKS
 from paceline.lab.postgresql.power_cuts import POWER_CUTS
 
-TASKS = {**CHORES, **POWER_CUTS}
+TASKS = {**CHORES, **POWER_CUTS, **FULL_DISKS}
 LAG_S = 2
 """How long the client writes while a standby receives nothing."""
 
@@ -62,10 +63,11 @@ def draw_faults(seed: int, count: int) -> list[Fault]:
 
 
 def draw_steps(seed: int, count: int) -> list[Fault | Task]:
-    """Return in turn a fault, a chore, one of the `POWER_CUTS` and another chore."""
+    """Return in turn a fault, a chore, one of the `POWER_CUTS`, a chore and a full disk."""
     random = Random(seed)
     chores, cuts = _draw_tasks(random, CHORES), _draw_tasks(random, POWER_CUTS)
-    turns: list[Iterator[Fault | Task]] = [iter(draw_faults(seed, count)), chores, cuts, chores]
+    faults, disks = iter(draw_faults(seed, count)), _draw_tasks(random, FULL_DISKS)
+    turns: list[Iterator[Fault | Task]] = [faults, chores, cuts, chores, disks]
     return [next(turns[number % len(turns)]) for number in range(count)]
 
 

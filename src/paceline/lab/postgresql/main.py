@@ -25,7 +25,7 @@ _EVIDENCE = (
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the command's options."""
     parser.add_argument(
-        "--steps", "--faults", type=int, default=40, metavar="N",
+        "--steps", "--faults", type=int, default=45, metavar="N",
         help="how many faults and chores (default: %(default)s)",
     )  # fmt: skip
     parser.add_argument("--nodes", type=int, choices=(2, 3), default=3, help="default: %(default)s")
