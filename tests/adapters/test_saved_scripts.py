@@ -150,6 +150,7 @@ def test_script_that_the_user_cannot_read_is_refused_but_a_binary_runs(folder, m
     ("before", "content", "name", "cause"),
     [
         ((), crlf(b": a\n: b\n"), "script", "Windows line endings"),
+        ((), b"#!/bin/sh\nexit\nif :; then\r\n:\nfi\n", "script", "Windows line endings"),
         ((), BOM_UTF8 + b"#!/bin/sh -e\n:\n", "script", "byte order mark"),
         ((), b"exit\n", "script.py", "no #! line"),
         (("bash",), crlf(b"#!/bin/bash\n: a\n"), "script", "Windows line endings"),

@@ -27,6 +27,7 @@ _FIRST_LINE = re.compile(
     rb"(?:#!|(?:%b)?\s*#!(?= */))[ \t]*([^\s\0]+)[ \t]*([^\r\n\0]*)(\r?)" % BOM_UTF8
 )
 """The interpreter, its argument, and a CR. A byte order mark or empty lines may be before it."""
+_BROKEN = re.compile(rb"(^|;)\s*(then|else|fi|do|done|esac|exit \d+)\r$")
 _OTHER_LANGUAGES = (".py", ".pl", ".rb", ".php", ".js")
 _ACL = "system.posix_acl_access"
 
@@ -43,7 +44,7 @@ def find_program(name: str, search_path: str) -> str:
         raise ValueError(f"{path} is not a file")
     if os.statvfs(path).f_flag & os.ST_NOEXEC:
         raise ValueError(f"{path} is on a file system that is mounted with noexec; move it")
-    raise ValueError(f"{path} is not executable; run: chmod +x {path}")
+    raise ValueError(f"{path} is not executable (to fix it: chmod +x {path})")
 
 
 def named_interpreter(path: str) -> tuple[str, ...]:
@@ -106,8 +107,9 @@ def _check_is_text(path: str, head: bytes) -> None:
 
 def _wrong_line_endings(path: str) -> ValueError:
     if b"\r\n" not in _read(path, SCRIPT_BYTES_MAX):
-        return ValueError(f"{path} has CR line endings; run: sed -i 's/\\r/\\n/g' {path}")
-    return ValueError(f"{path} has Windows line endings (CRLF); run: sed -i 's/\\r$//' {path}")
+        return ValueError(f"{path} has CR line endings (to fix it: sed -i 's/\\r/\\n/g' {path})")
+    remedy = f"sed -i 's/\\r$//' {path}"
+    return ValueError(f"{path} has Windows line endings, CRLF (to fix it: {remedy})")
 
 
 def check_readable(path: str, user: str, ids: UserIds) -> None:
@@ -140,7 +142,8 @@ def check_text(path: str, interpreter: str = "") -> None:
         return
     # Single lines may end in CR on purpose, such as those of an HTTP request.
     lines = [x for x in text.removeprefix(BOM_UTF8).split(b"\n")[:-1] if x.strip()[:1] != b"#"]
-    if (lines and all(x.endswith(b"\r") for x in lines)) or (b"\r" in text and b"\n" not in text):
+    has_crlf = (lines and all(x.endswith(b"\r") for x in lines)) or any(map(_BROKEN.search, lines))
+    if has_crlf or (b"\r" in text and b"\n" not in text):
         raise _wrong_line_endings(path)
     has_options = bool(re.search(r"(^|\w )-\w", "".join(named[1:])))
     if text.startswith(BOM_UTF8) and has_options and not interpreter:
@@ -168,7 +171,7 @@ def check_starts_by_itself(path: str, search_path: str) -> None:
 
 def _byte_order_mark(path: str) -> ValueError:
     remedy = f"sed -i '1s/^\\xef\\xbb\\xbf//' {path}"
-    return ValueError(f"{path} begins with a byte order mark (BOM); run: {remedy}")
+    return ValueError(f"{path} begins with a byte order mark, BOM (to fix it: {remedy})")
 
 
 def _read(path: str, bytes_max: int = HEAD_BYTES) -> bytes:
