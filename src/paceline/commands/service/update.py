@@ -124,13 +124,17 @@ def update(request: Request, ports: Ports) -> Outcome:
     added = _check_changes(job, plan, before, is_port_new=is_port_new)
     try_new_check(recipe, job, service)
     adjusting = (*(plan.adjust() if plan.adjust else ()), *plan.switch())
+    locations = (
+        *(bans(whole, plan) if request.has("nodes") or plan.resources != service.resources else ()),
+        *preference_changes(recipe, job, plan),
+    )
     commands = (
         *adjusting,
         *_resource_changes(job, old, plan),
         *order_changes(job, plan, service, adjusting),
-        *(bans(whole, plan) if request.has("nodes") or plan.resources != service.resources else ()),
+        # Deletions come first, because a new constraint replaces another for the same node.
+        *sorted(locations, key=lambda words: words[1] != "delete"),
         *(failover(job, plan) if not had or (plan.check and not old.check) else ()),
-        *preference_changes(recipe, job, plan),
         record(recipe, job, plan, _change_checks(job, plan, old, before, recorded)),
     )
     result = job.steps.check_configure(commands)
