@@ -6,6 +6,7 @@ file are refused: a description is to be read as it stands.
 
 import re
 from collections.abc import Mapping, Sequence
+from itertools import pairwise
 
 import yaml
 
@@ -79,7 +80,20 @@ def _tree(node: yaml.Node) -> Tree:
             if name in found:
                 raise ValueError(f"line {key.start_mark.line + 1}: duplicate key '{name}'")
             found[name] = _tree(value)
+        _check_commas(node)
     return found
+
+
+def _check_commas(node: yaml.MappingNode) -> None:
+    """Raise ValueError for `{nodes: a,b}`, in which YAML takes `b` for a key without a value."""
+    for (_, before), (key, value) in pairwise(node.value if node.flow_style else ()):
+        is_close = key.start_mark.index == before.end_mark.index + 1
+        has_no_value = isinstance(value, yaml.ScalarNode) and not (value.value or value.style)
+        if has_no_value and (is_close or re.search(r"[ =]", key.value)):
+            raise ValueError(
+                f"line {key.start_mark.line + 1}: the comma before '{key.value}' ends the value; "
+                "put a value that has a comma in double quotes"
+            )
 
 
 def _with_pairs_joined(text: str, line: int) -> str:
