@@ -22,6 +22,7 @@ from paceline.model.errors import refusal
 from paceline.model.health.alert_message import AlertMessage
 from paceline.model.rights import Right
 from paceline.model.secrecy.masking import Secrets
+from paceline.model.values.durations import without_fraction
 
 
 def mail(request: Request, ports: Ports) -> Outcome:
@@ -50,6 +51,8 @@ def _create(
         request.findings.stop_if_errors()
         alert = add_element(get_section(root, "alerts"), "alert", (("id", name), ("path", path)))
         if options := {key: pairs[key] for key in sorted(pairs) if key != "id"}:
+            if "quiet" in options:
+                options["quiet"] = without_fraction(options["quiet"])
             update_first_set(root, alert, "instance_attributes", options)
         for address in addresses:
             own = (("id", unique_id(root, f"{name}-recipient")), ("value", address))

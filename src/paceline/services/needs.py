@@ -22,6 +22,16 @@ class Need:
     is_in_maintenance: bool = False
 
 
+def need_id(service: Service, first: str) -> str:
+    """Return the id of the order that makes a service wait for a resource."""
+    return f"order-{waiting_resource(service)}-needs-{first}"
+
+
+def waiting_resource(service: Service) -> str:
+    """Return the resource that waits for needed services. A warm service's addresses never do."""
+    return service.resources[-1 if service.is_warm else 0]
+
+
 def all_needs(services: Mapping[str, Service], name: str) -> list[str]:
     """Return what a service needs, also through others, the nearest first.
 

@@ -124,7 +124,7 @@ def test_changes_that_no_sentence_explains_stay_in_sight(cluster):
 
 def test_edited_record_is_not_taken_for_a_new_address_and_shows_no_unknown_value(cluster):
     options = "address=192.168.222.30/24 server=apache port=80 run-as=agent"
-    edit = f"pcs resource meta web 'paceline-service-options={options} timer=cron pin=8812'"
+    edit = f"pcs resource meta web 'paceline-service-options={options} timer=cron pin=8812' --force"
     assert told(cluster, edit) == [
         "changed the recorded option --pin of web, changed the recorded option --timer of web"
     ]

@@ -328,7 +328,7 @@ def test_built_in_service_survives_a_member_that_was_added_by_hand(cluster) -> N
 def test_built_in_service_keeps_its_check_despite_a_stray_word_in_its_options(cluster) -> None:
     cluster.run(VIP)
     options = "address=192.168.222.30/24 check-command=curl localhost"
-    cluster.run(f"pcs resource meta vip 'paceline-service-options={options}'")
+    cluster.run(f"pcs resource meta vip 'paceline-service-options={options}' --force")
     assert read_all_checks(configuration(cluster))
     cluster.run("paceline service update vip --check-command none")
 

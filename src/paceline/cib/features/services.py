@@ -20,7 +20,7 @@ from paceline.model.service.check_settings import (
     DURATION_MS_MIN,
 )
 from paceline.model.values.booleans import is_false, is_true
-from paceline.model.values.durations import parse_duration_ms
+from paceline.model.values.durations import parse_duration_ms, without_fraction
 
 
 def find_ambiguous(configuration: Configuration) -> dict[str, str]:
@@ -80,6 +80,8 @@ def parse_check_duration(text: str, what: str = "value") -> int:
         duration_ms = parse_duration_ms(text)
     except ValueError:
         duration_ms = 0
+        if (whole := without_fraction(text)) != text:  # An older node could not read it.
+            raise ValueError(f"the {what} '{text}' has a fraction; write {whole}") from None
     if not DURATION_MS_MIN <= duration_ms <= DURATION_MS_MAX:
         raise ValueError(f"the {what} '{text}' is not a duration from 100ms to 1h")
     return duration_ms

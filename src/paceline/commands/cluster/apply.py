@@ -222,6 +222,10 @@ def apply(request: Request, ports: Ports) -> Outcome:
     removals = _removal_lines(ports, snapshot, going)
     request.progress("\n".join((*difference_lines(found), *removals)))
     stops_first = going and not request.has("dry-run")
+    if stops_first:  # Otherwise the push finds these mistakes.
+        from paceline.commands.service.edited import check_edits  # the recipes load slowly
+
+        check_edits(request, ports, snapshot, serialize(wanted))
     if stops_first and removals and request.is_terminal and not request.has("yes"):
         _confirm(request, ports, snapshot)
     sections = sections_of(commands)

@@ -4,6 +4,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
+from pkgutil import resolve_name
 
 from paceline import PCS_RELEASE, __version__
 from paceline.cib.options.service_meta import SERVICE
@@ -408,6 +409,10 @@ def _keeper(request: Request, ports: Ports, store: CibStore) -> SecretKeeper:
     )
 
 
+_RESTORING = (("config", "undo"), ("config", "checkpoint"), ("config", "restore"))
+"""They bring back a service's options as they were, whatever those are."""
+
+
 def _look_after_services(
     request: Request, ports: Ports, before: CibSnapshot, after: bytes
 ) -> list[str]:
@@ -416,7 +421,10 @@ def _look_after_services(
         return []
     from paceline.commands.request.service_changes import move_warnings, restore_files  # slow
     from paceline.commands.request.service_parts import part_warnings
+    from paceline.services.edited_options import may_have_edits
 
+    if request.words[:2] not in _RESTORING and may_have_edits(before.document, after):
+        resolve_name("paceline.commands.service.edited:check_edits")(request, ports, before, after)
     try:
         if not request.has("dry-run"):
             restore_files(request, ports, before.document, after)

@@ -29,7 +29,7 @@ from paceline.display.problems import ALL_IS_WELL, problem_line
 from paceline.model.errors import refusal
 from paceline.model.health.problem import Acknowledgement, Problem, Severity, flattened
 from paceline.model.rights import Right
-from paceline.model.values.durations import parse_duration_ms
+from paceline.model.values.durations import parse_duration_ms, without_fraction
 from paceline.problems.finder import find_problems
 
 DURATION_MS_MIN = 1_000
@@ -100,7 +100,7 @@ def _duration_ms(request: Request) -> int:
     if text is None:
         raise UsageError("say when the acknowledgement expires, for example:  --for 7d")
     try:
-        duration_ms = parse_duration_ms(text)
+        duration_ms = parse_duration_ms(without_fraction(text))
     except ValueError:
         duration_ms = 0
     if not DURATION_MS_MIN <= duration_ms <= DURATION_MS_MAX:

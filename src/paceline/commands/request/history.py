@@ -15,7 +15,7 @@ from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.history import FENCE, SILENCE_MS_MAX, Episode, Moment, Span, Step
 from paceline.model.identifiers import base_name
 from paceline.model.status import ClusterStatus, NodeKind
-from paceline.model.values.durations import parse_duration_ms
+from paceline.model.values.durations import parse_duration_ms, without_fraction
 from paceline.model.values.numbers import clamped_int
 from paceline.ports.history import Episodes
 
@@ -56,7 +56,7 @@ def _parse_time_ms(text: str, now_ms: int) -> int:
     if text.startswith("@"):
         return round(float(text[1:]) * 1000)
     if text.endswith(" ago"):
-        return now_ms - parse_duration_ms(text.removesuffix(" ago"))
+        return now_ms - parse_duration_ms(without_fraction(text.removesuffix(" ago")))
     if found := _TIME_OF_DAY.fullmatch(text):
         of_day = time.fromisoformat(found["hour"].zfill(2) + found["rest"])
         moment = datetime.combine(datetime.fromtimestamp(now_ms // 1000, of_day.tzinfo), of_day)

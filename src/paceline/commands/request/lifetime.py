@@ -3,13 +3,13 @@
 from datetime import UTC, datetime, timedelta
 
 from paceline.commands.request.contract import UsageError
-from paceline.model.values.durations import parse_duration_ms
+from paceline.model.values.durations import parse_duration_ms, without_fraction
 
 
 def read_lifetime_ms(text: str) -> int:
     """Return a lifetime in milliseconds. Raises UsageError where it is no duration."""
     try:
-        lifetime_ms = parse_duration_ms(text)
+        lifetime_ms = parse_duration_ms(without_fraction(text))
     except ValueError as error:
         raise UsageError(
             f"'{text}' is not a duration, use a value such as 30s, 1h or PT15M"

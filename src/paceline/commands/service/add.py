@@ -194,7 +194,10 @@ def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
         if (
             option.is_saved
             and given is not None
-            and (given if given in option.choices else _AS_SAVED.get(given, given)) != saved
+            and (
+                given if given in option.choices else _AS_SAVED.get(given, option.normalize(given))
+            )
+            != saved
         ):
             differences.append(f"--{option.name} {saved}" if saved else f"no --{option.name}")
     if differences:

@@ -74,9 +74,10 @@ def read_answers(
         elif (option.type in _LISTS or option.can_be_none) and request.value(name) == NONE:
             answers[name] = ""
         elif request.has(name) or (option.is_required and name not in saved):
-            answers[name] = ask_value(
+            given = ask_value(
                 request, name, option.help, choices=option.choices, find_problem=check
             )
+            answers[name] = option.normalize(given)
         elif is_new and _is_proposed(request, option):
             request.progress(fill(f"{option.help}.", HELP_WIDTH))
             answers[name] = ask_value(
@@ -102,13 +103,17 @@ def plan_recorded(recipe: Recipe, job: Job) -> Plan:
     return recipe.plan(job)
 
 
-def _check_recorded(request: Request, option: Option, value: str) -> None:
-    problem = "it is missing" if option.is_required and not value else ""
+def find_recorded_problem(option: Option, value: str) -> str:
+    """Return why a recipe cannot plan with a value from a service's record, or ""."""
     if value and option.type in _PARSED:
-        problem = find_problem(option, (), value)
-    elif value and option.choices and value not in option.choices:
-        problem = f"it is not one of {', '.join(option.choices)}"
-    if problem:
+        return find_problem(option, (), value)
+    if value and option.choices and value not in option.choices:
+        return f"it is not one of {', '.join(option.choices)}"
+    return "it is missing" if option.is_required and not value else ""
+
+
+def _check_recorded(request: Request, option: Option, value: str) -> None:
+    if problem := find_recorded_problem(option, value):
         raise refusal(
             "service-incomplete",
             f"the service's record has no valid --{option.name}: {problem}",

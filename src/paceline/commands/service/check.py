@@ -31,6 +31,7 @@ from paceline.model.service.check_settings import (
     TIMEOUT_MS,
     ServiceCheck,
 )
+from paceline.model.values.durations import without_fraction
 from paceline.services.checks.configured import (
     has_address,
     is_failover_chosen,
@@ -74,7 +75,7 @@ def _read_settings(request: Request) -> CheckMeta:
                 raise refusal("invalid-check", message)
             strict = value
     interval, timeout, host = (request.value(x) or "" for x in ("interval", "timeout", "host"))
-    return CheckMeta(url, interval, timeout, host, strict)
+    return CheckMeta(url, without_fraction(interval), without_fraction(timeout), host, strict)
 
 
 def _say_replaced(request: Request, old: ServiceCheck, new: ServiceCheck) -> str:
@@ -172,6 +173,7 @@ def _store_wait(
         raise refusal("no-check", f"'{name}' has no check that --after could delay", advice=advice)
     if text == "default":
         return (("resource", "meta", resource, f"{FAILOVER_AFTER}="),)
+    text = without_fraction(text)
     try:
         parse_check_duration(text)
     except ValueError as error:

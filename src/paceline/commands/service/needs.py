@@ -21,7 +21,7 @@ from paceline.model.configuration import Configuration
 from paceline.model.errors import refusal
 from paceline.model.service.services import NEEDS, WARM, Service
 from paceline.model.stateless import find_stateless
-from paceline.services.needs import all_needs, awaited_resources, needing
+from paceline.services.needs import all_needs, awaited_resources, need_id, needing, waiting_resource
 from paceline.services.records import read_services
 
 LEVEL_MIN = 6
@@ -122,14 +122,13 @@ def order_changes(
 
 
 def _orders(configuration: Configuration, service: Service) -> dict[str, Order]:
-    """Return the orders by their ids. The addresses of a warm service never wait."""
+    """Return the orders by their ids."""
     services, stateless = read_services(configuration), find_stateless(configuration)
-    then = service.resources[-1 if service.is_warm else 0]
     return {
-        f"order-{then}-needs-{first}": Order(
+        need_id(service, first): Order(
             first=first,
             first_action="promote" if is_promoted else "start",
-            then=then,
+            then=waiting_resource(service),
             # An address that others wait for would no longer be stateless.
             options={"kind": "Optional" if first in stateless else "", "symmetrical": "false"},
         )

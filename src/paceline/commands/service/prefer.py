@@ -1,6 +1,7 @@
 """The options `--prefer` and `--prefer-after`. A recipe only lists them."""
 
 from collections.abc import Sequence
+from contextlib import suppress
 
 from paceline.cib.features.services import parse_check_duration
 from paceline.cib.features.stickiness import STICKINESS
@@ -9,8 +10,20 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.service.parts import Words
 from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe
 from paceline.commands.service.settings import GROUP_STICKINESS
+from paceline.model.service.check_settings import DURATION_MS_MIN
 from paceline.model.service.preference import AFTER_MS, PREFER, PREFER_AFTER, preference_ids
+from paceline.model.values.durations import format_duration, parse_duration_ms, without_fraction
 from paceline.services.preference import preference_commands
+
+
+def _normalize_wait(text: str) -> str:
+    """Record 0 as the shortest wait. Release 0.6.0 would take 0 for the default."""
+    text = without_fraction(text)
+    with suppress(ValueError):
+        if parse_duration_ms(text) == 0:
+            return format_duration(DURATION_MS_MIN)
+    return text
+
 
 PREFER_OPTIONS = (
     Option(
@@ -26,6 +39,7 @@ PREFER_OPTIONS = (
         help="How long the preferred node must have been healthy before the service returns "
         f"(default: {AFTER_MS // 1000}s)",
         type=OptionType.DURATION,
+        normalize=_normalize_wait,
         is_advanced=True,
         can_be_none=True,
     ),

@@ -19,7 +19,7 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.host.packages import INSTALLERS, install_advice, package_name
 from paceline.model.service.check_settings import PAGE_MISSING
 from paceline.model.service.readiness import Setup
-from paceline.model.service.services import Service
+from paceline.model.service.services import Service, ban_id
 from paceline.model.values.json import Json
 from paceline.ports.file_calls import Examination
 from paceline.ports.host_calls import (
@@ -80,6 +80,8 @@ class Option:
     """The options with which a dialogue does not ask."""
     can_be_none: bool = False
     """The value `none` removes it, as it empties a list."""
+    normalize: Callable[[str], str] = str
+    """Returns a given value in the form that is recorded."""
 
 
 ADDRESS = Option(
@@ -366,11 +368,6 @@ def ban(resource: str, node: str) -> Words:
     """Return the command that keeps a resource off a node, which need not have its software."""
     rule = ("score=-INFINITY", "resource-discovery=never")
     return ("constraint", "location", "add", ban_id(resource, node), resource, node, *rule)
-
-
-def ban_id(resource: str, node: str) -> str:
-    """Return the id of the constraint that `ban` creates."""
-    return f"location-{resource}-{node}"
 
 
 def report_missing(

@@ -12,11 +12,11 @@ from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import find_recipe_of, get_recipe_of, why_unavailable
 from paceline.commands.service.lookup import make_job
 from paceline.commands.service.preparing import disable_units, prepare_nodes
-from paceline.commands.service.recipe import Job, ban, ban_id
+from paceline.commands.service.recipe import Job, ban
 from paceline.model.errors import InvalidRequestError
 from paceline.model.findings import Findings
 from paceline.model.reports import Severity
-from paceline.model.service.services import Service
+from paceline.model.service.services import Service, ban_id
 from paceline.services.records import check_unambiguous, present_answers, read_services
 
 

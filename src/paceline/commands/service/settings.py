@@ -13,9 +13,9 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.service.answers import all_options
 from paceline.commands.service.parts import Words, pairs, resources_in
-from paceline.commands.service.recipe import Check, Job, Plan, Recipe, addresses_in, ban, ban_id
+from paceline.commands.service.recipe import Check, Job, Plan, Recipe, addresses_in, ban
 from paceline.display.services import serving_nodes
-from paceline.model.service.services import WARM, Service
+from paceline.model.service.services import WARM, Service, ban_id
 from paceline.services.checks.configured import (
     find_lacking_failover,
     is_failover_chosen,

@@ -354,7 +354,8 @@ def list_kinds(request: Request, _ports: Ports) -> Outcome:
             "kind": each.kind,
             "help": each.help,
             "options": [
-                {**asdict(one), "label": one.label or one.name.replace("-", " ").capitalize()}
+                {name: value for name, value in asdict(one).items() if not callable(value)}
+                | {"label": one.label or one.name.replace("-", " ").capitalize()}
                 for one in all_options(each)
             ],
             "changeable": list(changeable_of(each)),

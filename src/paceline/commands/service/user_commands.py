@@ -5,6 +5,7 @@ The API service runs the check (`services.observer`), and the daemon runs the ho
 """
 
 import shlex
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from paceline.cib.features.services import check_command_options
@@ -13,10 +14,12 @@ from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Reci
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.display.status.view import StatusView
 from paceline.model.errors import refusal
+from paceline.model.reports import Report
 from paceline.model.service import user_commands as names
 from paceline.model.service.decision import Condition, Reason, find_decision
 from paceline.model.service.readiness import SERVER_SILENT
 from paceline.model.service.services import ADDRESS_KIND, Service
+from paceline.model.values.durations import without_fraction
 from paceline.ports.host_calls import InspectHost, RunProgram
 from paceline.services.failover.marks import marks_of
 from paceline.services.files.excuses import is_excused
@@ -37,12 +40,14 @@ OPTIONS = (
         name=names.CHECK_INTERVAL,
         help="Pause between two runs of the check command (default: 2s)",
         type=OptionType.DURATION,
+        normalize=without_fraction,
         is_advanced=True,
     ),
     Option(
         name=names.CHECK_TIMEOUT,
         help="Timeout of the check command (default: its interval)",
         type=OptionType.DURATION,
+        normalize=without_fraction,
         is_advanced=True,
     ),
     Option(
@@ -69,6 +74,7 @@ OPTIONS = (
         name=names.HOOK_TIMEOUT,
         help="Timeout of --on-active and --on-standby (default: 60s)",
         type=OptionType.DURATION,
+        normalize=without_fraction,
         is_advanced=True,
     ),
 )
@@ -101,26 +107,36 @@ def _plan(job: Job, plan: Plan) -> Plan:
     except ValueError as error:
         raise refusal("invalid-answer", str(error)) from None
     given = [each for each in NAMES if job.request.has(each) and job.answers[each]]
-    for name in given:
-        if name in _NEEDS and not any(map(job.answers.get, _NEEDS[name])):
-            job.error("invalid-answer", f"--{name} needs --{' or --'.join(_NEEDS[name])}")
-        if name in names.COMMANDS:
-            _warn_of_variable(job, name)
+    for message in _find_unmet_needs(job, given):
+        job.error("invalid-answer", message)
+    for message in _find_literal_variables(job, given):
+        if all(each.message != message for each in job.request.findings.reports):
+            job.request.findings.warn("variable-not-expanded", message)
     if given or job.request.has("nodes"):
         _check_programs(job, *names.COMMANDS)
     test, check = (_find_program(job, x) for x in (names.TEST_COMMAND, names.CHECK_COMMAND))
     return replace(plan, synced=replace(plan.synced, own_test=test, check=check))
 
 
-def _warn_of_variable(job: Job, option: str) -> None:
-    text = job.answers[option]
-    if variable := names.find_literal_variable(names.parse_command(text)):
-        message = (
-            f"--{option} runs without a shell, so its program gets the text '{variable}', not a "
-            f"value. Read that in a script, or use a shell: {shlex.join(('sh', '-c', text))}"
-        )
-        if all(each.message != message for each in job.request.findings.reports):
-            job.request.findings.warn("variable-not-expanded", message)
+def find_warnings(job: Job, given: Sequence[str]) -> list[str]:
+    """Return why these options, which are valid, will not do what they seem to."""
+    return [*_find_unmet_needs(job, given), *_find_literal_variables(job, given)]
+
+
+def _find_unmet_needs(job: Job, given: Sequence[str]) -> Iterator[str]:
+    for name in given:
+        if name in _NEEDS and not any(map(job.answers.get, _NEEDS[name])):
+            yield f"--{name} needs --{' or --'.join(_NEEDS[name])}"
+
+
+def _find_literal_variables(job: Job, given: Sequence[str]) -> Iterator[str]:
+    for name in (each for each in names.COMMANDS if each in given):
+        text = job.answers[name]
+        if variable := names.find_literal_variable(names.parse_command(text)):
+            yield (
+                f"--{name} runs without a shell, so its program gets the text '{variable}', not a "
+                f"value. Read that in a script, or use a shell: {shlex.join(('sh', '-c', text))}"
+            )
 
 
 def _find_program(job: Job, option: str) -> RunProgram | None:
@@ -136,24 +152,29 @@ def _find_program(job: Job, option: str) -> RunProgram | None:
     )
 
 
-def _check_programs(job: Job, *options: str) -> bool:
-    """Record which of these commands cannot run on the job's nodes. Say whether all can."""
-    can_run = True
+def find_refused(job: Job, options: Sequence[str]) -> Iterator[Report]:
+    """Yield an error for each of these commands and of the job's nodes that could not run it."""
     programs = {x: program for x in options if (program := _find_program(job, x))}
     wanted = InspectHost(commands=tuple((each.user, each.argv) for each in programs.values()))
     for node, host in job.inspect(wanted).items() if programs else ():
         if len(host.commands) != len(programs):
-            job.error("old-release", f"{node} runs an older release of Paceline; upgrade it first")
+            message = f"{node} runs an older release of Paceline; upgrade it first"
+            yield Report(code="old-release", message=message)
         for option, why in zip(programs, host.commands, strict=False):
             if why:
-                can_run = False
-                job.error(
-                    "command-refused",
-                    f"--{option} cannot be run on {node}: {why}",
-                    f"Correct that on {node}. A good place for a script is /usr/local/bin, with "
-                    "the owner root and the mode 755.",
+                yield Report(
+                    code="command-refused",
+                    message=f"--{option} cannot be run on {node}: {why}",
+                    advice=f"  Correct that on {node}. A good place for a script is "
+                    "/usr/local/bin, with the owner root and the mode 755.",
                 )
-    return can_run
+
+
+def _check_programs(job: Job, *options: str) -> bool:
+    """Record which of these commands cannot run on the job's nodes. Say whether all can."""
+    refused = tuple(find_refused(job, options))
+    job.request.findings.extend(refused)
+    return not refused
 
 
 def _run_check(job: Job, node: str, check: RunProgram) -> str:

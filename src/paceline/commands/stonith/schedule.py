@@ -24,6 +24,7 @@ from paceline.commands.status.status import no_arguments, read_view
 from paceline.display.problems import status_warnings
 from paceline.display.status.last_fenced import last_fenced_lines, last_fenced_of
 from paceline.model.rights import Right
+from paceline.model.values.durations import without_fraction
 
 
 def show(request: Request, ports: Ports) -> Outcome:
@@ -48,6 +49,8 @@ def change(request: Request, ports: Ports) -> Outcome:
     if not request.arguments:
         raise UsageError()
     given = dict(parse_pairs(request.arguments))
+    if "every" in given:
+        given["every"] = without_fraction(given["every"])
     given.setdefault("zone", "UTC")  # So that who reads it is not left to guess.
     text = " ".join(f"{name}={value}" for name, value in given.items())
     try:

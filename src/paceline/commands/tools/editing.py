@@ -41,6 +41,7 @@ def edit(
         with_comments,
     )
     from paceline.cib.edit.temporary import edit_around
+    from paceline.cib.options.service_meta import OPTIONS
     from paceline.cib.parse.legacy_syntax import raise_schema
     from paceline.cib.tree import parse_cib, serialize
 
@@ -62,6 +63,8 @@ def edit(
         if not store.is_live:
             count_up(root, before)
         document = with_comments(root, snapshot.document, brought)
+        if store.is_live and not snapshot.is_partial and OPTIONS.encode() in document:
+            _check_service_options(ports, snapshot.document, document, warns=brought.replaces)
         try:
             outcome = store.push(document, based_on=snapshot.version)
         except VersionMovedError:
@@ -73,6 +76,20 @@ def edit(
     raise ToolError(
         "other clients kept changing the configuration, so nothing was changed; try again"
     )
+
+
+def _check_service_options(ports: ToolPorts, before: bytes, after: bytes, *, warns: bool) -> None:
+    """Refuse an edit of a service's options that would not work. A replacement may be a restore."""
+    from paceline.cib.parse.document import read_configuration
+    from paceline.services.edited_options import find_edits, find_faults, may_have_edits
+
+    if not may_have_edits(before, after):
+        return
+    edits = find_edits(read_configuration(before), read_configuration(after))
+    for fault in (x for each in edits for x in find_faults(each)):
+        if not (warns or fault.is_warning):
+            raise ToolError(f"{fault.message}\n{fault.advice}", EXIT_CONFIGURATION)
+        ports.write_err(f"warning: {fault.message}\n{fault.advice}")
 
 
 def keeping_records(

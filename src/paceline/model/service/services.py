@@ -17,6 +17,11 @@ TIMER_PREFIX = "paceline-timer-"
 """Begins the name of the systemd target that runs one of a service's timers."""
 
 
+def ban_id(resource: str, node: str) -> str:
+    """Return the id of the constraint that keeps a service's resource off a node."""
+    return f"location-{resource}-{node}"
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Service:
     """The record of a service. `resources` are top-level ids, main one first."""

@@ -9,6 +9,7 @@ _UNITS_MS = {
 }  # fmt: skip
 _US_UNITS = frozenset({"us", "usec"})
 _SIMPLE = re.compile(r"\s*(\d+)\s*([a-zA-Z]*)\s*")
+_DECIMAL = re.compile(r"\s*(\d{0,9})\.(\d{1,9})\s*([a-zA-Z]*)\s*")
 _ISO = re.compile(
     r"P(?:(?P<years>\d+)Y)?(?:(?P<months>\d+)M)?(?:(?P<weeks>\d+)W)?(?:(?P<days>\d+)D)?"
     r"(?:T(?:(?P<hours>\d+)H)?(?:(?P<minutes>\d+)M)?(?:(?P<seconds>\d+)S)?)?"
@@ -39,6 +40,16 @@ def parse_duration_ms(text: str) -> int:
         parts = ((name, int(value)) for name, value in iso.groupdict().items() if value)
         return min(MS_MAX, sum(value * _ISO_UNITS_MS[name] for name, value in parts))
     raise ValueError(f"'{text}' is not a duration such as 30s, 1min or 500ms")
+
+
+def without_fraction(text: str) -> str:
+    """Return `1.5s` as `1500ms`, which all releases can read. Other text stays as it is."""
+    found = _DECIMAL.fullmatch(text)
+    if not found or found[3].lower() not in _UNITS_MS:
+        return text
+    return format_duration(
+        int(found[1] + found[2]) * _UNITS_MS[found[3].lower()] // 10 ** len(found[2])
+    )
 
 
 def format_duration(ms: int) -> str:

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from paceline.commands.service.recipe import Job, Option, OptionType
 from paceline.model.postgresql.timeouts import DEFAULTS_S, NO_TIMEOUT, OPTIONAL
-from paceline.model.values.durations import format_duration, parse_duration_ms
+from paceline.model.values.durations import format_duration, parse_duration_ms, without_fraction
 
 
 class _Timeout(NamedTuple):
@@ -40,6 +40,7 @@ TIMEOUT_OPTIONS = tuple(
         is_advanced=True,
         help=f"{each.help}: {each.range_text} ({DEFAULTS_S[each.parameter]}s by default)",
         type=OptionType.DURATION,
+        normalize=without_fraction,
     )
     for each in _TIMEOUTS
 )

@@ -1,0 +1,101 @@
+"""Check a service's options when another command than `service` changes its record.
+
+`services.edited_options` judges the text and its effect. This adds what the recipe and the nodes
+know, as `service update` would.
+"""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from paceline.cib.parse.document import read_configuration
+from paceline.commands.request.contract import Ports, Request
+from paceline.commands.request.edit import check_may_push
+from paceline.commands.service.answers import all_options, changeable_of, find_recorded_problem
+from paceline.commands.service.kinds import find_recipe_of
+from paceline.commands.service.lookup import make_job
+from paceline.commands.service.recipe import Recipe
+from paceline.commands.service.user_commands import find_refused, find_warnings
+from paceline.model.errors import InvalidRequestError, UnreachableError
+from paceline.model.service import user_commands as names
+from paceline.model.service.services import WARM
+from paceline.ports.cib_store import CibSnapshot
+from paceline.services.edited_options import Edit, Fault, find_edits, find_faults, may_have_edits
+
+CODE = "service-options-edited"
+
+
+def check_edits(request: Request, ports: Ports, before: CibSnapshot, after: bytes) -> None:
+    """Refuse a change whose service options would be misread, or would have no effect."""
+    if before.is_partial or not may_have_edits(before.document, after):
+        return
+    try:
+        check_may_push(ports, before, after)  # Nobody learns about files without the right.
+        edits = [*find_edits(read_configuration(before.document), read_configuration(after))]
+    except InvalidRequestError:
+        return  # The push says why.
+    told = request.findings.reports
+    for fault in (x for each in edits for x in _faults(request, ports, each)):
+        if any(fault.message in each.message for each in told):
+            continue
+        if fault.is_warning:
+            request.findings.warn(CODE, "\n".join(filter(None, (fault.message, fault.advice))))
+        else:
+            request.findings.error(CODE, fault.message, advice=fault.advice, is_forceable=True)
+    request.findings.stop_if_errors()
+
+
+def _faults(request: Request, ports: Ports, edit: Edit) -> list[Fault]:
+    faults = find_faults(edit)
+    recipe = find_recipe_of(edit.service) or find_recipe_of(edit.old or edit.service)
+    if recipe is None or not all(each.option for each in faults):
+        return faults
+    by_option = {x.option: _with_advice(recipe, edit, x) for x in faults}
+    by_option |= {x.option: x for x in _recipe_faults(recipe, edit)}
+    if all(each.is_warning for each in by_option.values()):
+        return [*by_option.values(), *_command_faults(request, ports, edit)]
+    return [*by_option.values()]
+
+
+def _with_advice(recipe: Recipe, edit: Edit, fault: Fault) -> Fault:
+    fixed = recipe.fixed_options((edit.old or edit.service).answers)
+    if fault.option in changeable_of(recipe) and fault.option not in fixed:
+        return fault
+    advice = "  To change it, remove the service, which keeps its data, and add it again."
+    return replace(fault, advice=advice)
+
+
+def _recipe_faults(recipe: Recipe, edit: Edit) -> Iterator[Fault]:
+    options = {each.name: each for each in all_options(recipe)}
+    # An export may come from a cluster with another version of the package.
+    warns = recipe.is_of_plugin and edit.old is None
+    for name, value in edit.changed.items():
+        if name not in options and name != WARM and value:
+            fault = edit.fault(name, f"is unknown to the kind '{recipe.kind}'", warns=warns)
+            advice = f"  To see its options: paceline service add {recipe.kind} --help"
+            yield replace(fault, advice=advice)
+        elif name in options and (problem := find_recorded_problem(options[name], value)):
+            fault = edit.fault(name, f"is invalid: {problem}", warns=warns)
+            yield _with_advice(recipe, edit, fault)
+
+
+def _command_faults(request: Request, ports: Ports, edit: Edit) -> Iterator[Fault]:
+    """The scripts of a service that is new to the cluster may be installed afterwards."""
+    service = edit.service
+    given = [name for name, value in edit.changed.items() if value]
+    if service.built_in_kind not in names.KINDS:
+        return
+    job = make_job(request, ports, service.name, service.answers, is_configured=True)
+    for message in find_warnings(job, given):
+        yield Fault(message=f"service '{service.name}': {message}", advice="", is_warning=True)
+    if names.CHECK_USER in given:
+        given.append(names.CHECK_COMMAND)
+    try:
+        refused = [*find_refused(job, [each for each in names.COMMANDS if each in given])]
+    except (InvalidRequestError, UnreachableError, ValueError):
+        message = f"the commands of service '{service.name}' could not be examined on all nodes"
+        advice = f"  To do that later: paceline service verify {service.name}"
+        yield Fault(message=message, advice=advice, is_warning=True)
+        return
+    for each in refused:
+        message = f"service '{service.name}': {each.message}"
+        yield Fault(message=message, advice=each.advice, is_warning=edit.old is None)
