@@ -118,15 +118,33 @@ def test_services_run_on_and_nobody_is_lost_when_the_daemon_is_killed(lab: Lab) 
     assert "OFFLINE" not in status(lab, owner)
 
 
+@pytest.mark.expects("corosync", "node loss")
+def test_killed_corosync_returns_and_the_last_node_keeps_its_quorum(lab: Lab) -> None:
+    node = lab.node("worker2")
+    pcs(lab, "worker1", "cluster stop")
+    wait_until(lambda: owners(lab) == ["worker2"], lambda: status(lab, "worker2"))
+    node.shell("kill -9 $(pgrep -x corosync)").check()
+    wait_until(lambda: not owners(lab), "the stop for lack of quorum")
+    wait_until(lambda: owners(lab) == ["worker2"], lambda: node.shell(LOG_TAIL).out)
+    pcs(lab, "worker1", "cluster start")
+    settle(lab)
+
+
+HIDE_CONF = "mv /etc/corosync/corosync.conf /etc/corosync/hidden"
+"""Corosync cannot be started again without it."""
+START_AGAIN = "mv /etc/corosync/hidden /etc/corosync/corosync.conf && pcs cluster start"
+
+
 @pytest.mark.smoke
 @pytest.mark.expects("corosync", "node loss")
 def test_the_other_node_takes_over_when_corosync_is_killed(lab: Lab) -> None:
     owner = owners(lab)[0]
     other = "worker2" if owner == "worker1" else "worker1"
-    lab.node(owner).shell("kill -9 $(pgrep -x corosync)").check()
+    lab.node(owner).shell(f"{HIDE_CONF}; kill -9 $(pgrep -x corosync)").check()
     wait_until(lambda: f"Started {other}" in status(lab, other), lambda: status(lab, other))
     wait_until(lambda: owners(lab) == [other], lambda: str(owners(lab)))
-    lab.node(owner).shell("pcs cluster start").check()
+    assert "Corosync is not running on" in lab.node(owner).shell("paceline overview").out
+    lab.node(owner).shell(START_AGAIN).check()
     settle(lab)
     assert owners(lab) == [other]
 
@@ -136,9 +154,10 @@ def test_services_stop_when_the_daemon_comes_back_and_corosync_does_not(lab: Lab
     owner = owners(lab)[0]
     other = "worker2" if owner == "worker1" else "worker1"
     node = lab.node(owner)
+    node.shell(HIDE_CONF).check()
     node.shell("kill -9 $(pgrep -x corosync) $(pgrep -o -f bin/paceline-daemon)").check()
     wait_until(lambda: owners(lab) == [other], lambda: node.shell(LOG_TAIL).out)
-    node.shell("pcs cluster start").check()
+    node.shell(START_AGAIN).check()
     settle(lab)
 
 
