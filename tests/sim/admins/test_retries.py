@@ -57,6 +57,17 @@ def test_service_that_has_failed_on_all_nodes_is_retried():
         assert ([each.runs for each in troubles], len(serving(cluster))) == ([0, 0], 1)
 
 
+def test_slow_failures_on_two_nodes_let_the_cluster_come_to_rest():
+    record = "pcs resource meta d paceline-service=d"
+    create = "pcs resource create d ocf:heartbeat:Dummy op start timeout=20s --disabled"
+    with web(2, create, record) as cluster:
+        troubles = [Trouble("hang", 9), Trouble("hang", 9)]
+        for machine, trouble in zip(cluster.world.machines, troubles, strict=True):
+            machine.agents.troubles["d", "start"] = trouble
+        cluster.change("pcs resource enable d")
+        assert sum(9 - each.runs for each in troubles) in (2, 4)
+
+
 def test_node_stays_banned_while_another_serves():
     with web(2, RECORD) as cluster:
         trouble = fail_starts(cluster, "node2", 1)
@@ -101,5 +112,6 @@ def test_streak_counts_only_failed_retries_and_ends_after_a_quiet_time():
     assert streak.pause_s == 2
     assert read_streak(streak.after_failure(1003, was_cleared=True).text).pause_s == 4
     assert Streak(9, 1000).after_failure(1000 + STREAK_ENDS_S, was_cleared=True).pause_s == 2
+    assert Streak(1, 1000).after_failure(1300, was_cleared=True, took_s=290).pause_s == 8
     assert Streak(99, 1000).pause_s == 60
     assert read_streak("-1 x") == Streak()

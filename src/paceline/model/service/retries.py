@@ -13,7 +13,7 @@ STREAK_PREFIX = "#failing-"
 PAUSE_S_MIN, PAUSE_S_MAX = 2, 60
 """The pause doubles with each failed retry, up to the usual `failure-timeout` of a service."""
 STREAK_ENDS_S = 2 * PAUSE_S_MAX
-"""A failure this long after the one before begins a new streak."""
+"""If an operation that fails has begun this long after the last failure, a new streak begins."""
 _DOUBLINGS_MAX = 5
 
 
@@ -33,9 +33,9 @@ class Streak(NamedTuple):
         """The time from the last failure to the next try."""
         return min(PAUSE_S_MAX, PAUSE_S_MIN << min(self.retries, _DOUBLINGS_MAX))
 
-    def after_failure(self, now_s: int, *, was_cleared: bool) -> "Streak":
+    def after_failure(self, now_s: int, *, was_cleared: bool, took_s: int = 0) -> "Streak":
         """Return the streak with one more failure. `was_cleared`: it had no fail count."""
-        if not 0 <= now_s - self.last_failure_s < STREAK_ENDS_S:
+        if not 0 <= now_s - self.last_failure_s < STREAK_ENDS_S + took_s:
             return Streak(0, now_s)
         return Streak(self.retries + was_cleared, now_s)
 
@@ -48,8 +48,10 @@ def read_streak(text: str) -> Streak:
     return Streak(*map(clamped_int, numbers))
 
 
-def streak_after_failure(attributes: Mapping[str, str], resource: str, now_ms: int) -> Streak:
+def streak_after_failure(
+    attributes: Mapping[str, str], resource: str, now_ms: int, took_ms: int = 0
+) -> Streak:
     """Return a resource's streak after a failure that a node's attributes do not count yet."""
     was_cleared = not any(name.startswith(f"fail-count-{resource}#") for name in attributes)
     streak = read_streak(attributes.get(STREAK_PREFIX + resource, ""))
-    return streak.after_failure(now_ms // 1000, was_cleared=was_cleared)
+    return streak.after_failure(now_ms // 1000, was_cleared=was_cleared, took_s=took_ms // 1000)

@@ -21,7 +21,7 @@ def tell_streak(
     if not _is_of_service(resource, log.state.configuration.value, settings):
         return
     attributes = dict(log.state.attributes.get(report.node) or ())
-    streak = streak_after_failure(attributes, resource, outlet.wall_ms)
+    streak = streak_after_failure(attributes, resource, outlet.wall_ms, report.rows[0].exec_ms)
     values = ((STREAK_PREFIX + resource, streak.text),)
     outlet.send(
         AttributesSet(view=view.id, request_id=RequestId(""), node=report.node, values=values)

@@ -24,13 +24,18 @@ def make_retries(work: Work, counts: FailCounts) -> None:
     for parts in _services(work) if counts.is_any() else ():
         if _is_placed(parts):
             continue
-        for rsc in filter(counts.mentions, parts):
-            for node in counts.nodes:
-                key = str(rsc.agent_id), str(node.name)
-                if key not in work.retries and _may_retry(work, counts, rsc, node):
-                    streak = read_streak(node.attributes.get(STREAK_PREFIX + rsc.agent_id, ""))
-                    work.retries[key] = 1000 * (counts.last_failure_s(rsc, node) + streak.pause_s)
-                    _retry(work, [x for x in parts if x.agent_id == rsc.agent_id], node)
+        banned = {
+            (rsc.agent_id, node): counts.last_failure_s(rsc, node)
+            for rsc in filter(counts.mentions, parts)
+            for node in counts.nodes
+            if _may_retry(work, counts, rsc, node)
+        }
+        # Counted from the last failure on any node, so that a command sees the cluster at rest.
+        failed_s = max(banned.values(), default=0)
+        for name, node in banned:
+            streak = read_streak(node.attributes.get(STREAK_PREFIX + name, ""))
+            work.retries[name, node.name] = 1000 * (failed_s + streak.pause_s)
+            _retry(work, [rsc for rsc in parts if rsc.agent_id == name], node)
 
 
 def _services(work: Work) -> Iterator[list[Resource]]:
