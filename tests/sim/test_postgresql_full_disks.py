@@ -1,5 +1,7 @@
 """The agent on disks that refuse writes."""
 
+from dataclasses import replace
+
 import pytest
 from tests.sim.test_postgresql_situations import next_primary, start  # noqa: F401  # a fixture
 
@@ -124,15 +126,32 @@ def test_a_full_tablespace_on_all_nodes_prevents_no_failover(start):
     assert next_primary(world, 40) != "n1"
 
 
-def test_a_primary_that_keeps_its_successor_from_being_recorded_is_fenced(start, monkeypatch):
-    world, store = start(2, Mode.ADAPTIVE), ModelLink.store
+@pytest.mark.parametrize(
+    ("mode", "victim", "is_fenced"),
+    [
+        (Mode.ASYNCHRONOUS, "n1", True),
+        (Mode.ADAPTIVE, "n2", True),
+        (Mode.ASYNCHRONOUS, "n2", False),
+        (Mode.SYNCHRONOUS, "n1", False),
+    ],
+)
+def test_a_node_whose_journal_fails_too_is_fenced_if_that_helps(
+    start, monkeypatch, mode, victim, is_fenced
+):
+    world, store, read = start(2, mode), ModelLink.store, ModelLink.read
+    host = world.hosts[victim]
 
     def store_without_journal(link, values):
         store(link, values)
-        if world.hosts["n1"].is_on:
-            is_own = world.kernel.current.node == "n1"
+        if host.is_on:
+            is_own = world.kernel.current.node == victim
             raise OwnJournalError("not yet safe") if is_own else OSError("not yet safe")
 
     monkeypatch.setattr(ModelLink, "store", store_without_journal)
-    fill(world, Full.DATA, "n1", then_s=100)
-    assert next_primary(world, 0) == "n2"
+    monkeypatch.setattr(ModelLink, "read", lambda x: replace(read(x), is_settled=not host.is_on))
+    fill(world, Full.DATA, victim, then_s=7)
+    if victim == "n2":
+        host.kill_server()
+    world.kernel.sleep(90)
+    assert host.is_on is not is_fenced
+    assert world.judge.has_served_since(world.kernel.now_s - 2)

@@ -26,7 +26,6 @@ from paceline.model.postgresql.attributes import MAY_LOSE
 from paceline.model.postgresql.election import find_objection_to_first_start
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import (
-    CANNOT_WRITE,
     DISK_STALLS,
     DISK_UNWRITABLE,
     REFUSED_PROMOTION,
@@ -186,9 +185,7 @@ class Agent:
             self._end_jobs()
             self._shut_down()
             report_stopped(self._node, Phase.STOPPED, keeps_failure=True)
-        if self._jobs.find_note(Topic.BLOCKS_ELECTION) and self._health.find_write_failure():
-            # A failed stop gets the node fenced, and the others then need its disk no more.
-            raise AgentError(f"{CANNOT_WRITE}, and neither can Paceline, which prevents a failover")
+        self._health.check_journal(is_stopped=True)
         return SUCCESS
 
     def _end_jobs(self) -> None:
@@ -269,6 +266,7 @@ class Agent:
     def demote(self) -> int:
         """Shut the primary down. It returns as a standby, while another node is promoted."""
         node, instance = self._node, self._instance
+        self._health.check_journal(is_stopped=False)
         if self._jobs.is_running(Job.BRING_UP) or not self._may_be_primary():
             return SUCCESS
         if not self._kill_if_stuck() or not instance.is_running():

@@ -11,7 +11,7 @@ Meanwhile the instance counts as started, and its report shows the progress.
 import math
 
 from paceline.agents.postgresql.checks import check
-from paceline.agents.postgresql.health import Health
+from paceline.agents.postgresql.health import Health, try_write
 from paceline.agents.postgresql.node import EXPECTED, Job, Node
 from paceline.agents.postgresql.rebuild import Rebuild
 from paceline.agents.postgresql.standby_check import standby_wiring
@@ -89,7 +89,7 @@ class BringUp:
         """
         cluster, health, has_failed = self._cluster, Health(self._node), False
         while True:
-            health.completes_write(health.stall_s)
+            try_write(self._node)
             cluster.refresh()
             health.report_writes()
             if health.find_write_failure() is None:

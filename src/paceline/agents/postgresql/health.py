@@ -10,6 +10,7 @@ import shlex
 from dataclasses import replace
 
 from paceline.agents.postgresql.node import Job, Node, Topic
+from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import (
     CANNOT_WRITE,
     CRASH_RECOVERY,
@@ -19,6 +20,7 @@ from paceline.model.postgresql.report import (
     DISK_UNWRITABLE,
     HANGS,
     RECOVERS_TOO_LONG,
+    STREAMING,
     Fault,
     Phase,
     Report,
@@ -57,7 +59,7 @@ class Health:
         with self._node.logging_failure():
             if not self._jobs.is_running(Job.TRY_WRITE):
                 self._jobs.note(Topic.WRITE_BEGUN)
-                self._node.start_job(Job.TRY_WRITE, _try_write)
+                self._node.start_job(Job.TRY_WRITE, try_write)
         left_s = max(0, limit_s - self._age_s(Topic.WRITE_BEGUN))
         return self._jobs.wait(Job.TRY_WRITE, min(left_s, self._node.settings.timeout_s / 3))
 
@@ -120,7 +122,7 @@ class Health:
         with self._node.logging_failure():
             cluster.publish_disk_fault(failure and _write_fault(self._node.name, failure))
             if failure and cluster.view.is_managed:
-                cluster.set_score(self.limit_score(cluster.score))
+                self._lower_score(self.limit_score(cluster.score))
 
     def report_failing_primary(self, failure: WriteFailure) -> None:
         """Report that the primary's write has failed, and what follows from that."""
@@ -137,18 +139,44 @@ class Health:
         with self._node.logging_failure():
             is_due = self._is_failover_due(Topic.UNWRITABLE)
         if is_due:
-            self.resign(NO_SCORE)
+            self._lower_score(NO_SCORE)
             raise AgentError(CANNOT_WRITE)
 
-    def resign(self, score: int) -> None:
-        """Lower the score of a primary that cannot write, and note if that is not durable."""
+    def _lower_score(self, score: int) -> None:
+        """Set the score of a node that cannot write, and note if Paceline cannot either."""
         with self._node.logging_failure():
             try:
                 self._cluster.set_score(score)
             except OwnJournalError:
-                if self.has_successor():
-                    self._jobs.note(Topic.BLOCKS_ELECTION)
+                self._jobs.note(Topic.NO_JOURNAL)
                 raise
+
+    def check_journal(self, *, is_stopped: bool) -> None:
+        """Raise AgentError if commits wait for a record that this node's journal cannot take.
+
+        That is the election of its successor, or that an adaptive primary goes on without it.
+        The failed stop gets the node fenced, and the others then need its disk no more.
+        """
+        if self._blocks_others(is_stopped=is_stopped):
+            raise AgentError(f"{CANNOT_WRITE}, and neither can Paceline, which blocks the others")
+
+    def _blocks_others(self, *, is_stopped: bool) -> bool:
+        cluster, name = self._cluster, self._node.name
+        if not (self._jobs.find_note(Topic.NO_JOURNAL) and self.find_write_failure()):
+            return False
+        with self._node.logging_failure():
+            cluster.refresh()
+            view, last = cluster.view, cluster.last_election()
+            if view.is_settled or not view.is_managed or self._timeouts.disk_s == math.inf:
+                return False
+            if last is not None and last.node == name:
+                return self.has_successor()
+            primary = view.reports.get(cluster.find_primary_node())
+            if primary is None or self._node.settings.policy.mode is not Mode.ADAPTIVE:
+                return False
+            streams = any((x.node, x.state) == (name, STREAMING) for x in primary.standbys)
+            return primary.standbys_per_commit > 0 and (is_stopped or not streams)
+        return False
 
     def has_successor(self) -> bool:
         """Say whether a standby will take over if the primary's writes go on failing."""
@@ -210,7 +238,7 @@ class Health:
         """Give a new server its full time, unless it repeats a recovery that took too long."""
         self._jobs.forget(Topic.UNFLUSHED)
         self._jobs.forget(Topic.REFUSING)
-        self._jobs.forget(Topic.BLOCKS_ELECTION)
+        self._jobs.forget(Topic.NO_JOURNAL)
         if not self._has_given_up():
             self.end_recovery()
 
@@ -277,7 +305,8 @@ class Health:
         return HangError(reason)
 
 
-def _try_write(node: Node) -> None:
+def try_write(node: Node) -> None:
+    """Try a write, and note whether it has failed. Only a job may wait for that."""
     jobs, failure = node.ports.jobs, node.ports.files.try_write()
     if failure is None:
         jobs.forget(Topic.WRITE_FAILURE)

@@ -96,6 +96,8 @@ class Monitor:
             return False
         if self._node.is_standby:
             health.report_writes()
+            if not self._is_probe:
+                health.check_journal(is_stopped=False)
             return False
         with self._best_effort():
             health.report_failing_primary(failure)
@@ -162,11 +164,10 @@ class Monitor:
 
     def _blame_disk(self) -> str:
         """Return an exit reason if the disk refuses writes. A restart in place would not help."""
-        cluster, health = self._cluster, self._health
+        health = self._health
         if not (health.completes_write(health.stall_s) and health.find_write_failure()):
             return ""
-        if cluster.own.phase is Phase.PRIMARY and cluster.view.is_managed:
-            health.resign(health.limit_score(cluster.score))
+        health.report_writes()
         return CANNOT_WRITE
 
     def _tend_parked(self) -> None:
