@@ -3,6 +3,8 @@
 import pytest
 from calm_cluster import calm_cluster
 
+from paceline.sim.agents import Trouble
+
 VOLUME = "ocf:heartbeat:LVM-activate vg_access_mode=system_id"
 EDIT = ("pcs resource unmanage A", "pcs resource update A tag=new")
 
@@ -114,3 +116,21 @@ def test_resource_that_was_only_configured_beside_the_leftover_waits(cluster):
     cluster.change(*create("New", "n", "node3", "--disabled"))
     cluster.change(*EDIT, "pcs resource enable New")
     assert cluster.nodes_of("New") == []
+
+
+def test_address_fails_over_while_a_changed_one_waits_for_its_slow_server():
+    with calm_cluster(is_empty=True) as cluster:
+        cluster.push(
+            "pcs resource create db-ip ocf:heartbeat:IPaddr2 ip=10.0.0.1 --group db",
+            "pcs resource create slow ocf:heartbeat:Dummy op stop timeout=900s --group db",
+            "pcs resource create web-ip ocf:heartbeat:IPaddr2 ip=10.0.0.2",
+            "pcs constraint location db prefers node1=50",
+            "pcs constraint location web-ip prefers node2=50",
+        )
+        cluster.change()
+        cluster.machine("node1").agents.troubles[("slow", "stop")] = Trouble("linger", 1)
+        cluster.do("pcs resource update db-ip ip=10.0.0.3")
+        crash(cluster, "node2")
+        assert cluster.nodes_of("web-ip") in (["node1"], ["node3"])
+        assert "stop db-ip node1" not in cluster.events("db-ip")
+        assert cluster.violations() == []

@@ -13,6 +13,7 @@ from paceline.model.activation import Activation, ActiveRole
 from paceline.model.errors import InvariantError
 from paceline.model.identifiers import base_name
 from paceline.model.service_identity import Service, fingerprint_of, is_redefined
+from paceline.model.stateless import ADDRESS_AGENT
 from paceline.scheduler.actions import pseudo, tie
 from paceline.scheduler.state.parameters import resource_parameters
 from paceline.scheduler.state.resources import wanted_role
@@ -119,7 +120,7 @@ def order_successors(work: Work, leftovers: list[Leftover]) -> None:
     for each in leftovers:
         if (end := each.find_end()) is not None:
             is_reachable = _is_reachable(each.node)
-            for trait in each.record.service.traits:
+            for trait in _awaited_traits(each):
                 gates.add((trait, is_reachable), end, base_name(each.record.resource))
             if each.is_deleted and is_reachable:
                 gates.add("deleted", end, "")
@@ -142,6 +143,13 @@ def order_successors(work: Work, leftovers: list[Leftover]) -> None:
     for rsc in filter(_is_service, work.primitives()):
         for probe in () if base_name(rsc.agent_id) in recorded else rsc.actions_of("monitor"):
             gates.hold(("deleted", probe.node), probe, rsc.agent_id)
+
+
+def _awaited_traits(leftover: Leftover) -> tuple[Hashable, ...]:
+    """Other addresses do not wait for a changed one, which stops only after its whole service."""
+    service = leftover.record.service
+    is_address = service.agent == ADDRESS_AGENT and "ip" in service.identifying
+    return tuple(service.identifying.items()) if is_address else service.traits
 
 
 class _Gates:
