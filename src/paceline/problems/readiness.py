@@ -67,7 +67,8 @@ def readiness_problems(known: Known) -> Iterator[Problem]:
             if each.failed and each.node not in holders:
                 yield _failed_earlier(service, each)
         yield from _differences(service, results, holders)
-        yield from unit_timeout_problems(known.snapshot.configuration, results)
+        timeouts = [x for each in results for x in each.unit_timeouts]
+        yield from unit_timeout_problems(known.snapshot.configuration, main, timeouts)
         yield from unsynced_problems(service, results)
         yield from file_problems(known, service, results, holders)
         yield from _certificates(service, results, holders, known.now_ms)

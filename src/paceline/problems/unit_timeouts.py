@@ -7,7 +7,7 @@ from paceline.foresight.design.settings import timeouts_command
 from paceline.model.configuration import Configuration, Operation, Primitive
 from paceline.model.health.problem import Problem, Remedy, Severity, resource
 from paceline.model.resource_tree import primitives_in
-from paceline.model.service.readiness import Readiness, UnitTimeout
+from paceline.model.service.readiness import UnitTimeout
 from paceline.model.values.durations import format_duration
 from paceline.scheduler.state.operation_meta import configured_meta, timeout_ms_of
 
@@ -18,14 +18,13 @@ _CONSEQUENCES = {
 
 
 def unit_timeout_problems(
-    configuration: Configuration, results: Sequence[Readiness]
+    configuration: Configuration, main: str, found: Sequence[UnitTimeout]
 ) -> Iterator[Problem]:
-    """Yield a problem for each such unit, by the longest timeouts of all nodes."""
-    found = [each for result in results for each in result.unit_timeouts]
+    """Yield a problem of the resource `main` for each such unit, by its longest timeouts."""
     for primitive in primitives_in(configuration.resources) if found else ():
         own = [each for each in found if each.resource == primitive.id]
         if short := list(_short_operations(configuration, primitive, own)):
-            yield _problem(results[0].resource, primitive, short)
+            yield _problem(main, primitive, short)
 
 
 def _short_operations(

@@ -7,6 +7,7 @@ from tests.commands.adopt.two_managers import CIB, TICKET, UNITS, Cluster, Kille
 from tests.commands.told_waits import ToldWaits
 
 from paceline.model.status import TicketStatus
+from paceline.ports.host_calls import HostChanged
 from paceline.ports.managers import PacemakerSettings, Side, Step, TriedProbe
 
 WAYS = {Side.PACELINE: "adopt node", Side.PACEMAKER: "adopt back"}
@@ -214,3 +215,12 @@ def test_settings_of_pacemakers_unit_are_reported() -> None:
     assert f"takes over https_proxy from {path}" in out + err
     assert f"PCMK_debug in {path} on n1 has no effect" in err
     assert "the drop-in /etc/x.conf on n1 does not apply" in err
+
+
+def test_timeout_that_is_shorter_than_the_units_own_is_reported() -> None:
+    unit = 'class="systemd" type="mariadb"'
+    one = Cluster(CIB.replace('class="ocf" provider="pacemaker" type="Dummy"', unit)).nodes[0]
+    one.system.run = lambda _: HostChanged(out="TimeoutStartUSec=15min\nTimeoutStopUSec=5s\n")
+    status, _, err = one("adopt")
+    assert status == 0
+    assert "pcs resource update A op start interval=0s timeout=990s\n" in err

@@ -2,9 +2,12 @@
 
 from collections.abc import Mapping
 from dataclasses import replace
+from types import SimpleNamespace
+from typing import cast
 
 from msgspec import structs
 from tests.commands.command_line import CommandLine
+from tests.commands.system_in_memory import MemorySystem
 
 from paceline.adapters.adoption.paceline import decide
 from paceline.cib.diff.write_status import cib_with_status
@@ -23,6 +26,7 @@ from paceline.ports.managers import (
     TriedProbe,
     Units,
 )
+from paceline.ports.node import Node
 
 CIB = """<cib epoch="1"><configuration><crm_config><cluster_property_set id="options">
 <nvpair id="fencing" name="stonith-enabled" value="no"/></cluster_property_set></crm_config>
@@ -68,9 +72,11 @@ class Machine(CommandLine):
         self.luggage: Luggage | None = None
         self.tried, self.settings = TriedProbe(resource="A"), PacemakerSettings()
         self.fails_probe_under: Side | None = None
+        self.system = MemorySystem()
 
     def _ports(self, places: Places) -> Ports:
-        return replace(super()._ports(places), open_managers=lambda: self)
+        node = cast("Node", SimpleNamespace(system=self.system))
+        return replace(super()._ports(places), open_managers=lambda: self, open_node=lambda: node)
 
     def refused(self, line: str) -> str:
         """Run a line that must fail and change no manager; return its complaint."""

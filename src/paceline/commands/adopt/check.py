@@ -33,7 +33,7 @@ def check(request: Request, ports: Ports) -> Outcome:
     check_installed(managers, source.other)
     check_cluster(request, managers, source, parse_cib(managers.get(source).read().document))
     if source is Side.PACEMAKER:
-        check_agents(request, managers, here)
+        check_agents(request, ports, managers, here)
     return Outcome(text=f"All checks passed. Next, run on each node: {COMMAND_TO[source.other]}")
 
 

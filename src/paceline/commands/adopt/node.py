@@ -104,7 +104,7 @@ def _hold(
     if origin is None:
         check_cluster(request, managers, source, root)
     if source is Side.PACEMAKER:
-        check_agents(request, managers, get_local(ring))
+        check_agents(request, ports, managers, get_local(ring))
     if origin is None:
         managers.keep_luggage(None)  # What is there is of a move that is over.
     read = manager.read()  # The checks took their time.

@@ -8,8 +8,9 @@ from itertools import chain
 
 from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job
-from paceline.commands.service.unit_settings import OWN_FOLDERS, UnitSettings, read_settings
+from paceline.commands.service.unit_settings import read_settings
 from paceline.model.errors import InvalidRequestError
+from paceline.model.host.unit_settings import OWN_FOLDERS, UnitSettings
 from paceline.model.service.readiness import Setup
 from paceline.ports.host_calls import InspectHost, PathKind, RunProgram
 from paceline.services.server_text import without_comments

@@ -81,7 +81,8 @@ def verify(request: Request, ports: Ports) -> Outcome:
         main = service.resources[0]
         own = [each for each in results if each.resource == main]
         lines += _lines(service, own, known, ports.now_ms())
-        for problem in unit_timeout_problems(now.configuration, own):
+        timeouts = [x for each in own for x in each.unit_timeouts]
+        for problem in unit_timeout_problems(now.configuration, main, timeouts):
             lines += (f"  warning: {problem.title}", f"    -> {remedy_text(problem.remedies[0])}")
         lines += (f"  {each}" for each in caveat_lines(now, main))
     return Outcome(text="\n".join(lines) if asked else "No services.", status=status)

@@ -20,9 +20,9 @@ from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.lookup import configured_primitives
 from paceline.commands.service.parts import Operation, Resource
 from paceline.commands.service.recipe import UNIT_MONITOR, Job, Option, OptionType, OwnFile, Plan
-from paceline.commands.service.unit_settings import UnitSettings
 from paceline.display.services import serving_nodes
 from paceline.model.errors import refusal
+from paceline.model.host.unit_settings import UnitSettings
 from paceline.model.service.readiness import Setup
 from paceline.model.service.services import TIMER_PREFIX
 from paceline.ports.host_calls import InspectHost, RunProgram

@@ -19,7 +19,8 @@ from paceline.commands.service.setups import (
     find_missing,
     mount_points,
 )
-from paceline.commands.service.unit_settings import UnitSettings, read_pulled_in, read_variables
+from paceline.commands.service.unit_settings import read_pulled_in, read_variables
+from paceline.model.host.unit_settings import UnitSettings
 from paceline.model.secrecy.masking import masked_output
 from paceline.ports.host_calls import HostChanged, InspectHost, PathKind, RunProgram
 from paceline.services.server_faults import find_server_faults

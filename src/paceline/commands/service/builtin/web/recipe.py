@@ -61,8 +61,9 @@ from paceline.commands.service.setups import (
     read_unit,
 )
 from paceline.commands.service.sync.choosing import SYNC_FILES
-from paceline.commands.service.unit_settings import UnitSettings, read_settings
+from paceline.commands.service.unit_settings import read_settings
 from paceline.commands.service.user_commands import with_commands
+from paceline.model.host.unit_settings import UnitSettings
 from paceline.model.service.readiness import Setup
 from paceline.model.service.services import Service
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram

@@ -10,8 +10,9 @@ from paceline.commands.service.addresses import find_own_address
 from paceline.commands.service.lookup import configured_primitives
 from paceline.commands.service.recipe import Job, address_of, endpoint
 from paceline.commands.service.setups import PATHS_MAX
-from paceline.commands.service.unit_settings import UnitSettings, read_pulled_in
+from paceline.commands.service.unit_settings import read_pulled_in
 from paceline.model.errors import refusal
+from paceline.model.host.unit_settings import UnitSettings
 from paceline.ports.host_calls import HostInspected, InspectHost, RunProgram
 
 HANDSHAKE_MS_MAX = 2_000
