@@ -435,21 +435,18 @@ def test_name_that_no_unit_can_have_is_not_installed_and_stops(tmp_path: Path, n
     assert [asyncio.run(systemd.run(name, task, timeout_ms=100)).rc for task in tasks] == [5, 5, 0]
 
 
-def test_slow_start_does_not_hold_back_a_restart_of_the_daemon(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("paceline.adapters.executor.systemd.SLOW_START_SECONDS", 0.05)
+def test_slow_start_does_not_hold_back_a_restart_of_the_daemon(tmp_path: Path) -> None:
     unit = Unit("web.service", start="hang")
 
     async def story(systemd: SystemdUnits, manager: Manager) -> None:
         override = tmp_path / "system" / "web.service.d" / "50-paceline.conf"
-        starting = asyncio.create_task(systemd.run("web", "start", timeout_ms=TIMEOUT_MS))
-        while manager.calls.count("Reload") < 2 and not starting.done():  # noqa: ASYNC110  # the made-up systemd counts
+        starting = asyncio.create_task(systemd.run("web", "start", timeout_ms=900_000))
+        while not unit.job:  # noqa: ASYNC110  # the made-up systemd sets it
             await asyncio.sleep(0.005)
         assert "Before=" not in override.read_text() and "Restart=no" in override.read_text()
         unit.active_state, unit.job = "active", 0
         assert (await starting).rc == 0
         assert "Before=paceline.service" in override.read_text()
-        assert manager.calls[-1] == "Reload"
+        assert manager.calls[-3:] == ["Reload", "StartUnit web.service replace", "Reload"]
 
     play(tmp_path, story, unit)

@@ -35,8 +35,10 @@ RETRY_SECONDS = 0.2
 JOB_POLL_SECONDS = 1.0
 WATCH_SECONDS = 2.0
 """How long a service must stay up for its start to count; Pacemaker 2 waits as long."""
-SLOW_START_SECONDS = 3.0
-"""A start that takes longer is worth two more reloads of systemd. See `_unorder_if_slow`."""
+USUAL_START_SECONDS = 100.0
+"""A start that may take longer gets `Before=` only afterwards, which costs another reload. With it,
+systemd would not restart the daemon until that start has ended. A reload during the start is no
+alternative: systemd then forgets that the unit has extended its timeout."""
 TRANSITION_POLL_SECONDS = 0.2
 JOBS_KEPT_MAX = 1000
 OK, GENERIC, NOT_INSTALLED, NOT_RUNNING = 0, 1, 5, 7
@@ -154,7 +156,8 @@ class SystemdUnits:
         if await self._property(await self._unit_path(unit), "LoadState") in _ABSENT_STATES:
             return _absent(unit)
         if task == "start":
-            await self._write_override(unit)
+            is_usual = until - asyncio.get_running_loop().time() <= USUAL_START_SECONDS
+            await self._write_override(unit, is_ordered=is_usual)
             return await self._start(unit, until)
         if task in ("reload", "reload-agent"):
             return await self._reload(unit)
@@ -170,18 +173,14 @@ class SystemdUnits:
         A job is also `done` if a condition is not met, and for a simple service before its program
         is even looked for. So a service is watched for a moment, within the timeout.
         """
-        unordering = asyncio.create_task(self._unorder_if_slow(unit))
-        try:
-            answer = await self._job(unit, "StartUnit")
-        finally:
-            unordering.cancel()
+        answer = await self._job(unit, "StartUnit")
         if answer.rc != OK:
             return answer
-        await self._write_override(unit)
         path, clock = await self._unit_path(unit), asyncio.get_running_loop().time
         state = await self._settled_state(path)
         seconds = min(self._watch_seconds, (until - clock()) / 2)
         watched_until = clock() + (seconds if unit.endswith(".service") else 0)
+        await self._write_override(unit, is_ordered=True)
         while state in _RUNNING_STATES and (left := watched_until - clock()) > 0:
             await asyncio.sleep(min(left, TRANSITION_POLL_SECONDS))
             state = await self._property(path, "ActiveState")
@@ -285,16 +284,7 @@ class SystemdUnits:
 
     # Drop-ins
 
-    async def _unorder_if_slow(self, unit: str) -> None:
-        """Take `Before=` out of the drop-in for the rest of a slow start.
-
-        Otherwise systemd would not restart the daemon until that start has ended, and the other
-        nodes would fence this one meanwhile.
-        """
-        await asyncio.sleep(SLOW_START_SECONDS)
-        await self._write_override(unit, is_ordered=False)
-
-    async def _write_override(self, unit: str, *, is_ordered: bool = True) -> None:
+    async def _write_override(self, unit: str, *, is_ordered: bool) -> None:
         """Write the drop-in if there is room for it: a unit without it is better than none."""
         folder = self._runtime / f"{unit}.d"
         text = (
