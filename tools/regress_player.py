@@ -9,14 +9,28 @@ import sys
 import traceback
 from functools import cache
 from importlib import import_module
-from importlib.util import module_from_spec, spec_from_file_location
+from importlib.util import find_spec, module_from_spec, spec_from_file_location
 from pathlib import Path
+from types import ModuleType
+from typing import Self, cast
 
 import msgspec
 
 CHECKOUT = Path(__file__).resolve().parent.parent
 ADDED_FIELDS = (("paceline.replica.effects", "ProbeNetwork", "is_for_clients", True),)
 """Fields that the world reads and 0.6.0 lacks, with the value that says what it did."""
+ADDED_PARTS = (("paceline.replica.member.engine_crashes", "paceline.sim.pair.restarter"),)
+"""Modules that 0.6.0 lacks, each with its driver in the world, which then does nothing."""
+
+
+class _Idle:
+    """Takes the place of a module, its classes and their methods."""
+
+    def __getattr__(self, _: str) -> Self:
+        return self
+
+    def __call__(self, *_: object) -> Self:
+        return self
 
 
 def main(release: Path) -> int:
@@ -51,6 +65,9 @@ def _import_with_todays_world(release: Path) -> None:
         kind = getattr(import_module(module), name)
         if not hasattr(kind, field):
             setattr(kind, field, value)
+    for module, driver in ADDED_PARTS:
+        if find_spec(module) is None:
+            sys.modules[driver] = cast(ModuleType, _Idle())
     spec = spec_from_file_location("paceline.sim", CHECKOUT / "src/paceline/sim/__init__.py")
     if spec is None:
         raise ImportError("this checkout has no simulator")

@@ -19,6 +19,7 @@ from paceline.replica.events import (
     RingChanged,
     RingId,
 )
+from paceline.replica.member import engine_crashes
 
 CIB = b"<cib><configuration><crm_config/><nodes/><resources/><constraints/></configuration></cib>"
 KILLED, STOPPED = "ExecMainCode=2\nExecMainStatus=9", "ExecMainCode=1\nExecMainStatus=0"
@@ -50,7 +51,7 @@ def join(restarter, *node_ids, is_quorate):
 def crash(tmp_path: Path, monkeypatch):
     """Return what ends Corosync in one ring and lets it return in another; it returns the calls."""
     monkeypatch.setattr(engine_restart, "LOOK_S_MIN", 0.005)
-    monkeypatch.setattr(engine_restart, "PARTNER_WAIT_MS", 10)
+    monkeypatch.setattr(engine_crashes, "PARTNER_WAIT_MS", 10)
     for name, text in (("systemctl", SYSTEMCTL), ("corosync-cmapctl", CMAPCTL)):
         (tmp_path / name).write_text(text)
         (tmp_path / name).chmod(0o755)

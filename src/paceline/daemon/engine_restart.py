@@ -1,4 +1,4 @@
-"""Start Corosync again after a crash. `model.corosync.restarts` has the rules.
+"""Start Corosync again after a crash. `replica.member.engine_crashes` decides.
 
     running --lost--> down --its unit has crashed, a pause--> started --connected--> running
                       down --it was stopped, or a start is unsafe--> down, and reported
@@ -17,17 +17,13 @@ from typing import TypeVar
 from paceline.adapters.host.systemctl import SystemctlServices
 from paceline.adapters.node_paths import node_paths
 from paceline.adapters.programs.quorumtool import QuorumTool
-from paceline.cib.parse.document import read_configuration
 from paceline.model.corosync.corosync_conf import Section, parse_corosync_conf
-from paceline.model.corosync.restarts import QUORUM_KEPT_MS, Restarts, why_no_restart
 from paceline.model.errors import InvalidRequestError, UnreachableError
-from paceline.model.stateless import find_needing_fencing
 from paceline.model.status import EngineOutage
 from paceline.ports.clock import Clock
 from paceline.ports.node_calls import Service, ServiceAction
-from paceline.replica.events import EngineConnected, EngineLost, Event, QuorumChanged, RingChanged
-from paceline.replica.member.settings import read_settings
-from paceline.replica.member.stateless.pair import PARTNER_WAIT_MS
+from paceline.replica.events import EngineConnected, EngineLost, Event
+from paceline.replica.member.engine_crashes import EngineCrashes, wait_for_links_ms
 
 LOOK_S_MIN, LOOK_S_MAX = 0.1, 2.0
 """The pause between two looks at the unit doubles. systemd may still be saving a core dump."""
@@ -46,31 +42,20 @@ class EngineRestarter:
         self._services, self._tool = SystemctlServices(environment), QuorumTool(environment)
         self._conf = node_paths(environment).corosync / "corosync.conf"
         self._is_lost = asyncio.Event()
-        self._restarts = Restarts()
-        self._is_alone = self._is_quorate = False
-        self._quorum_ends_ms: int | None = None
-        """Until when a last node gets back the quorum that it had."""
+        self._crashes = EngineCrashes()
         self.outage: EngineOutage | None = None
         """For the status; None while Corosync runs."""
 
     def hear(self, event: Event) -> None:
         """Take one of Corosync's events."""
+        self._crashes.hear(event, self._clock.now_ms())
         match event:
             case EngineLost():
                 self.outage = EngineOutage(since_ms=self._clock.wall_ms())
                 self._is_lost.set()
-                if self._is_alone and self._is_quorate:
-                    self._quorum_ends_ms = self._clock.now_ms() + QUORUM_KEPT_MS
-                self._is_quorate = False
             case EngineConnected():
                 self.outage = None
                 self._is_lost.clear()
-            case RingChanged():
-                self._is_alone = len(event.node_ids) == 1
-                if not self._is_alone:
-                    self._quorum_ends_ms = None
-            case QuorumChanged():
-                self._is_quorate = event.is_quorate
 
     async def run(
         self,
@@ -84,7 +69,7 @@ class EngineRestarter:
         while True:
             if self.outage is None:
                 look_s = LOOK_S_MIN
-                await self._end_wait_for_all(max(PARTNER_WAIT_MS, read_token_ms()))
+                await self._end_wait_for_all(wait_for_links_ms(read_token_ms()))
                 await self._is_lost.wait()
             await asyncio.sleep(look_s)
             look_s = min(LOOK_S_MAX, 2 * look_s)
@@ -113,29 +98,21 @@ class EngineRestarter:
         return parse_corosync_conf(self._conf.read_text(errors="replace"))
 
     def _find_obstacle(self, node_id: int, document: bytes) -> str:
-        settings = read_settings(document, self._clock.wall_ms())
         try:
-            is_harmless = not (
-                settings.is_fencing_on or find_needing_fencing(read_configuration(document))
-            )
-            return why_no_restart(
-                self._read_conf(),
-                node_id,
-                ignores_quorum=settings.no_quorum_policy == "ignore",
-                may_act_alone=self._is_alone or is_harmless,
-            )
+            conf = self._read_conf()
+            return self._crashes.find_obstacle(conf, node_id, document, self._clock.wall_ms())
         except (OSError, InvalidRequestError) as problem:
             return f"its configuration cannot be read ({problem})"
 
     async def _restart(self, is_stopping: Callable[[], bool]) -> bool:
         """Wait for the pause, and start Corosync if that is still wanted; say whether it runs."""
-        series = self._restarts.at(self._clock.now_ms())
-        self._report(restart_ms=self._clock.wall_ms() + series.pause_ms)
-        if series.pause_ms:
-            await asyncio.sleep(series.pause_ms / 1000)
+        pause_ms = self._crashes.plan_start(self._clock.now_ms())
+        self._report(restart_ms=self._clock.wall_ms() + pause_ms)
+        if pause_ms:
+            await asyncio.sleep(pause_ms / 1000)
             if not await self._is_wanted(is_stopping):
                 return False
-        self._restarts = Restarts(series.starts + 1, self._clock.now_ms())
+        self._crashes.note_start(self._clock.now_ms())
         self._say("warning", "engine-restarted", "Corosync has crashed: starting it again")
         if failure := await _in_thread(self._start):
             self._say("error", "engine-restart-failed", failure)
@@ -152,11 +129,7 @@ class EngineRestarter:
         return self._services.act(ServiceAction.START, Service.QDEVICE) if has_device else ""
 
     async def _end_wait_for_all(self, links_ms: int) -> None:
-        """Give a last node back the quorum that it had, which a new Corosync has forgotten.
-
-        Meanwhile another node can have gained quorum only from an administrator. So it first gets
-        `links_ms` to appear.
-        """
+        """Give a last node back the quorum that it had, unless another node appears."""
         with suppress(TimeoutError):
             await asyncio.wait_for(self._is_lost.wait(), links_ms / 1000)
         try:
@@ -169,8 +142,7 @@ class EngineRestarter:
             self._say("error", "engine-restart-failed", str(problem))
 
     def _is_owed_quorum(self) -> bool:
-        is_recent = self._quorum_ends_ms is not None and self._clock.now_ms() < self._quorum_ends_ms
-        return is_recent and self.outage is None and not self._is_quorate
+        return self._crashes.is_owed_quorum(self._clock.now_ms())
 
 
 async def _in_thread(function: Callable[..., T], *arguments: object) -> T:

@@ -52,6 +52,15 @@ def test_partition_costs_a_node_with_fencing_and_makes_a_second_copy_without():
     assert run(Kind.HEARTBEAT, Fencing.NONE, Service.WARM).harms[Harm.SECOND_COPIES] == 1
 
 
+def test_last_node_serves_its_data_again_soon_after_its_corosync_has_crashed():
+    crash = Fault(kind=Kind.CRASH, node="node1", lasts_ms=200_000)
+    kill = Fault(kind=Kind.COROSYNC, node="node2", at_ms=40_000, lasts_ms=160_000)
+    setup = Setup(fencing=Fencing.BMC, service=Service.DATA)
+    played = play(History(setup=setup, faults=(crash, kill)))
+    assert served_by(played) == ["node1", "", "node2", "", "node2"]
+    assert played.harms[Harm.DOWN_S] < 30
+
+
 def test_commands_take_effect():
     moved, changed = (run(each, node="node2", lasts_s=0) for each in (Kind.MOVE, Kind.CHANGE))
     assert served_by(moved)[-1] == "node2"

@@ -19,10 +19,11 @@ site         the machines and networks, and what each fault does to them
 web          the web servers and their clients
 host         the operating system, as `service add` and `service verify` see it
 console      runs real commands
-node, life   start the next three with each daemon
+node, life   start the next four with each daemon
 checks       drives `services.watch`
 examiner     decides when `service verify` runs
 hooks        drives `services.hooks`
+restarter    drives `replica.member.engine_crashes`
 
 `basic` is a smaller pair under the invariants of the cluster simulator.
 """

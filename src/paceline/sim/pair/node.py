@@ -17,6 +17,7 @@ from paceline.sim.pair.console import Console
 from paceline.sim.pair.examiner import Examiner
 from paceline.sim.pair.hooks import Hooks
 from paceline.sim.pair.life import Life
+from paceline.sim.pair.restarter import Restarter
 from paceline.sim.pair.site import Site
 from paceline.sim.pair.web import Web
 
@@ -32,6 +33,7 @@ class Node:
         self._machine, self._site, self._web, self._console = machine, site, web, console
         self._life: Life | None = None
         self._parts: tuple[Checks | Examiner | Hooks, ...] = ()
+        self._restarter: Restarter | None = None
         self._passes = [Passes()]
         self._hooks: dict[str, Hook] = {}
         self._is_reading, self._read_ms = False, 0
@@ -45,6 +47,8 @@ class Node:
     def saw_event(self, daemon: Daemon, event: Event) -> None:
         """Read the cluster's state soon, if this event may have changed it."""
         life = self._life if self._life and self._life.daemon is daemon else self._begin(daemon)
+        if self._restarter:
+            self._restarter.hear(event)
         replica = cast(SteppedReplica, daemon.replica)
         name = replica.last_entry if isinstance(event, Delivered) else type(event).__name__
         if name not in NO_NEWS and not self._is_reading:
@@ -54,7 +58,7 @@ class Node:
 
     def _begin(self, daemon: Daemon) -> Life:
         life = Life(daemon=daemon, machine=self._machine, site=self._site, web=self._web)
-        self._life, self._is_reading = life, False
+        self._life, self._restarter, self._is_reading = life, Restarter(life), False
         self._parts = (
             Checks(life, self._passes),
             Examiner(life, self._console),

@@ -47,7 +47,7 @@ class Site:
         """Called after each change of the faults, of power, or of what runs."""
         self.resets: list[tuple[int, str]] = []
         self.exceptions: list[str] = []
-        self._conf = parse_corosync_conf("\n".join(self.cluster.corosync_conf))
+        self.conf = parse_corosync_conf("\n".join(self.cluster.corosync_conf))
         self._nodes = {NodeId(number): NodeName(name) for number, name in enumerate(NODES, 1)}
         self.engine = self._make_engine()
         self.machines = [self._make_machine(each, look) for each in self._nodes]
@@ -55,7 +55,7 @@ class Site:
         self.services.on_change = self.network.on_learned = self.notify
 
     def _make_engine(self) -> SimulatedEngine:
-        algorithm = self._conf.whole("quorum").whole("device").whole("net").find_option("algorithm")
+        algorithm = self.conf.whole("quorum").whole("device").whole("net").find_option("algorithm")
         engine = SimulatedEngine(
             tuple(self._nodes),
             self.clock,
@@ -63,13 +63,13 @@ class Site:
             device=make_device(algorithm or "none", len(NODES), self.clock, self.chances("votes")),
             tell=lambda _, text: self.trace.tell("", text),
         )
-        timers = read_timers(self._conf)
+        timers = read_timers(self.conf)
         engine.loss_us = timers.noticed_ms * MS
         engine.join_us = (timers.ping_ms * timers.pong_count + MERGE_MS) * MS
         return engine
 
     def _make_machine(self, node_id: NodeId, look: Look) -> Machine:
-        token_ms, nodes = read_timers(self._conf).token_ms, tuple(self._nodes.items())
+        token_ms, nodes = read_timers(self.conf).token_ms, tuple(self._nodes.items())
         machine = Machine(
             self._nodes[node_id],
             node_id,
@@ -87,7 +87,7 @@ class Site:
             wiring=KEEPS_ALL,
             has_watchdog=bool(self.cluster.watchdog_ms),
         )
-        reset_ms, ring_ms = self.cluster.watchdog_ms, configured_ring_ms(self._conf)
+        reset_ms, ring_ms = self.cluster.watchdog_ms, configured_ring_ms(self.conf)
         machine.set_watchdog(WatchdogArmed(reset_ms=reset_ms, token_ms=token_ms, ring_ms=ring_ms))
         machine.boot_us = self.setup.boot_ms * MS
         machine.on_power_loss = partial(self._note_power_loss, machine)
