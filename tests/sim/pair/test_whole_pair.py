@@ -61,6 +61,13 @@ def test_last_node_serves_its_data_again_soon_after_its_corosync_has_crashed():
     assert played.harms[Harm.DOWN_S] < 30
 
 
+def test_clients_stand_in_for_a_gateway_that_is_lost_with_the_holder():
+    gateway = Fault(kind=Kind.GATEWAY, lasts_ms=40_000)
+    plug = Fault(kind=Kind.UNPLUG, node="node1", at_ms=100, lasts_ms=40_000)
+    setup = Setup(fencing=Fencing.NONE, service=Service.STATELESS)
+    assert play(History(setup=setup, faults=(gateway, plug))).harms[Harm.DOWN_S] < 5
+
+
 def test_commands_take_effect():
     moved, changed = (run(each, node="node2", lasts_s=0) for each in (Kind.MOVE, Kind.CHANGE))
     assert served_by(moved)[-1] == "node2"

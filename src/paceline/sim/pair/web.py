@@ -39,6 +39,7 @@ class Web:
     def __init__(self, site: Site) -> None:
         """Follow a site."""
         self._site, self._network = site, site.network
+        site.network.has_local_clients = True
         site.services.on_start = self._announce
         site.followers.append(self._break_servers)
         for machine in site.machines:
