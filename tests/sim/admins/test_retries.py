@@ -8,6 +8,7 @@ from test_stateless import web
 from test_stateless_shown import said
 
 from paceline.model.service.retries import STREAK_ENDS_S, Streak, read_streak
+from paceline.replica.member import execution
 from paceline.sim.agents import Trouble
 from paceline.sim.client_network import GATEWAY
 
@@ -84,6 +85,25 @@ def test_resource_made_by_hand_or_told_to_stay_stopped_is_not_retried(changes):
         assert (trouble.runs, cluster.nodes_of("w")) == (0, [])
 
 
+def test_node_of_an_older_release_is_retried_once_a_minute(monkeypatch):
+    monkeypatch.setattr(execution, "tell_streak", lambda *_: None)
+    with web(2, RECORD) as cluster:
+        assert len(times_of_failures_s(cluster, last_node(cluster, 99), 90)) == 2
+
+
+def test_failed_stop_stays_and_no_retry_is_promised_for_its_service():
+    parts = (f"pcs resource create {x} ocf:heartbeat:Dummy --group g" for x in ("fs", "u"))
+    record = "pcs resource meta g paceline-service=g migration-threshold=1"
+    with web(2, NO_FENCING, *parts, record) as cluster:
+        cluster.change("pcs node standby node1")
+        troubles = cluster.machine("node2").agents.troubles
+        troubles["fs", "monitor"], troubles["u", "stop"] = Trouble("fail", 1), Trouble("fail", 1)
+        cluster.wait(40)
+        overview = said(cluster, "paceline overview")
+        assert "u failed to stop on node2" in overview
+        assert "tries it again" not in overview
+
+
 def test_retry_does_not_wait_for_a_plan_that_cannot_end():
     group = ("pcs resource create d ocf:heartbeat:Dummy", "pcs resource meta d paceline-service=d")
     with web(2, NO_FENCING, *group) as cluster:
@@ -114,4 +134,4 @@ def test_streak_counts_only_failed_retries_and_ends_after_a_quiet_time():
     assert Streak(9, 1000).after_failure(1000 + STREAK_ENDS_S, was_cleared=True).pause_s == 2
     assert Streak(1, 1000).after_failure(1300, was_cleared=True, took_s=290).pause_s == 8
     assert Streak(99, 1000).pause_s == 60
-    assert read_streak("-1 x") == Streak()
+    assert read_streak("-1 x").pause_s == 60

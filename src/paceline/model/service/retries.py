@@ -41,10 +41,13 @@ class Streak(NamedTuple):
 
 
 def read_streak(text: str) -> Streak:
-    """Return the streak in an attribute's value; an empty one for anything else."""
+    """Return the streak in an attribute's value.
+
+    A node with an older release keeps none. It gets the longest pause, as its pause cannot grow.
+    """
     numbers = text.split()
     if len(numbers) != len(Streak._fields) or not all(map(str.isdecimal, numbers)):
-        return Streak()
+        return Streak(retries=_DOUBLINGS_MAX)
     return Streak(*map(clamped_int, numbers))
 
 

@@ -22,7 +22,7 @@ slow start of something else, or an address that waits for the network."""
 def make_retries(work: Work, counts: FailCounts) -> None:
     """Clear each ban whose pause is over, so that the next plan starts the resource."""
     for parts in _services(work) if counts.is_any() else ():
-        if _is_placed(parts):
+        if _is_placed(parts) or any(rsc.blocked for rsc in parts):
             continue
         banned = {
             (rsc.agent_id, node): counts.last_failure_s(rsc, node)
