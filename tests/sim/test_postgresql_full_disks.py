@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 from tests.sim.test_postgresql_situations import next_primary, start  # noqa: F401  # a fixture
 
+from paceline.agents.postgresql.bring_up import BringUp
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import DISK_UNWRITABLE
 from paceline.ports.postgresql.settings import OwnJournalError
@@ -117,6 +118,21 @@ def test_a_synchronous_pair_waits_for_the_wal_of_its_full_primary(start):
     world.kernel.sleep(90)
     assert not world.judge.full_promotions
     assert recovers(world)
+
+
+def test_a_start_is_repeated_at_once_if_the_disk_was_freed_as_it_failed(start, monkeypatch):
+    world, start_server = start(2, Mode.ADAPTIVE), BringUp.start_standby
+
+    def fail_and_free(job):
+        try:
+            start_server(job)
+        finally:
+            world.hosts["n2"].full = None
+
+    monkeypatch.setattr(BringUp, "start_standby", fail_and_free)
+    fill(world, Full.DATA, "n2")
+    world.hosts["n2"].kill_server()
+    assert world.kernel.wait_for(world.is_healthy, 40)
 
 
 def test_a_full_tablespace_on_all_nodes_prevents_no_failover(start):

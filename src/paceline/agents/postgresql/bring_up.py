@@ -55,13 +55,14 @@ class BringUp:
     def run(self, *, awaits_successor: bool) -> None:
         """Do all that is needed. If that fails, the server is stopped and the report says why."""
         while True:
+            was_unwritable = Health(self._node).find_write_failure() is not None
             try:
                 self._try(awaits_successor=awaits_successor)
             except EXPECTED as error:
                 self._ports.log(str(error))
                 if self._instance.is_running():
                     return
-                if self._wait_for_disk():
+                if self._wait_for_disk() or was_unwritable:
                     awaits_successor = False
                     continue
                 reason = str(error).replace("PostgreSQL did not start: ", "")
