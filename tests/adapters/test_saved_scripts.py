@@ -5,6 +5,7 @@ import os
 import signal
 import subprocess
 import sys
+import threading
 from codecs import BOM_UTF8
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -18,7 +19,7 @@ from paceline.adapters.executor.environment import AgentFolders
 from paceline.adapters.host.hook_runner import HookRunner
 from paceline.adapters.host.system import LocalSystem
 from paceline.adapters.host.user_commands import program_environment, why_refused
-from paceline.adapters.process import binaries, job_relay
+from paceline.adapters.process import background_jobs, binaries, job_relay
 from paceline.model.service.observation import Outcome
 from paceline.model.service.user_commands import UserCommand
 from paceline.services.hooks import Hook
@@ -187,6 +188,19 @@ def test_background_job_can_write_after_its_program_has_ended(folder, kind):
         assert (as_hook(folder, path) if kind == "hook" else as_check(path).text) == ""
     (marks / "go").touch()
     wait_until((marks / "done").exists, "the end of the job")
+
+
+def test_check_that_leaves_a_stuck_process_each_time_gets_few_relays(folder, monkeypatch):
+    monkeypatch.setattr(background_jobs, "RELAYS_MAX", 2)
+    (marks := folder / "marks").mkdir()
+    marks.chmod(0o777)
+    job = f"touch {marks}/$1; while [ -e {marks} ]; do sleep 0.1; done"
+    wait = f"until [ -e {marks}/$$ ]; do sleep 0.01; done"
+    path = save(folder, f"#!/bin/sh\nsetsid sh -c '{job}' job $$ &\n{wait}\n".encode())
+    before = threading.active_count()  # Each relay has a thread that waits for it.
+    for _ in range(4):
+        assert as_check(path).text == ""
+    assert threading.active_count() - before <= 2
 
 
 def test_hook_can_write_after_its_daemon_was_killed(folder):

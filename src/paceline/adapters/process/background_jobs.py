@@ -15,6 +15,10 @@ from paceline.adapters.process.sched_priority import loading_first, make_ordinar
 
 DYING_MS = 20
 """Processes that have just been killed close the pipe within this time, and need no relay."""
+RELAYS_MAX = 16
+"""A check may leave a process behind in every run, such as one that is stuck on a disk. A relay
+for each would use up the node's memory."""
+_WAITER = "job-relay"
 
 
 def start_relay(pipe: int, label: str) -> int | None:
@@ -42,13 +46,15 @@ def start_relay(pipe: int, label: str) -> int | None:
             **loading,
         )
         make_ordinary(pid)
-        threading.Thread(target=os.waitpid, args=(pid, 0), daemon=True).start()
+        threading.Thread(target=os.waitpid, args=(pid, 0), name=_WAITER, daemon=True).start()
     os.close(gate)
     return ours
 
 
 def relay_if_held(pipe: int, label: str) -> None:
     """Start a relay if a process can still write to the pipe of a program that has exited."""
+    if sum(each.name == _WAITER for each in threading.enumerate()) >= RELAYS_MAX:
+        return
     hangup = select.poll()
     hangup.register(pipe, select.POLLHUP)
     if not hangup.poll(DYING_MS) and (gate := start_relay(pipe, label)) is not None:
