@@ -3,21 +3,27 @@
 A few options, such as the commands, take effect through the record alone. The others only describe
 resources and constraints, so a new value is accepted if those follow it, as in an export.
 
-A record that is new to the cluster may come from an export in which `pcs` had changed the
-resources. Then a mismatch is only a warning.
+It is refused only if they still follow the old value. Any other mismatch is a warning, because it
+may come from an export in which `pcs` had changed the resources.
 """
 
 import re
 import shlex
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from paceline.cib.features.services import check_command_options, parse_check_duration
 from paceline.cib.options.service_meta import OPTIONS
-from paceline.model.configuration import Configuration, ConfiguredResource, LocationConstraint
+from paceline.model.configuration import (
+    Clone,
+    Configuration,
+    ConfiguredResource,
+    LocationConstraint,
+)
 from paceline.model.resource_tree import own_meta, primitives_in, virtual_ips, with_inner
 from paceline.model.service import user_commands as names
+from paceline.model.service.check_settings import parse_target
 from paceline.model.service.preference import PREFER, PREFER_AFTER, preference_ids
 from paceline.model.service.services import NEEDS, WARM, Service, ban_id
 from paceline.model.stateless import is_marked
@@ -42,6 +48,8 @@ class Fault:
     advice: str
     option: str = ""
     is_warning: bool = False
+    is_guess: bool = False
+    """Only the recipe knows whether this option should have changed anything."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -155,14 +163,24 @@ def _effect_faults(edit: Edit) -> Iterator[Fault]:
     for option, value in edit.changed.items():
         if _is_in_record_only(edit, option):
             continue
-        has_effect, warns = _has_known_effect(edit, option), edit.old is None
-        if has_effect is None:
-            # A later release records more, so an older export may lack an option.
-            has_effect, warns = warns or _seems_to_have_effect(edit, option), not value
-        if not has_effect:
-            given = shlex.quote(value) if value else "no" if option in _SWITCHES else "none"
-            why = "has no effect by itself: the resources and constraints do not follow it"
-            yield edit.fault(option, why, given, warns=warns)
+        known = _has_known_effect(edit, option)
+        if known or (known is None and _seems_to_have_effect(edit, option)):
+            continue
+        given = shlex.quote(value) if value else "no" if option in _SWITCHES else "none"
+        why = "has no effect by itself: the resources and constraints do not follow it"
+        fault = edit.fault(option, why, given, warns=not _follows_old_value(edit, option))
+        yield replace(fault, is_guess=known is None and option != WARM)
+
+
+def _follows_old_value(edit: Edit, option: str) -> bool:
+    service, old = edit.service, edit.old
+    if old is None:
+        return False
+    back = replace(edit, service=replace(service, answers=old.answers), old=service)
+    known = _has_known_effect(back, option)
+    if known is None:  # A later release records more, so an older export may lack an option.
+        return bool(service.answers.get(option)) and _has_same_settings(edit, old)
+    return known
 
 
 def _has_known_effect(edit: Edit, option: str) -> bool | None:
@@ -179,8 +197,8 @@ def _has_known_effect(edit: Edit, option: str) -> bool | None:
         return _preferred_nodes(after, main) == {service.answers.get(PREFER, "")}
     if option == "stateless" and (_is_built_in(edit) or service.is_warm):
         return any(map(is_marked, tops[:1])) == bool(service.answers.get(option))
-    if option == WARM and edit.old and _is_built_in(edit):
-        return service.resources != edit.old.resources
+    if option == WARM and _is_built_in(edit):
+        return any(isinstance(each, Clone) for each in tops[1:]) == service.is_warm
     return None
 
 
@@ -244,25 +262,39 @@ def _parameters(tops: list[ConfiguredResource]) -> Mapping[tuple[str, str], str]
 
 def _seems_to_have_effect(edit: Edit, option: str) -> bool:
     """Look for the value in the parameters and checks; else for any change that may be its."""
-    service, old = edit.service, edit.old or edit.service
+    service, old = edit.service, edit.old
+    if old is None:
+        return option != "port" or not _is_built_in(edit) or _has_port(edit)
     tops = _tops(edit.after, service)
     ips = virtual_ips(tops)
     values = (value for (resource, _), value in _parameters(tops).items() if resource not in ips)
-    text = " ".join((*values, *_check_urls(edit.after, service)))
+    text = " ".join((*values, *check_urls(edit.after, service)))
     has_new, has_old = (_has_value(text, each.answers.get(option, "")) for each in (service, old))
     if has_new or has_old:
         return has_new
-    return _settings(edit.after, service) != _settings(edit.before, old)
+    return not _has_same_settings(edit, old)
 
 
-def _check_urls(configuration: Configuration, service: Service) -> list[str]:
+def _has_port(edit: Edit) -> bool:
+    """Say whether a check of the kind that the recipe makes has the port, or there is none."""
+    schemes = ("http:", "https:") if edit.service.kind == "web" else ("tcp:", "postgresql:")
+    urls = [each for each in check_urls(edit.after, edit.service) if each.startswith(schemes)]
+    return not urls or edit.service.answers["port"] in {str(parse_target(x).port) for x in urls}
+
+
+def _has_same_settings(edit: Edit, old: Service) -> bool:
+    return _settings(edit.after, edit.service) == _settings(edit.before, old)
+
+
+def check_urls(configuration: Configuration, service: Service) -> list[str]:
+    """Return the URLs of a service's checks."""
     return [each.url for each in read_all_checks(configuration).get(service.resources[0], ())]
 
 
 def _settings(configuration: Configuration, service: Service) -> list[object]:
     """Return what a recipe can make of an option. Built-in ones change no more than parameters."""
     tops = _tops(configuration, service)
-    found: list[object] = [_parameters(tops), _check_urls(configuration, service)]
+    found: list[object] = [_parameters(tops), check_urls(configuration, service)]
     if service.is_of_plugin:
         found += ({**own_meta(each), OPTIONS: ""} for each in with_inner(tops))
         operations = (x for each in primitives_in(tops) for x in each.operations)

@@ -5,8 +5,9 @@ import re
 import shlex
 
 import pytest
+from tests.commands.service import test_postgresql
 from tests.commands.service.test_add import NODES, WEB, Cluster
-from tests.commands.service.test_recipe_plugins import CACHE, built, folder  # noqa: F401 - fixtures
+from tests.commands.service.test_recipe_plugins import CACHE, built, folder, install  # noqa: F401 - fixtures
 
 RECORD = "address=192.168.222.30/24 port=53 prefer=node1"
 ADD = "paceline service add address vip --address 192.168.222.30/24 --port 53 --prefer node1"
@@ -140,6 +141,60 @@ def test_export_of_a_service_that_pcs_has_changed_applies_to_an_empty_cluster(cl
     said = empty.run(APPLY)
     assert "service update vip --prefer node1" in said
     assert "--on-active cannot be run on node2" in said
+
+
+def test_port_of_a_new_service_that_its_check_does_not_follow_is_a_warning(cluster, tmp_path):
+    empty = make_cluster(tmp_path / "two")
+    save(empty, export(cluster), "port=53", "port=54")
+    assert "service update vip --port 54" in empty.run(APPLY)
+
+
+def test_committed_shadow_warns_of_an_option_without_effect(cluster):
+    cluster.run("crm_shadow --create copy --batch")
+    (path,) = (each for each in cluster.files.texts if each.endswith("shadow.copy"))
+    cluster.files.write(path, cluster.files.read(path).replace("prefer=node1", "prefer=node2"))
+    assert "service update vip --prefer node2" in cluster.run("crm_shadow --commit copy --force")
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        ("paceline service check remove vip", "--port 54"),
+        ("pcs constraint delete location-vip-preferred location-vip-failback", "--prefer node2"),
+        ("pcs resource update vip-ip ip=192.168.222.131", "--address 192.168.222.132/24"),
+    ],
+)
+def test_unchanged_export_applies_although_its_options_have_no_trace(cluster, before, after):
+    cluster.run("paceline service check add vip http://192.168.222.30/ --name page")
+    cluster.run(before)
+    first = export(cluster)
+    cluster.run(f"paceline service update vip {after}")
+    save(cluster, first)
+    cluster.run(APPLY)
+    assert "nothing to do" in cluster.run(APPLY)
+
+
+def test_database_takes_another_spelling_of_an_option_but_not_another_meaning(tmp_path):
+    cluster = test_postgresql.Cluster(tmp_path)
+    cluster.run(f"{test_postgresql.ADD} --mode adaptive --disk-timeout 1min")
+    text = export(cluster)
+    for old, new in (("=1min", "=2min"), ("=1min", "=1s"), ("mode=adaptive", "mode=asynchronous")):
+        save(cluster, text, old, new)
+        assert "has no effect" in cluster.refused(APPLY)
+    save(cluster, text, "disk-timeout=1min", "disk-timeout=60s")
+    assert "is only recorded" in cluster.run(APPLY)
+
+
+def test_export_applies_if_an_option_of_another_package_changes_no_resource(tmp_path, folder):  # noqa: F811 - a fixture
+    install(folder, 'RECIPE = recipe(Option(name="owner", help="Who is called"))')
+    cluster = make_cluster(tmp_path / "one")
+    for node in NODES:
+        cluster.system(node).programs.add("/usr/lib/ocf/resource.d/heartbeat/Dummy")
+    cluster.run("paceline service add own --owner alice")
+    save(cluster, export(cluster))
+    cluster.run("paceline service update own --owner bob")
+    cluster.run(APPLY)
+    assert options(cluster, "own")["owner"] == "alice"
 
 
 def test_old_mistake_blocks_nothing_and_undo_brings_it_back(cluster):

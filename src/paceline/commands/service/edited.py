@@ -4,22 +4,36 @@
 know, as `service update` would.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import check_may_push
-from paceline.commands.service.answers import all_options, changeable_of, find_recorded_problem
+from paceline.commands.service.answers import (
+    all_options,
+    changeable_of,
+    find_recorded_problem,
+    plan_recorded,
+)
 from paceline.commands.service.kinds import find_recipe_of
 from paceline.commands.service.lookup import make_job
-from paceline.commands.service.recipe import Recipe
+from paceline.commands.service.recipe import Plan, Recipe
 from paceline.commands.service.user_commands import find_refused, find_warnings
 from paceline.model.errors import InvalidRequestError, UnreachableError
+from paceline.model.findings import Findings
+from paceline.model.reports import Severity
 from paceline.model.service import user_commands as names
 from paceline.model.service.services import WARM
 from paceline.ports.cib_store import CibSnapshot
-from paceline.services.edited_options import Edit, Fault, find_edits, find_faults, may_have_edits
+from paceline.services.edited_options import (
+    Edit,
+    Fault,
+    check_urls,
+    find_edits,
+    find_faults,
+    may_have_edits,
+)
 
 CODE = "service-options-edited"
 
@@ -49,11 +63,53 @@ def _faults(request: Request, ports: Ports, edit: Edit) -> list[Fault]:
     recipe = find_recipe_of(edit.service) or find_recipe_of(edit.old or edit.service)
     if recipe is None or not all(each.option for each in faults):
         return faults
+    if any(each.is_guess and not each.is_warning for each in faults):
+        guessed = [each.option for each in faults if each.is_guess]
+        if not _would_change(request, ports, recipe, edit, guessed):
+            why = "is only recorded: no resource or constraint changes with it"
+            faults = [
+                replace(x, message=edit.fault(x.option, why).message, is_warning=True)
+                if x.is_guess
+                else x
+                for x in faults
+            ]
     by_option = {x.option: _with_advice(recipe, edit, x) for x in faults}
     by_option |= {x.option: x for x in _recipe_faults(recipe, edit)}
     if all(each.is_warning for each in by_option.values()):
         return [*by_option.values(), *_command_faults(request, ports, edit)]
     return [*by_option.values()]
+
+
+def _would_change(
+    request: Request, ports: Ports, recipe: Recipe, edit: Edit, options: list[str]
+) -> bool:
+    """Say whether `service update` would change the configuration for these options, or refuse.
+
+    If it would not, the file may be an unchanged export. So it may if the nodes cannot be asked.
+    """
+    service, old = edit.service, edit.old or edit.service
+    former = {**service.answers, **{each: old.answers.get(each, "") for each in options}}
+    before, old_errors = _try_plan(request, ports, recipe, service.name, former)
+    if before is None:
+        return False
+    after, errors = _try_plan(request, ports, recipe, service.name, service.answers)
+    if after is None or after.parts != before.parts or errors - old_errors:
+        return True
+    urls = check_urls(edit.after, service)
+    has_own_check = before.check.url in urls if before.check else not urls
+    return has_own_check and after.check != before.check
+
+
+def _try_plan(
+    request: Request, ports: Ports, recipe: Recipe, name: str, answers: Mapping[str, str]
+) -> tuple[Plan | None, set[str]]:
+    """Return the plan for some options and the codes of its errors. Nothing is reported."""
+    quiet = replace(request, findings=Findings(is_forced=False))
+    try:
+        plan = plan_recorded(recipe, make_job(quiet, ports, name, answers, is_configured=True))
+    except (InvalidRequestError, UnreachableError):
+        return None, set()
+    return plan, {each.code for each in quiet.findings.reports if each.severity is Severity.ERROR}
 
 
 def _with_advice(recipe: Recipe, edit: Edit, fault: Fault) -> Fault:

@@ -236,7 +236,7 @@ def _commit(name: str, given: Given, ports: ToolPorts) -> Shown:
     from paceline.cib.edit.live_records import keep_live_records
     from paceline.cib.parse.legacy_syntax import raise_schema
     from paceline.cib.tree import parse_cib
-    from paceline.commands.tools.editing import check_valid, version_of_cib
+    from paceline.commands.tools.editing import check_service_options, check_valid, version_of_cib
 
     store, shadow = _cluster(ports), _read(name, ports)
     snapshot = store.read()
@@ -259,7 +259,10 @@ def _commit(name: str, given: Given, ports: ToolPorts) -> Shown:
     if not store.is_live:
         check_valid(snapshot.document, root, is_live=False)
         count_up(root, snapshot.document)
-    check_durable(store.push(with_comments(root, shadow), based_on=snapshot.version), ports)
+    document = with_comments(root, shadow)
+    if store.is_live:
+        check_service_options(ports, snapshot, document, warns=True)
+    check_durable(store.push(document, based_on=snapshot.version), ports)
     return Shown(f"Committed '{name}' to the cluster")
 
 

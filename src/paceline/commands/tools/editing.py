@@ -16,6 +16,7 @@ from paceline.ports.cib_store import VersionMovedError
 if TYPE_CHECKING:
     from paceline.cib.diff.preserve import Brought
     from paceline.cib.tree import Element
+    from paceline.ports.cib_store import CibSnapshot
 
 ATTEMPTS_MAX = 10
 NOT_CONFORMING = "Call failed: Update does not conform to the configured schema"
@@ -41,7 +42,6 @@ def edit(
         with_comments,
     )
     from paceline.cib.edit.temporary import edit_around
-    from paceline.cib.options.service_meta import OPTIONS
     from paceline.cib.parse.legacy_syntax import raise_schema
     from paceline.cib.tree import parse_cib, serialize
 
@@ -63,8 +63,8 @@ def edit(
         if not store.is_live:
             count_up(root, before)
         document = with_comments(root, snapshot.document, brought)
-        if store.is_live and not snapshot.is_partial and OPTIONS.encode() in document:
-            _check_service_options(ports, snapshot.document, document, warns=brought.replaces)
+        if store.is_live:
+            check_service_options(ports, snapshot, document, warns=brought.replaces)
         try:
             outcome = store.push(document, based_on=snapshot.version)
         except VersionMovedError:
@@ -78,14 +78,20 @@ def edit(
     )
 
 
-def _check_service_options(ports: ToolPorts, before: bytes, after: bytes, *, warns: bool) -> None:
+def check_service_options(
+    ports: ToolPorts, read: "CibSnapshot", after: bytes, *, warns: bool
+) -> None:
     """Refuse an edit of a service's options that would not work. A replacement may be a restore."""
+    from paceline.cib.options.service_meta import OPTIONS
+
+    if read.is_partial or OPTIONS.encode() not in after:
+        return
     from paceline.cib.parse.document import read_configuration
     from paceline.services.edited_options import find_edits, find_faults, may_have_edits
 
-    if not may_have_edits(before, after):
+    if not may_have_edits(read.document, after):
         return
-    edits = find_edits(read_configuration(before), read_configuration(after))
+    edits = find_edits(read_configuration(read.document), read_configuration(after))
     for fault in (x for each in edits for x in find_faults(each)):
         if not (warns or fault.is_warning):
             raise ToolError(f"{fault.message}\n{fault.advice}", EXIT_CONFIGURATION)
