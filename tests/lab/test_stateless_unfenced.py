@@ -119,6 +119,37 @@ def test_successor_takes_over_from_a_dead_port_despite_a_gateway_that_never_answ
     assert count(lab, other, "taking over") > takeovers
 
 
+def test_address_is_taken_over_when_the_gateway_is_lost_with_the_holder(lab):
+    holder, other = at_rest(lab)
+    gateway = f"{OTHER_GATEWAY}/32 dev {PUBLIC.device}"
+    lab.client.shell(f"ip address add {gateway}").check()
+    lab.shell_everywhere(f"ip route replace default via {OTHER_GATEWAY}")
+    time.sleep(12)  # Each daemon tests its gateways every 5 s.
+    with lab.client.probe(PAGE) as probe:
+        lab.client.shell(f"ping -c1 {address(other.name, PUBLIC)}").check()
+        lab.client.shell(f"ip address delete {gateway}").check()
+        lab.cut(holder.name)
+        wait_until(lambda: shown(other) and is_served(lab), "the takeover")
+    print(probe.outages)
+    lab.heal()
+    wait_until(lambda: not (shown(holder) and shown(other)), "one holder")
+
+
+def test_standby_that_is_cut_off_from_all_known_hosts_leaves_the_address_alone(lab):
+    holder, other = at_rest(lab)
+    lab.client.shell(f"ping -c1 {address(other.name, PUBLIC)}").check()
+    starts = [count(lab, node) for node in lab.nodes]
+    refusals = count(lab, other, "nor any other host")
+    with lab.client.probe(PAGE) as probe:
+        lab.cut(other.name)
+        wait_until(lambda: count(lab, other, "nor any other host") > refusals, "the refusal")
+        time.sleep(2 * LIFETIME_S)
+        lab.heal()
+        assert at_rest(lab)[0].name == holder.name
+    print(probe.outages)
+    assert [count(lab, node) for node in lab.nodes] == starts
+
+
 def test_successor_is_not_promised_while_its_gateway_is_silent(lab):
     holder, other = at_rest(lab)
     lab.cut(other.name, CLIENT)
