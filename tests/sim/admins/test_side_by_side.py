@@ -134,3 +134,33 @@ def test_address_fails_over_while_a_changed_one_waits_for_its_slow_server():
         assert cluster.nodes_of("web-ip") in (["node1"], ["node3"])
         assert "stop db-ip node1" not in cluster.events("db-ip")
         assert cluster.violations() == []
+
+
+@pytest.mark.parametrize(
+    ("old", "spelled", "other"),
+    [
+        ("10.0.0.1", "10.0.0.1", "10.0.0.2"),
+        ("2001:db8::a", "2001:DB8::A", "2001:db8::b"),
+        ("2001:0db8:0::a", "2001:db8::a", "2001:db8::b"),
+    ],
+)
+def test_swapped_address_starts_only_after_its_former_holder_has_stopped(old, spelled, other):
+    with calm_cluster(is_empty=True) as cluster:
+        cluster.push(
+            f"pcs resource create db-ip ocf:heartbeat:IPaddr2 ip={old} --group db",
+            "pcs resource create slow ocf:heartbeat:Dummy op stop timeout=40s --group db",
+            f"pcs resource create web-ip ocf:heartbeat:IPaddr2 ip={other}",
+            "pcs constraint location db prefers node1=50",
+            "pcs constraint location web-ip prefers node2=50",
+        )
+        cluster.change()
+        cluster.machine("node1").agents.troubles[("slow", "stop")] = Trouble("linger", 1)
+        cluster.push(
+            f"pcs resource update db-ip ip={other}", f"pcs resource update web-ip ip={spelled}"
+        )
+        cluster.wait(15)
+        assert "stop db-ip node1" not in cluster.events("db-ip")
+        assert cluster.nodes_of("web-ip") == []
+        cluster.wait(30)
+        assert cluster.nodes_of("web-ip") == ["node2"]
+        assert cluster.violations() == []

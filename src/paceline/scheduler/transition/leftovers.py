@@ -5,6 +5,7 @@ machine was replaced. Another resource may now stand for the same service. Its s
 after the leftover's stop, and is blocked if there is no such stop.
 """
 
+import re
 import shlex
 from collections.abc import Hashable, Iterator
 from typing import NamedTuple
@@ -20,6 +21,9 @@ from paceline.scheduler.state.resources import wanted_role
 from paceline.scheduler.work import Action, Node, Resource, Role, Tie, Work
 
 _ACTIVATING = ("start", "promote", "migrate_to")
+_ANY_ADDRESS = ("address",)
+"""The trait of every leftover address, for a start that a checksum cannot tell from it."""
+_IPV4 = re.compile(r"\d+(\.\d+){3}")
 
 
 class Leftover(NamedTuple):
@@ -134,7 +138,7 @@ def order_successors(work: Work, leftovers: list[Leftover]) -> None:
     }
     for action, rsc in _activations(work):
         name = base_name(rsc.agent_id)
-        for trait in _service_of(work, rsc, action.node).traits:
+        for trait in _awaiting_traits(work, rsc, action.node):
             gates.hold((trait, True), action, name)
             if _needs_fencing(work, rsc):
                 gates.hold((trait, False), action, name)
@@ -146,10 +150,19 @@ def order_successors(work: Work, leftovers: list[Leftover]) -> None:
 
 
 def _awaited_traits(leftover: Leftover) -> tuple[Hashable, ...]:
-    """Other addresses do not wait for a changed one, which stops only after its whole service."""
+    """Other IPv4 addresses do not wait for a changed one, which stops only after its service."""
     service = leftover.record.service
     is_address = service.agent == ADDRESS_AGENT and "ip" in service.identifying
-    return tuple(service.identifying.items()) if is_address else service.traits
+    return (_ANY_ADDRESS, *service.identifying.items()) if is_address else service.traits
+
+
+def _awaiting_traits(work: Work, rsc: Resource, node: Node | None) -> tuple[Hashable, ...]:
+    """A record has only a checksum of its address, and an IPv6 address has many spellings."""
+    service = _service_of(work, rsc, node)
+    is_address = service.agent.agent_type == ADDRESS_AGENT.agent_type
+    if is_address and not _IPV4.fullmatch(resource_parameters(work, rsc, node).get("ip", "")):
+        return (_ANY_ADDRESS, *service.traits)
+    return service.traits
 
 
 class _Gates:
