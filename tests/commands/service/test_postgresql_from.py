@@ -77,6 +77,15 @@ def test_command_line_is_kept_for_clients_and_otherwise_named(cluster: Cluster) 
     assert "without KRB5_CONFIG from" in said
 
 
+def test_command_line_of_pg_upgrade_is_not_kept(cluster: Cluster) -> None:
+    set_settings(cluster, port="5433")
+    private = ("unix_socket_permissions=0700", "unix_socket_directories=/run/postgresql")
+    started_with(cluster, "-p", "50432", "-b", "-c", "fsync=off", *(f"--{x}" for x in private))
+    said = cluster.run(f"{FROM} --dry-run")
+    assert "pgport=5433" in said
+    assert "unix_socket" not in said and "fsync" not in said
+
+
 def test_unused_configuration_in_the_data_directory_is_not_taken(cluster: Cluster) -> None:
     cluster.systems["node2"].write(f"{MAIN}/postgresql.conf", "port = 1\n")
     assert "initial_config" not in cluster.run(f"{FROM} --dry-run")

@@ -61,6 +61,8 @@ def _parse_command_line(line: str) -> dict[str, str]:
         options, _ = getopt.getopt(split, _SERVER_OPTIONS)
     except getopt.GetoptError:
         return {}
+    if ("-b", "") in options:
+        return {}  # pg_upgrade has started it, with a port and a socket that keep clients out.
     settings = {}
     for option, value in options:
         if option == "-c":
