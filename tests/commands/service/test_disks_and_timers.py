@@ -92,6 +92,17 @@ def test_timer_is_taken_over_and_stays_last_through_updates(cluster):
     assert not [each for each in cluster.system("node2").paths if "paceline-timer" in each]
 
 
+def test_removed_timer_keeps_its_target_until_it_has_stopped(cluster, monkeypatch):
+    monkeypatch.setattr("paceline.commands.service.state.WAIT_MS_DEFAULT", 5000)
+    cluster.run(f"{WEB} --timer cron,mail")
+    plain = cluster.replicas.agent
+    cluster.replicas.agent = lambda x: (
+        None if (x.action.resource, x.action.task) == ("web-timer-cron", "stop") else plain(x)
+    )
+    assert "has not settled" in cluster.run("paceline service update web --timer mail", 1)
+    assert TARGET in cluster.system("node1").paths
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("timer", ["web-timer-cron", "db-timer-mail"])
 def test_disabled_timer_prevents_no_failover(cluster, timer):

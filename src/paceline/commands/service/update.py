@@ -152,6 +152,10 @@ def update(request: Request, ports: Ports) -> Outcome:
         forget_generation(job)
     if is_paused:
         return Outcome(text=f"Service '{job.name}' was updated. It stays in maintenance.")
+    if plan.obsolete_files:
+        # A unit needs its file until it has stopped, and its resource is only in the old plan.
+        wait_until_settled(job, (*plan.resources, *resources_in(old.parts)))
+        remove_files(job, plan.obsolete_files)
     return Outcome(text="\n".join(filter(None, _finish(job, plan, is_port_new=is_port_new))))
 
 
@@ -328,9 +332,6 @@ def _apply(
 def _finish(job: Job, plan: Plan, *, is_port_new: bool) -> Iterator[str]:
     """Wait until the service serves clients again, and yield lines about it."""
     ports, main = job.ports, plan.resources[0]
-    if plan.obsolete_files:
-        wait_until_settled(job, plan.resources)  # A unit needs its file until it has stopped.
-        remove_files(job, plan.obsolete_files)
     if is_disabled(view_of_snapshot(ports.cib.read(), ports.now_ms()), main):
         yield f"Service '{job.name}' was updated. It stays stopped."
         return
