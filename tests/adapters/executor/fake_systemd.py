@@ -13,6 +13,29 @@ NAME = "org.freedesktop.systemd1"
 PATH = "/org/freedesktop/systemd1"
 
 
+class Service(ServiceInterface):
+    """How a unit's processes are ended, and which of them are left."""
+
+    def __init__(self) -> None:
+        super().__init__(f"{NAME}.Service")
+        self.sends_sigkill = True
+        self.kill_mode = "control-group"
+        self.result = "success"
+        self.pids: list[int] = []
+
+    @dbus_property(access=PropertyAccess.READ)
+    def SendSIGKILL(self) -> "b":  # type: ignore[name-defined]  # noqa: F821
+        return self.sends_sigkill
+
+    @dbus_property(access=PropertyAccess.READ)
+    def KillMode(self) -> "s":  # type: ignore[name-defined]  # noqa: F821
+        return self.kill_mode
+
+    @dbus_property(access=PropertyAccess.READ)
+    def Result(self) -> "s":  # type: ignore[name-defined]  # noqa: F821
+        return self.result
+
+
 class Unit(ServiceInterface):
     """One unit: its states, and what a start of it comes to."""
 
@@ -29,6 +52,7 @@ class Unit(ServiceInterface):
         self.job = 0
         self.looks = 0
         """How often it was asked for its state."""
+        self.service = Service()
 
     @dbus_property(access=PropertyAccess.READ)
     def LoadState(self) -> "s":  # type: ignore[name-defined]  # noqa: F821
@@ -112,6 +136,10 @@ class Manager(ServiceInterface):
         return f"{PATH}/job/0"
 
     @dbus_method()
+    def GetUnitProcesses(self, name: "s") -> "a(sus)":  # type: ignore[name-defined]  # noqa: F821
+        return [[f"/{name}", pid, "server"] for pid in self.units[name].service.pids]
+
+    @dbus_method()
     def CancelJob(self, number: "u") -> None:  # type: ignore[name-defined]  # noqa: F821
         self.calls.append("CancelJob")
         if self.is_stuck:
@@ -149,7 +177,8 @@ async def fake_systemd(folder: Path, *units: Unit) -> AsyncIterator[tuple[Manage
     manager = Manager({unit.unit_name: unit for unit in units}, bus)
     bus.export(PATH, manager)
     for unit in units:
-        bus.export(f"{PATH}/unit/{unit.unit_name.partition('.')[0]}", unit)
+        for interface in (unit, unit.service):
+            bus.export(f"{PATH}/unit/{unit.unit_name.partition('.')[0]}", interface)
     await bus.request_name(NAME)
     try:
         yield manager, address

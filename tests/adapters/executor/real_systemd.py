@@ -27,6 +27,9 @@ _UNITS = {
     "web.service": f"{_PLAIN}[Service]\nExecStart=/bin/sleep 1000\nRestart=always\n",
     "bad.service": f"{_PLAIN}[Service]\nType=oneshot\nExecStart=/bin/false\n",
     "slow.service": f"{_PLAIN}[Service]\nType=oneshot\nExecStart=/bin/sleep 1000\n",
+    "deaf.service": f"{_PLAIN}[Service]\nSendSIGKILL=no\nTimeoutStopSec=200ms\n"
+    "ExecStart=/bin/sh -c 'trap \"\" TERM; until [ -e /run/go ]; do sleep 0.1; done'\n",
+    "go.service": f"{_PLAIN}[Service]\nExecStart=/bin/sh -c 'touch /run/go; exec sleep 1000'\n",
 }
 _BOOT = (
     "mount -t cgroup2 none /sys/fs/cgroup && mkdir -p /run/systemd/system /run/dbus && "

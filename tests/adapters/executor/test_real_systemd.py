@@ -40,6 +40,10 @@ def test_units_start_stop_fail_and_hang(tmp_path: Path) -> None:
         (("bad", "monitor", 5000), ["done", 7, True]),
         (("slow", "start", 500), ["timed-out", 1, True]),
         (("slow", "stop", 5000), ["done", 0, False]),
+        (("deaf", "start", 5000), ["done", 0, True]),
+        (("deaf", "stop", 2000), ["timed-out", 1, False]),  # systemd has given up, and it runs.
+        (("go", "start", 5000), ["done", 0, True]),
+        (("deaf", "stop", 5000), ["done", 0, False]),
         (("absent", "start", 5000), ["not-installed", 5, False]),
         (("absent", "stop", 5000), ["done", 0, False]),
     ]

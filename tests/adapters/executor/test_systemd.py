@@ -450,3 +450,30 @@ def test_slow_start_does_not_hold_back_a_restart_of_the_daemon(tmp_path: Path) -
         assert manager.calls[-3:] == ["Reload", "StartUnit web.service replace", "Reload"]
 
     play(tmp_path, story, unit)
+
+
+@pytest.mark.parametrize(
+    ("sends_sigkill", "kill_mode", "result", "is_awaited"),
+    [
+        (False, "control-group", "exit-code", True),
+        (False, "process", "timeout", True),
+        (False, "process", "signal", False),
+        (True, "control-group", "timeout", False),
+    ],
+)
+def test_stop_waits_for_a_server_that_systemd_has_given_up_on(
+    tmp_path: Path, sends_sigkill: bool, kill_mode: str, result: str, is_awaited: bool
+) -> None:
+    unit = Unit("db.service")
+    unit.state_after_stop, service = "failed", unit.service
+    service.sends_sigkill, service.kill_mode, service.result = sends_sigkill, kill_mode, result
+    service.pids = [99]
+
+    async def story(systemd: SystemdUnits, _manager: Manager) -> None:
+        if is_awaited:
+            answer = await systemd.run("db", "stop", timeout_ms=300)
+            assert answer.outcome is OperationOutcome.TIMED_OUT
+            service.pids = []
+        assert (await systemd.run("db", "stop", timeout_ms=TIMEOUT_MS)).rc == 0
+
+    play(tmp_path, story, unit)

@@ -3,7 +3,8 @@
 Before a start a drop-in in /run keeps systemd from restarting the unit by itself and stops it
 before the cluster software at shutdown; a stop takes it away again.
 
-Only ActiveState says whether a unit runs: masking a unit or removing its file stops nothing.
+ActiveState says whether a unit runs: masking a unit or removing its file stops nothing. A stop
+also waits for the processes that systemd has given up on and may not kill.
 If systemd cannot be asked, the state is unknown, and that is never reported as stopped.
 
 Source: org.freedesktop.systemd1(5).
@@ -26,6 +27,7 @@ _NAME = "org.freedesktop.systemd1"
 _PATH = "/org/freedesktop/systemd1"
 _MANAGER = "org.freedesktop.systemd1.Manager"
 _UNIT = "org.freedesktop.systemd1.Unit"
+_SERVICE = "org.freedesktop.systemd1.Service"
 _PROPERTIES = "org.freedesktop.DBus.Properties"
 OVERRIDE_NAME = "50-paceline.conf"
 _OVERRIDE_NAMES = (OVERRIDE_NAME, "50-pacemaker.conf")
@@ -211,10 +213,30 @@ class SystemdUnits:
         if answer.rc != OK:
             return answer
         state = await self._settled_state(await self._unit_path(unit))
+        while state == "failed" and await self._is_abandoned(unit):  # noqa: ASYNC110  # not ours
+            await asyncio.sleep(TRANSITION_POLL_SECONDS)
         if state in _STOPPED_STATES:
             return answer
         reason = f"unit {unit} is still {state} after its stop (systemctl status {unit})"
         return UnitAnswer(outcome=OperationOutcome.DONE, rc=GENERIC, reason=reason)
+
+    async def _is_abandoned(self, unit: str) -> bool:
+        """Say whether systemd has given up on a failed service that it may not kill, and it runs.
+
+        Databases set `SendSIGKILL=no`. With another `KillMode=` than the default, processes may be
+        meant to stay, unless the stop has timed out. Source: systemd.kill(5).
+        """
+        if not unit.endswith(".service"):
+            return False
+        path = await self._unit_path(unit)
+        (values,) = await self._call("GetAll", "s", [_SERVICE], path=path, interface=_PROPERTIES)
+        must_end = (
+            values["KillMode"].value == "control-group" or values["Result"].value == "timeout"
+        )
+        if values["SendSIGKILL"].value or not must_end:
+            return False
+        (processes,) = await self._call("GetUnitProcesses", "s", [unit])
+        return bool(processes)
 
     async def _monitor(self, unit: str) -> UnitAnswer:
         """Say what the unit is; one that is on its way is waited for."""
