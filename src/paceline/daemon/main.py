@@ -86,7 +86,14 @@ from paceline.model.errors import InvariantError, UnreachableError
 from paceline.model.identifiers import NodeId, NodeName, RequestId, ResourceId
 from paceline.ports.node_calls import FileName
 from paceline.replica.effects import KeepPlanInput, Leave, Note, RaiseAlert
-from paceline.replica.events import EngineConnected, EngineLost, Event, StartsHeld, WatchdogArmed
+from paceline.replica.events import (
+    EngineConnected,
+    EngineLost,
+    Event,
+    RingChanged,
+    StartsHeld,
+    WatchdogArmed,
+)
 from paceline.replica.identity import Identity, Stored
 from paceline.replica.replica import Replica
 from paceline.replica.requests import Shutdown
@@ -410,6 +417,8 @@ class Daemon:
             if me is not None and number != me.node_id:
                 raise InvariantError(f"this node's id changed from {me.node_id} to {number}")
         self._restarter.hear(event)
+        if isinstance(event, RingChanged):
+            self._address_watch.ask_all()
         inlet(event)
         if isinstance(event, EngineConnected):
             self._tell_watchdog_times(engine, inlet)
@@ -444,6 +453,7 @@ class Daemon:
             clock=self._clock,
             on_problem=on_problem,
             loop=self._loop,
+            read_answering=self._address_watch.answering,
         )
 
     def _make_driver(self, replica: Replica, recorder: Recorder, engine: CorosyncEngine) -> Driver:
@@ -564,7 +574,7 @@ class Daemon:
             figures=figures,
             is_engine_blocked=lambda: self._is_engine_blocked,
             find_engine_outage=lambda: self._restarter.outage,
-            reports=reporter.reports,
+            reports=lambda: self._address_watch.refresh(reporter.reports(), identity.node),
         )
         server = SocketServer(self._settings.runtime_dir, answerer, self._notes.say)
         restart = self._announcement.file

@@ -83,6 +83,7 @@ class HistoryBuilder:
         self._episode: OpenEpisode | None = None
         self._clients = ClientOutages()
         self._takeovers = Takeovers()
+        self._answering: tuple[str, ...] = ()
         self._check_events: dict[str, HistoryEvent] = {}
         self._last_failover: Episode | None = None
         """The last episode that ended and had an outage."""
@@ -180,6 +181,10 @@ class HistoryBuilder:
         for outage in self._services.follow(change, self._get_gone_ms):
             if all(each.resource != outage.resource for each in taken):
                 self._tell_outage(outage)
+        if glance.answering is not None:
+            self._answering = glance.answering
+        for outage in self._services.follow_answers(self._answering, self._now_ms, self.notice_ms):
+            self._tell_answer(outage)
         for news in self._clients.follow(status.checks, self._now_ms) if glance.view else ():
             self._tell_check(news)
         episode = self._episode
@@ -394,6 +399,23 @@ class HistoryBuilder:
             self._tell("service-back", text, node=outage.node, resource=outage.resource)
         else:
             self._tell("service-away", f"{name} is down", resource=outage.resource)
+
+    def _tell_answer(self, outage: Outage) -> None:
+        """An outage that an earlier episode has stored can only be ended, not withdrawn."""
+        name = outage.resource
+        if not outage.ended_ms:
+            text = f"{name} no longer answers from the node that is out of contact"
+            self._tell_cause(
+                HistoryEvent(time_ms=self._now_ms, kind="resource-failed", text=text, resource=name)
+            )
+        episode = self._get_episode(f"a probe reported a state change of {name}")
+        if outage.ended_ms != outage.began_ms:
+            self._tell_outage(outage)
+            return
+        if not episode.withdraw_outage(outage):
+            episode.note_outage(outage)
+        text = f"{name} is held by a node that is out of contact, so that was no downtime"
+        self._tell("address-held", text, resource=name)
 
     def _tell_check(self, news: Began | Ended | Doubted) -> None:
         match news:

@@ -185,9 +185,10 @@ class OpenEpisode:
         expected_ms = self._expected_ms.pop(service, None) if outage.ended_ms else None
         self._outages[service, outage.began_ms] = replace(outage, expected_ms=expected_ms)
 
-    def withdraw_outage(self, outage: Outage) -> None:
-        """It has turned out that the service was up."""
-        self._outages.pop((Service(outage.resource, outage.is_promotion), outage.began_ms), None)
+    def withdraw_outage(self, outage: Outage) -> bool:
+        """It has turned out that the service was up. Say whether this episode had the outage."""
+        key = Service(outage.resource, outage.is_promotion), outage.began_ms
+        return self._outages.pop(key, None) is not None
 
     def as_value(self, ended_ms: int = 0) -> Episode:
         """Return it as it is now."""

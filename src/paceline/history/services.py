@@ -1,14 +1,17 @@
 """What is offered where, from moment to moment, and since when something is offered nowhere."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 
 from paceline.history.picture import Change, Picture
 from paceline.model.history import Outage
 from paceline.model.identifiers import NodeName
 from paceline.model.serving import Service, can_serve, services_by
+from paceline.model.stateless import find_possible_holders
 
 AWAY_MAX = 20_000
 """Deleted resources never come back, so the oldest outages are forgotten."""
+FIRST_ANSWER_MS = 5_000
+"""An address that answers this soon after its holder was declared lost has never been down."""
 
 
 class Services:
@@ -21,6 +24,8 @@ class Services:
         self._offers: dict[tuple[NodeName, str], tuple[Service, ...]] = {}
         self.nodes: dict[Service, set[NodeName]] = {}
         self.away_since_ms: dict[Service, int] = {}
+        self._held: set[Service] = set()
+        """The parts of stateless services that answer from a node that is out of contact."""
 
     def follow(self, change: Change, gone_ms: Callable[[NodeName], int]) -> Iterator[Outage]:
         """Yield the outages that begin or end by a change that the picture has taken.
@@ -53,6 +58,25 @@ class Services:
                     ended_ms=change.time_ms,
                     node=min(self.nodes[service]),
                 )
+
+    def follow_answers(
+        self, answering: Collection[str], now_ms: int, notice_ms: int
+    ) -> Iterator[Outage]:
+        """Yield the outages that the network's answers begin or end. One of no length was none."""
+        services = set(map(Service, answering))
+        for service in sorted(self._held - services - self.nodes.keys()):
+            self.away_since_ms[service] = now_ms
+            yield Outage(resource=service.resource, began_ms=now_ms)
+        self._held = (self._held & services) - self.nodes.keys()
+        away = sorted(services & self.away_since_ms.keys())
+        holders = find_possible_holders(self._picture.outline.status) if away else ()
+        for service in away if holders else ():
+            self._held.add(service)
+            began_ms = self.away_since_ms.pop(service)
+            ended_ms = began_ms if now_ms - began_ms <= notice_ms + FIRST_ANSWER_MS else now_ms
+            yield Outage(
+                resource=service.resource, began_ms=began_ms, ended_ms=ended_ms, node=holders[0]
+            )
 
     def _news(self, change: Change) -> Iterator[tuple[NodeName, str, tuple[Service, ...]]]:
         """Results that were forgotten, as by a cleanup, end nothing: a probe will tell."""

@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 from test_lone_boot import NO_FENCING, boot_node2_alone
 from test_stateless import holders, unplug, web
-from test_stateless_shown import snapshot
+from test_stateless_shown import Recorder, snapshot
 
 from paceline.display.alerts.troubles import troubles_of
 from paceline.display.problems import headline
@@ -44,6 +44,36 @@ def test_address_that_answers_is_held_and_not_down(changes):
         assert (states_of_v(problems), service_state(known.view, "v", ())) == ({"held"}, "held")
         assert "DOWN" not in str(troubles_of(known.view, known.snapshot.status, problems).broken)
         assert states_of_v(find_problems(known_with(cluster, ANSWERED))) == {"down"}
+
+
+@pytest.mark.parametrize(("late_s", "downtime_s"), [(0, 0), (12, 12)])
+def test_history_counts_no_downtime_while_the_address_answers(late_s, downtime_s):
+    with web(2, NO_FENCING) as cluster:
+        cluster.change("pcs resource delete data")
+        history = Recorder(cluster)
+        cluster.world.engine.cut([frozenset({1})])
+        history.wait(late_s)
+        history.answering = ("v1", "v2")
+        history.wait(15)
+        lengths_s = [(x.ended_ms - x.began_ms) / 1000 for _, x in history.outages("v1")]
+        assert sum(lengths_s) == pytest.approx(downtime_s, abs=2)
+
+        lost_ms = history.machine.wall_ms()
+        unplug(cluster)
+        history.answering = ()
+        history.wait(6)
+        episode, outage = history.outages("v1")[-1]
+        assert "v1 no longer answers" in str(episode.causes)
+        assert (abs(outage.began_ms - lost_ms) < 100, outage.node) == (True, "node2")
+
+
+def test_answer_ends_no_outage_while_all_nodes_are_there():
+    with web() as cluster:
+        history = Recorder(cluster)
+        history.answering = ("v1", "v2")
+        cluster.do("pcs resource disable v")
+        history.wait(5)
+        assert [x.ended_ms for _, x in history.outages("v1")] == [0]
 
 
 def test_proposed_command_ends_a_wait_that_no_fencing_will_end():

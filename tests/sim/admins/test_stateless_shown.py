@@ -51,7 +51,7 @@ class Recorder:
         self.witness = self.machine.daemon.replica.make_witness()
         self.builder = HistoryBuilder(Memory())
         self.builder.notice_ms = 2200
-        self.taken_ms = 0
+        self.taken_ms, self.answering = 0, ()
         self.wait(0.1)
 
     def wait(self, seconds):
@@ -59,7 +59,7 @@ class Recorder:
             self.cluster.wait(0.01)
             if not self.taken_ms and "node2" in holders(self.cluster):
                 self.taken_ms = self.machine.wall_ms()
-            for sight in self.witness.look(self.machine.wall_ms()):
+            for sight in self.witness.look(self.machine.wall_ms(), self.answering):
                 self.builder.see(sight)
 
     def kinds(self, resource):

@@ -68,11 +68,13 @@ class Recorder:
         clock: Clock,
         on_problem: Callable[[str], None],
         loop: asyncio.AbstractEventLoop,
+        read_answering: Callable[[], tuple[str, ...]] = tuple,
     ) -> None:
         """A limit of 0 keeps nothing. `on_problem` gets each new one, and "" when it is over."""
         self._arguments = (str(folder), str(limits.age_ms_max), str(limits.bytes_max))
         self._make_witness, self._notice_ms = make_witness, notice_ms
         self._clock, self._on_problem, self._loop = clock, on_problem, loop
+        self._read_answering = read_answering
         self._witness = make_witness() if limits.age_ms_max and limits.bytes_max else None
         if self._witness is None:  # Nobody would age what is there, or take secrets out of it.
             shutil.rmtree(folder, ignore_errors=True)
@@ -117,7 +119,7 @@ class Recorder:
         if witness is None:
             return
         try:
-            for sight in self._timed(witness.look(self._clock.wall_ms())):
+            for sight in self._timed(witness.look(self._clock.wall_ms(), self._read_answering())):
                 if self._witness is not witness:
                     return
                 self._gather(sight)

@@ -23,7 +23,6 @@ from paceline.display.overview.records import (
     Section,
 )
 from paceline.display.overview.situation import Situation
-from paceline.display.problems import HELD
 from paceline.display.reasons.explanation import short_reason, why_text
 from paceline.model.history import FAULT_KINDS, Episode, HistoryEvent, Step
 from paceline.model.identifiers import base_name
@@ -49,16 +48,7 @@ def happening_of(name: str, episode: Episode) -> Happening:
 def with_past(overview: Overview, episodes: Sequence[Episode]) -> Overview:
     """Return the overview with this node's last episodes, which come newest last."""
     newest = [each for each in reversed(episodes) if not is_bookkeeping(each)][:HAPPENINGS_MAX]
-    items = (*overview.inactive, *(x for each in overview.columns for x in each.items))
-    held = {each.name for each in items if each.state == HELD}
-    # The history has not seen these addresses since the node was lost, but they answer.
-    shown = (
-        replace(
-            each, outages=tuple(x for x in each.outages if x.ended_ms or x.resource not in held)
-        )
-        for each in newest
-    )
-    return replace(overview, happenings=tuple(happening_of(str(e.number), e) for e in shown))
+    return replace(overview, happenings=tuple(happening_of(str(e.number), e) for e in newest))
 
 
 def with_events(detail: Detail, events: Sequence[HistoryEvent]) -> Detail:

@@ -55,6 +55,7 @@ class Glance(Struct, frozen=True, gc=False, kw_only=True, tag="Glance"):
     """The rest of a moment. `outline` and `configuration` are None where they are as before.
 
     `wanted` says why a plan is, if one is. Where one began, `based_position` is that of its input.
+    `answering` are the parts of stateless services that answer from elsewhere, if that changed.
     """
 
     time_ms: int
@@ -67,11 +68,12 @@ class Glance(Struct, frozen=True, gc=False, kw_only=True, tag="Glance"):
     based_position: int | None = None
     records: Records = ()
     cleanup: HistoryCleared | None = None
+    answering: tuple[str, ...] | None = None
 
     @property
     def has_news(self) -> bool:
         """Whether it tells more than the time and how the member stands."""
-        told = (self.outline, self.configuration, self.based_position, self.cleanup)
+        told = (self.outline, self.configuration, self.based_position, self.cleanup, self.answering)
         return bool(self.records) or any(each is not None for each in told)
 
 
@@ -99,15 +101,18 @@ class Witness:
         self._standing = ("", "", False)
         self._told_ms = 0
         self._cleanup = log.last_cleanup
+        self._answering: tuple[str, ...] = ()
 
-    def look(self, wall_ms: int) -> Iterator[Sight]:
+    def look(self, wall_ms: int, answering: tuple[str, ...] = ()) -> Iterator[Sight]:
         """Yield what has changed, if anything. No event may be handled before the last of it."""
         log, is_at_rest = self._log, self._is_at_rest()
         core, view = log.state.core.value, log.view.id if log.view is not None else ""
         is_sign_due = abs(wall_ms - self._told_ms) >= SIGN_MS
         # Every entry of a view moves the core; most events are no entries.
         seen, self._seen = self._seen, (core, view, log.awaited, self._has_quorum(), is_at_rest)
-        if seen == self._seen and view and not is_sign_due:
+        new_answers = None if answering == self._answering else answering
+        self._answering = answering
+        if seen == self._seen and view and not is_sign_due and new_answers is None:
             return
         has_changed = False
         for sight in self._tables():
@@ -127,7 +132,7 @@ class Witness:
             has_changed
             or cleanup
             or records
-            or (based, outline, configuration) != (None, None, None)
+            or (based, outline, configuration, new_answers) != (None, None, None, None)
             or (view, wanted, is_at_rest) != self._standing
             or is_sign_due
         ):
@@ -143,6 +148,7 @@ class Witness:
                 based_position=based,
                 records=records,
                 cleanup=cleanup,
+                answering=new_answers,
             )
 
     def _tables(self) -> Iterator[Sight]:
