@@ -36,6 +36,7 @@ from paceline.model.history import Episode, HistoryEvent, Outage
 from paceline.model.identifiers import base_name
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.replan_reasons import replan_text
+from paceline.model.service.retries import RETRIED
 from paceline.model.serving import Service
 from paceline.model.status import ClusterStatus, FencingRecord, OperationOutcome, last_real_fencings
 from paceline.replica.log.entries import Flight
@@ -289,6 +290,11 @@ class HistoryBuilder:
                 self._tell("decided", f"scheduled {count} action{'s' * (count != 1)}")
         self._wanted = None
         self._slight.clear()
+        for each in self._actions:  # The start is in the next plan.
+            if ("why", RETRIED) in each.facts:
+                text = f"{each.resource} is tried again on {each.node}, because {RETRIED}"
+                event = HistoryEvent(time_ms=self._now_ms, kind="reconsidered", text=text)
+                self._slight.append(self._number(event))
 
     def _expect(self) -> dict[Service, int | None]:
         """Return how long services will be away, reckoned as `--dry-run` does it."""

@@ -5,7 +5,7 @@ from itertools import pairwise
 import pytest
 from test_lone_boot import NO_FENCING, boot_node2_alone, serving
 from test_stateless import web
-from test_stateless_shown import said
+from test_stateless_shown import Recorder, said
 
 from paceline.model.service.retries import STREAK_ENDS_S, Streak, read_streak
 from paceline.replica.member import execution
@@ -67,6 +67,15 @@ def test_slow_failures_on_two_nodes_let_the_cluster_come_to_rest():
             machine.agents.troubles["d", "start"] = trouble
         cluster.change("pcs resource enable d")
         assert sum(9 - each.runs for each in troubles) in (2, 4)
+
+
+def test_history_names_the_retry_as_the_cause_of_its_start():
+    with web(2, RECORD) as cluster:
+        last_node(cluster, 2)
+        history = Recorder(cluster)
+        history.wait(25)
+        causes = [x.causes[0].text for x in history.builder.pages().episodes.values()]
+        assert causes[-1].startswith("w is tried again on node2")
 
 
 def test_node_stays_banned_while_another_serves():

@@ -8,6 +8,8 @@ from typing import NamedTuple
 
 from paceline.model.values.numbers import clamped_int
 
+RETRIED = "no other node can run its service"
+"""The reason of the action that clears the fail count for a retry."""
 STREAK_PREFIX = "#failing-"
 """With a resource's id, the attribute that holds its `Streak` on a node."""
 PAUSE_S_MIN, PAUSE_S_MAX = 2, 60

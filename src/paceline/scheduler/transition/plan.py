@@ -19,6 +19,7 @@ from paceline.model.plan import (
     PlannedAction,
     Succession,
 )
+from paceline.model.service.retries import RETRIED
 from paceline.model.values.agent_name import is_chosen_by_path
 from paceline.scheduler.actions import is_in_flight
 from paceline.scheduler.state.bundles import host_meta
@@ -34,7 +35,6 @@ from paceline.scheduler.state.remote import is_line_broken
 from paceline.scheduler.transition.break_cycles import Edges, cut_loops
 from paceline.scheduler.transition.propagate_flags import is_possible, is_required, leaves
 from paceline.scheduler.transition.recurring import OTHER_AGENT
-from paceline.scheduler.transition.retries import RETRIED
 from paceline.scheduler.transition.successors import (
     changes_readiness,
     find_successors,

@@ -8,12 +8,11 @@ from collections.abc import Iterator
 
 from paceline.cib.options.service_meta import RESOURCES, SERVICE
 from paceline.model.resource_tree import own_meta
-from paceline.model.service.retries import STREAK_PREFIX, read_streak
+from paceline.model.service.retries import RETRIED, STREAK_PREFIX, read_streak
 from paceline.scheduler.state.failures import FailCounts, effective_count, on_fail_of
 from paceline.scheduler.transition.cleanup import clear_fail_count
 from paceline.scheduler.work import Node, OnFail, Resource, Role, Work
 
-RETRIED = "no other node can run its service"
 STOP_LOOK_MS, START_LOOK_MS = 5_000, 500
 """When the next plan comes at the latest. The end of this one may be far off: it can contain a
 slow start of something else, or an address that waits for the network."""
