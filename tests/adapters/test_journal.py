@@ -497,3 +497,32 @@ def test_journal_is_written_through_checkpoints_on_a_disk_that_stays_full(tmp_pa
         stored = JournalFile(disk.folder).open()
     assert stored.checkpoint == bytes([25]) * 50_000
     assert [each[0] for each in stored.records] == [25, 26, 27, 28, 29]
+
+
+def test_no_write_goes_to_the_replaced_journal_after_a_failed_move_into_the_spare_file(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def refuse(_: Path) -> None:
+        raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+
+    with small_disk(tmp_path / "disk") as disk:
+        file = JournalFile(disk.folder)
+        file.open()
+        file.append((entry(0, checkpoint=b"first"),))
+        disk.fill()
+        with monkeypatch.context() as patched, pytest.raises(OSError, match="No space"):
+            patched.setattr("paceline.adapters.storage.journal.sync_folder", refuse)
+            file.append((entry(1, b"1" * 9000),))
+        disk.empty()
+        file.append((entry(1, b"1" * 9000), entry(2, b"2")))
+        file.close()
+        assert JournalFile(disk.folder).open().records == (b"1" * 9000, b"2")
+
+
+def test_spare_file_that_was_opened_to_others_becomes_a_private_journal(tmp_path: Path) -> None:
+    with small_disk(tmp_path / "disk") as disk:
+        written(disk.folder, entry(0, checkpoint=b"first"))
+        (disk.folder / "journal.spare").chmod(0o644)
+        disk.fill()
+        written(disk.folder, entry(1, b"1" * 9000))
+        assert (disk.folder / "journal").stat().st_mode & 0o777 == 0o600

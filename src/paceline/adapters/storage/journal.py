@@ -338,9 +338,11 @@ class JournalFile:
         flags = 0 if is_in_spare and _is_empty(aside) else os.O_CREAT | os.O_TRUNC
         file = os.open(aside, flags | os.O_RDWR | os.O_APPEND | os.O_CLOEXEC, 0o600)
         try:
+            os.fchmod(file, 0o600)  # A `chmod -R` may have opened the spare file.
             _write_all(file, raw)
             os.fdatasync(file)
             aside.rename(self._path)
+            self._is_suspect = True  # The open file has lost its name, and must not be appended to.
             sync_folder(self._folder)
         except OSError:
             os.close(file)
