@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from tests.sim.test_postgresql_situations import next_primary, start  # noqa: F401  # a fixture
+from tests.sim.test_postgresql_situations import next_primary, start  # noqa: F401
 
 from paceline.agents.postgresql.bring_up import BringUp
 from paceline.model.postgresql.guarantee import Mode
@@ -13,7 +13,7 @@ from paceline.sim.postgresql.faults import MB, end_all
 from paceline.sim.postgresql.node_ports import ModelLink
 from paceline.sim.postgresql.server import Full
 
-# ruff: noqa: F811  # The fixture is imported.
+# ruff: noqa: F811  # The fixture `start` is imported.
 
 
 def fill(world, full, *nodes, then_s=0):
@@ -24,6 +24,19 @@ def fill(world, full, *nodes, then_s=0):
 
 def fault_of(world, node):
     return world.membership.find_working().reports[node].find_fault(DISK_UNWRITABLE)
+
+
+def break_journal(monkeypatch, host):
+    store, read = ModelLink.store, ModelLink.read
+
+    def store_without_journal(link, values):
+        store(link, values)
+        if host.is_on:
+            is_own = host.kernel.current.node == host.name
+            raise OwnJournalError("not yet safe") if is_own else OSError("not yet safe")
+
+    monkeypatch.setattr(ModelLink, "store", store_without_journal)
+    monkeypatch.setattr(ModelLink, "read", lambda x: replace(read(x), is_settled=not host.is_on))
 
 
 def recovers(world):
@@ -154,20 +167,21 @@ def test_a_full_tablespace_on_all_nodes_prevents_no_failover(start):
 def test_a_node_whose_journal_fails_too_is_fenced_if_that_helps(
     start, monkeypatch, mode, victim, is_fenced
 ):
-    world, store, read = start(2, mode), ModelLink.store, ModelLink.read
+    world = start(2, mode)
     host = world.hosts[victim]
-
-    def store_without_journal(link, values):
-        store(link, values)
-        if host.is_on:
-            is_own = world.kernel.current.node == victim
-            raise OwnJournalError("not yet safe") if is_own else OSError("not yet safe")
-
-    monkeypatch.setattr(ModelLink, "store", store_without_journal)
-    monkeypatch.setattr(ModelLink, "read", lambda x: replace(read(x), is_settled=not host.is_on))
+    break_journal(monkeypatch, host)
     fill(world, Full.DATA, victim, then_s=7)
     if victim == "n2":
         host.kill_server()
     world.kernel.sleep(90)
     assert host.is_on is not is_fenced
     assert world.judge.has_served_since(world.kernel.now_s - 2)
+
+
+def test_a_node_whose_journal_fails_is_not_fenced_at_the_cost_of_quorum(start, monkeypatch):
+    world = start(3, Mode.ASYNCHRONOUS)
+    world.membership.power_off("n3")
+    world.kernel.sleep(20)
+    break_journal(monkeypatch, world.hosts["n1"])
+    fill(world, Full.DATA, "n1", then_s=100)
+    assert world.hosts["n1"].is_on

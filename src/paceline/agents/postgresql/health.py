@@ -167,7 +167,8 @@ class Health:
         with self._node.logging_failure():
             cluster.refresh()
             view, last = cluster.view, cluster.last_election()
-            if view.is_settled or not view.is_managed or self._timeouts.disk_s == math.inf:
+            may_fence = view.is_managed and self._timeouts.disk_s != math.inf
+            if view.is_settled or view.is_vote_needed or not may_fence:
                 return False
             if last is not None and last.node == name:
                 return self.has_successor()
