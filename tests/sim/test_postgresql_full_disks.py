@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from tests.sim.test_postgresql_situations import next_primary, start  # noqa: F401
+from tests.sim.test_postgresql_situations import inject, next_primary, start  # noqa: F401
 
 from paceline.agents.postgresql.bring_up import BringUp
 from paceline.model.postgresql.guarantee import Mode
@@ -185,3 +185,19 @@ def test_a_node_whose_journal_fails_is_not_fenced_at_the_cost_of_quorum(start, m
     break_journal(monkeypatch, world.hosts["n1"])
     fill(world, Full.DATA, "n1", then_s=100)
     assert world.hosts["n1"].is_on
+
+
+def test_a_tablespace_that_is_full_everywhere_moves_nothing_and_hides_no_frozen_disk(start):
+    world = start(2, Mode.ADAPTIVE)
+    server = world.find_primary()
+    fill(world, Full.TABLESPACE, *world.hosts, then_s=80)
+    assert world.find_primary() is server
+    inject(world, "long-freeze", "n1", then_s=1)
+    assert next_primary(world, 150) == "n2"
+
+
+def test_a_standby_with_a_full_tablespace_takes_over_from_a_primary_that_is_worse_off(start):
+    world = start(2, Mode.ADAPTIVE)
+    fill(world, Full.TABLESPACE, "n2")
+    fill(world, Full.DATA, "n1", then_s=80)
+    assert next_primary(world, 0) == "n2"

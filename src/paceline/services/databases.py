@@ -92,9 +92,9 @@ class Database:
 
     def is_following(self, node: str) -> bool:
         """Say whether a standby streams, and replays what it receives."""
-        codes = (NO_REPLAY, REPLAY_BLOCKED, *DISK_FAULTS)
+        codes = (NO_REPLAY, REPLAY_BLOCKED)
         is_stuck = node in self.reports and self.reports[node].has_fault(*codes)
-        return self.is_streaming(node) and not is_stuck
+        return self.is_streaming(node) and not is_stuck and node not in self.disk_faults
 
     @property
     def halting_faults(self) -> tuple[Fault, ...]:
@@ -105,8 +105,7 @@ class Database:
     @property
     def disk_faults(self) -> dict[str, Fault]:
         """The fault of each node whose disk stalls or refuses writes."""
-        found = ((node, each.find_fault(*DISK_FAULTS)) for node, each in self.reports.items())
-        return {node: fault for node, fault in found if fault}
+        return {node: each.disk_fault for node, each in self.reports.items() if each.disk_fault}
 
     @property
     def disk_outage(self) -> str:
@@ -141,7 +140,7 @@ class Database:
     def can_lose_primary(self) -> bool:
         """Whether the standbys are known to be able to elect a successor."""
         reports = self.reports.values()
-        busy = {x.node for x in reports if x.phase in AT_WORK or x.has_fault(*DISK_FAULTS)}
+        busy = {x.node for x in reports if x.phase in AT_WORK or x.disk_fault}
         return self.guarantee.is_met_by(self.running - busy - {self.primary})
 
     @property

@@ -127,8 +127,8 @@ class Health:
     def report_failing_primary(self, failure: WriteFailure) -> None:
         """Report that the primary's write has failed, and what follows from that."""
         fault = _write_fault(self._node.name, failure)
-        outlook = self._outlook(Topic.UNWRITABLE)
-        self._cluster.publish_disk_fault(replace(fault, advice=f"{outlook}. {fault.advice}"))
+        advice = f"{self._outlook(Topic.UNWRITABLE)}. {fault.advice}"
+        self._cluster.publish_disk_fault(replace(fault, advice=advice, is_error=True))
 
     def check_writes(self) -> None:
         """Raise AgentError if the primary's writes have failed for too long.
@@ -264,12 +264,15 @@ class Health:
         cluster = self._cluster
         if not cluster.view.is_managed:
             return "it is unmanaged"
+        barred, failure = cluster.view.barred, self.find_write_failure()
+        if since is Topic.UNWRITABLE and failure and failure.is_tablespace:
+            barred |= {each.node for each in self._peers() if each.has_fault(DISK_UNWRITABLE)}
         known = Succession(
             policy=self._node.settings.policy,
             guarantee=cluster.guarantee(),
             written=cluster.find_written(),
             standbys=self._peers(),
-            barred=cluster.view.barred,
+            barred=barred,
             is_vote_needed=cluster.view.is_vote_needed,
         )
         is_stalled = since in (Topic.WRITE_BEGUN, Topic.UNFLUSHED)
@@ -332,4 +335,6 @@ def _write_fault(name: str, failure: WriteFailure) -> Fault:
         command = "journalctl -k -p warning"
     text = f"the disk {failure.mount} of {name} {trouble}"
     text += f", so PostgreSQL cannot write to {failure.folder}"
-    return Fault(code=DISK_UNWRITABLE, text=text, advice=advice, command=command)
+    # A standby that runs beside a full tablespace has not needed it, and can still take over.
+    is_error = not failure.is_tablespace
+    return Fault(code=DISK_UNWRITABLE, text=text, advice=advice, command=command, is_error=is_error)

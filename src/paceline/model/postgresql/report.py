@@ -154,9 +154,14 @@ class Report:
         return next((each for each in self.faults if each.code in codes), None)
 
     @property
+    def disk_fault(self) -> Fault | None:
+        """Its disk stalls or refuses writes. A standby's full tablespace is only a warning."""
+        return next((x for x in self.faults if x.code in DISK_FAULTS and x.is_error), None)
+
+    @property
     def could_take_over(self) -> bool:
         """Whether it is a standby of which nothing is known that would prevent its promotion."""
-        is_unfit = self.has_fault(NEEDS_REJOIN, *DISK_FAULTS)
+        is_unfit = self.has_fault(NEEDS_REJOIN) or self.disk_fault is not None
         is_unfit |= self.has_fault(NO_REPLAY) and not self.is_paused
         return self.phase is Phase.STANDBY and not is_unfit
 
