@@ -6,12 +6,14 @@ import pytest
 from tests.sim.test_postgresql_situations import inject, next_primary, start  # noqa: F401
 
 from paceline.agents.postgresql.bring_up import BringUp
-from paceline.model.postgresql.guarantee import Mode
+from paceline.model.postgresql import primary
+from paceline.model.postgresql.guarantee import Mode, alone
 from paceline.model.postgresql.report import DISK_UNWRITABLE
 from paceline.ports.postgresql.settings import OwnJournalError
 from paceline.sim.postgresql.faults import MB, end_all
 from paceline.sim.postgresql.node_ports import ModelLink
 from paceline.sim.postgresql.server import Full
+from paceline.sim.postgresql.server_ports import ModelQueries
 
 # ruff: noqa: F811  # The fixture `start` is imported.
 
@@ -201,3 +203,22 @@ def test_a_standby_with_a_full_tablespace_takes_over_from_a_primary_that_is_wors
     fill(world, Full.TABLESPACE, "n2")
     fill(world, Full.DATA, "n1", then_s=80)
     assert next_primary(world, 0) == "n2"
+
+
+def test_no_guarantee_is_recorded_while_a_standby_gets_past_half_a_record(start, monkeypatch):
+    """PostgreSQL lets it confirm the commits in the segment that it has skipped."""
+    world, switch_wal, at_switch = start(3, Mode.SYNCHRONOUS), ModelQueries.switch_wal, []
+
+    def recorded():
+        return world.membership.find_working().configuration.attributes["n1", "db-guarantee"]
+
+    def note_guarantee(queries):
+        at_switch.append(recorded())
+        switch_wal(queries)
+
+    before = recorded()
+    monkeypatch.setattr(ModelQueries, "switch_wal", note_guarantee)
+    monkeypatch.setattr(primary, "awaits_half_record", lambda *_: not at_switch)
+    world.kernel.sleep(40)
+    assert at_switch[0] == str(alone("n1", 1))
+    assert recorded() == before

@@ -44,11 +44,13 @@ class PrimaryCheck:
         shown = [] if policy.mode is Mode.ASYNCHRONOUS else broken
         around = self._surroundings()
         observed = self._observed(is_undermined=bool(broken))
+        reports = self._cluster.view.reports.values()
+        if is_awaited := any(primary.awaits_half_record(each, observed) for each in reports):
+            observed = replace(observed, is_undermined=True)
         decision = primary.decide(observed, self._cluster.own, around)
         faults = [*Health(node).watch_flush(seen), *shown, *self._faults(decision, around)]
-        reports = self._cluster.view.reports.values()
-        is_awaited = any(primary.awaits_half_record(each, observed) for each in reports)
-        if (decision.needs_wal_switch or is_awaited) and self._may_act:
+        is_withdrawn = around.is_settled and not around.recorded.needs_waiting
+        if (decision.needs_wal_switch or (is_awaited and is_withdrawn)) and self._may_act:
             faults += self._switch_wal()
         self._publish(decision, around.recorded, faults)
         self._record(decision, around)

@@ -108,7 +108,8 @@ def awaits_half_record(standby: Report, seen: Primary) -> bool:
     """Say whether a standby waits for the rest of a record that the former primary never wrote.
 
     A full disk stops a primary at the end of a WAL segment, usually within a record. The standby
-    asks for the next segment, and learns that the record is void only once that exists.
+    asks for the next segment, and learns that the record is void only once that exists. It then
+    confirms the commits in the segment that it has skipped, so the guarantee is withdrawn first.
     """
     fork = standby.timeline, standby.lsn
     is_at_fork = fork in seen.position.ancestors and not standby.stands_still
