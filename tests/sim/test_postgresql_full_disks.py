@@ -14,6 +14,7 @@ from paceline.sim.postgresql.faults import MB, end_all
 from paceline.sim.postgresql.node_ports import ModelLink
 from paceline.sim.postgresql.server import Full
 from paceline.sim.postgresql.server_ports import ModelQueries
+from paceline.sim.postgresql.storage_ports import ModelFiles
 
 # ruff: noqa: F811  # The fixture `start` is imported.
 
@@ -222,3 +223,20 @@ def test_no_guarantee_is_recorded_while_a_standby_gets_past_half_a_record(start,
     world.kernel.sleep(40)
     assert at_switch[0] == str(alone("n1", 1))
     assert recorded() == before
+
+
+def test_a_primary_with_recycled_segments_stays_and_is_restarted(start, monkeypatch):
+    world, try_write = start(2, Mode.ADAPTIVE), ModelFiles.try_write
+
+    def recycle(files, *, may_recycle):
+        return None if may_recycle else try_write(files, may_recycle=False)
+
+    monkeypatch.setattr(ModelFiles, "try_write", recycle)
+    server = world.find_primary()
+    fill(world, Full.WAL, *world.hosts, then_s=20)
+    assert fault_of(world, "n2")
+    assert not fault_of(world, "n1")
+    inject(world, "node-standby", "n1", then_s=20)
+    world.placement.banned.clear()
+    assert next_primary(world, 40) == "n1"
+    assert world.find_primary() is not server

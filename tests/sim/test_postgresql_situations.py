@@ -187,7 +187,7 @@ def test_the_limit_on_lag_holds_while_commits_go_on_beside_a_stalled_disk(start,
     world = start(2, Mode.ASYNCHRONOUS)
     server = world.hosts["n1"].server
 
-    def stall_on_primary(_files):
+    def stall_on_primary(_files, **_):
         world.kernel.sleep(5000 if world.kernel.current.node == "n1" else 0)
 
     monkeypatch.setattr(ModelFiles, "try_write", stall_on_primary)
@@ -208,7 +208,7 @@ def test_an_unmanaged_primary_keeps_running_on_a_frozen_disk(start, monkeypatch)
 
 def test_a_primary_whose_wal_stalls_fails_over_although_other_writes_complete(start, monkeypatch):
     world = start(3, Mode.SYNCHRONOUS)
-    monkeypatch.setattr(ModelFiles, "try_write", lambda _self: None)
+    monkeypatch.setattr(ModelFiles, "try_write", lambda _self, **_: None)
     inject(world, "long-freeze", "n1")
     assert next_primary(world, 150) != "n1"
 

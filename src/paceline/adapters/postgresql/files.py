@@ -109,11 +109,11 @@ class DataDirectory:
         link = self._path / "pg_wal"
         return str(link.resolve()) if link.is_symlink() else ""
 
-    def try_write(self) -> WriteFailure | None:
+    def try_write(self, *, may_recycle: bool) -> WriteFailure | None:
         """Flush a write to the file systems of the data, the WAL and the tablespaces."""
         is_stopped = not self._instance.has_processes()
         with self._instance.as_owner():
-            return find_write_failure(self._path, is_stopped=is_stopped)
+            return find_write_failure(self._path, is_stopped=is_stopped, may_recycle=may_recycle)
 
     def prepare_node(self) -> None:
         """Make the folders that the server needs, and the password file, which no backup holds."""

@@ -9,10 +9,12 @@ import os
 from pathlib import Path
 from typing import BinaryIO
 
+from paceline.adapters.postgresql.wal_reader import is_unused
 from paceline.ports.postgresql.storage import DiskTrouble, WriteFailure
 
 _PROBE = "pgsql_tmp.paceline"
 """PostgreSQL's backups and checks ignore files whose names begin so."""
+_SEGMENTS = "[0-9A-F]" * 24
 _PAGE = b"\n" * 8192
 """Some file systems keep a smaller file in its inode, also when they have no block left."""
 _TROUBLES = {
@@ -26,8 +28,11 @@ _TROUBLES = {
 """Other errors, such as a lack of memory, say nothing about the disk."""
 
 
-def find_write_failure(data: Path, *, is_stopped: bool) -> WriteFailure | None:
-    """Return the first failure. The data and the WAL are tried before the tablespaces."""
+def find_write_failure(data: Path, *, is_stopped: bool, may_recycle: bool) -> WriteFailure | None:
+    """Return the first failure. The data and the WAL are tried before the tablespaces.
+
+    With `may_recycle`, an unused WAL segment is as good as room for a new one.
+    """
     wal, tried = data / "pg_wal", set[tuple[int, int]]()
     own, tablespaces = [wal, data, data / "base"], list[Path]()
     with contextlib.suppress(OSError):
@@ -37,7 +42,8 @@ def find_write_failure(data: Path, *, is_stopped: bool) -> WriteFailure | None:
             # A folder with a project quota has its own size.
             disk = folder.stat().st_dev, os.statvfs(folder).f_blocks
             if disk not in tried:
-                _write(folder, _bytes_to_allocate(wal, is_stopped) if folder is wal else 0)
+                size = _bytes_to_allocate(wal, is_stopped) if folder is wal else 0
+                _write(folder, 0 if size and may_recycle and _has_unused_segment(wal) else size)
                 tried.add(disk)
         except OSError as error:
             if trouble := _TROUBLES.get(error.errno or 0):
@@ -53,9 +59,15 @@ def _bytes_to_allocate(wal: Path, is_stopped: bool) -> int:
     """
     size = 0
     with contextlib.suppress(FileNotFoundError):  # A checkpoint has just removed it.
-        size = next((each.stat().st_size for each in wal.glob("[0-9A-F]" * 24)), 0)
+        size = next((each.stat().st_size for each in wal.glob(_SEGMENTS)), 0)
     usage = os.statvfs(wal)
     return size if is_stopped or usage.f_bavail * usage.f_frsize < size else 0
+
+
+def _has_unused_segment(wal: Path) -> bool:
+    with contextlib.suppress(FileNotFoundError):
+        return is_unused(max(wal.glob(_SEGMENTS)))
+    return False
 
 
 def _write(folder: Path, allocated_bytes: int) -> None:

@@ -115,6 +115,21 @@ def _has_reached(title: str, segment: str) -> bool:
     return own >= wanted if found[1] == "recovering" else own > wanted
 
 
+def is_unused(segment: Path) -> bool:
+    """Say whether a segment is for later use. Raises OSError."""
+    return _find_header(segment) is None
+
+
+def _find_header(segment: Path) -> tuple[int, int, int, int] | None:
+    """Return its `_SEGMENT_HEADER`. A segment for later use has zeros, or its former LSN."""
+    with segment.open("rb", buffering=0) as file:
+        header = file.read(_SEGMENT_HEADER.size).ljust(_SEGMENT_HEADER.size, b"\0")
+    lsn, system, segment_bytes, page_bytes = _SEGMENT_HEADER.unpack(header)
+    named_lsn = (int(segment.name[8:16], 16) << 32) + int(segment.name[16:], 16) * segment_bytes
+    is_used = lsn == named_lsn and 0 < page_bytes < segment_bytes
+    return (lsn, system, segment_bytes, page_bytes) if is_used else None
+
+
 class _WalFolder:
     """The segments in `pg_wal` that have been written to. Methods raise AgentError or OSError."""
 
@@ -128,15 +143,13 @@ class _WalFolder:
                 self._add(name, int(control.system))
 
     def _add(self, name: str, own_system: int) -> None:
-        """Note a segment, unless it is for later use: then it has zeros, or its former LSN."""
+        """Note a segment, unless it is for later use."""
         try:
-            with (self._path / name).open("rb", buffering=0) as file:
-                header = file.read(_SEGMENT_HEADER.size).ljust(_SEGMENT_HEADER.size, b"\0")
+            header = _find_header(self._path / name)
         except FileNotFoundError:
             return  # A checkpoint has just removed it.
-        lsn, system, segment_bytes, page_bytes = _SEGMENT_HEADER.unpack(header)
-        named_lsn = (int(name[8:16], 16) << 32) + int(name[16:], 16) * segment_bytes
-        if system == own_system and lsn == named_lsn and 0 < page_bytes < segment_bytes:
+        if header is not None and header[1] == own_system:
+            lsn, _, segment_bytes, page_bytes = header
             self._segments.setdefault(int(name[:8], 16), set()).add(lsn)
             self._segment_bytes, self._page_bytes = segment_bytes, page_bytes
 

@@ -4,12 +4,13 @@ A write to a frozen disk cannot be interrupted, so a background job makes it, an
 for that job. A primary gives up its role after a timeout, but only if that helps its clients.
 """
 
+import contextlib
 import json
 import math
 import shlex
 from dataclasses import replace
 
-from paceline.agents.postgresql.node import Job, Node, Topic
+from paceline.agents.postgresql.node import EXPECTED, Job, Node, Topic
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import (
     CANNOT_WRITE,
@@ -311,7 +312,7 @@ class Health:
 
 def try_write(node: Node) -> None:
     """Try a write, and note whether it has failed. Only a job may wait for that."""
-    jobs, failure = node.ports.jobs, node.ports.files.try_write()
+    jobs, failure = node.ports.jobs, node.ports.files.try_write(may_recycle=_keeps_timeline(node))
     if failure is None:
         jobs.forget(Topic.WRITE_FAILURE)
         jobs.forget(Topic.UNWRITABLE)
@@ -319,6 +320,15 @@ def try_write(node: Node) -> None:
     jobs.note(Topic.WRITE_FAILURE, json.dumps(failure))
     if jobs.find_note(Topic.UNWRITABLE) is None:
         jobs.note(Topic.UNWRITABLE)
+
+
+def _keeps_timeline(node: Node) -> bool:
+    """Say whether it can serve without a promotion, which copies a WAL segment to a new file."""
+    with contextlib.suppress(*EXPECTED):
+        if node.ports.instance.is_running():
+            return not node.is_standby
+        return node.find_resumable() is not None
+    return False
 
 
 def _write_fault(name: str, failure: WriteFailure) -> Fault:

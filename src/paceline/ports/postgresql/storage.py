@@ -74,10 +74,11 @@ class Files(Protocol):
     def wal_folder(self) -> str:
         """Return where `pg_wal` leads if it is a link, or ""."""
 
-    def try_write(self) -> WriteFailure | None:
+    def try_write(self, *, may_recycle: bool) -> WriteFailure | None:
         """Flush a write to each disk of the database, however long that takes. No file is left.
 
-        The WAL's disk also fails if it has no room for another segment.
+        The WAL's disk also fails if it has no room for another segment. With `may_recycle`, an
+        unused segment is enough.
         """
 
     def prepare_node(self) -> None:

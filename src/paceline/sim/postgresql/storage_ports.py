@@ -48,7 +48,7 @@ class ModelFiles(HostPort):
     def wal_folder(self) -> str:
         return ""
 
-    def try_write(self) -> WriteFailure | None:
+    def try_write(self, *, may_recycle: bool) -> WriteFailure | None:
         self._host.flush()
         if (full := self._host.full) is None:
             return None
