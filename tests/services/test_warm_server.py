@@ -72,6 +72,18 @@ def test_standby_that_has_answered_and_then_hangs_gets_no_address(snapshot):
     assert not moves(still.wait(35))
 
 
+def test_answer_from_before_a_restart_does_not_count_for_the_new_server(snapshot):
+    own = {"node1": Outcome.SERVED, "node2": Outcome.SERVED}
+    still = watch(snapshot, own)
+    assert moves(still)
+    own["node2"] = Outcome.REFUSED
+    active, standby = snapshot.status.nodes
+    history = tuple(replace(row, call_id=row.call_id + 100) for row in standby.history)
+    status = replace(snapshot.status, nodes=(active, replace(standby, history=history)))
+    still.snapshot = replace(snapshot, status=status)
+    assert not any(moves(still.wait(0.25)) for _ in range(8))
+
+
 def test_one_failed_run_of_a_check_command_does_not_lower_the_answer(tmp_path):
     cluster = Cluster(tmp_path)
     for node in NODES:
