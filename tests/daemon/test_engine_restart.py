@@ -3,6 +3,7 @@
 import asyncio
 import time
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -10,7 +11,12 @@ from paceline.adapters.clock import SystemClock
 from paceline.daemon import engine_restart
 from paceline.daemon.engine_restart import EngineRestarter
 from paceline.model.corosync.corosync_conf import parse_corosync_conf
-from paceline.model.corosync.restarts import SERIES_ENDS_MS, Restarts, why_no_restart
+from paceline.model.corosync.restarts import (
+    QUORUM_KEPT_MS,
+    SERIES_ENDS_MS,
+    Restarts,
+    why_no_restart,
+)
 from paceline.replica.events import (
     EngineConnected,
     EngineLost,
@@ -20,6 +26,7 @@ from paceline.replica.events import (
     RingId,
 )
 from paceline.replica.member import engine_crashes
+from paceline.replica.member.engine_crashes import EngineCrashes
 
 CIB = b"<cib><configuration><crm_config/><nodes/><resources/><constraints/></configuration></cib>"
 KILLED, STOPPED = "ExecMainCode=2\nExecMainStatus=9", "ExecMainCode=1\nExecMainStatus=0"
@@ -127,3 +134,14 @@ def test_corosync_stays_down_only_if_a_start_does_harm(
 def test_pause_grows_in_a_series_of_crashes_and_ends_with_it():
     assert [Restarts(n, 0).at(1000).pause_ms for n in (0, 1, 3, 99)] == [0, 1000, 4000, 60_000]
     assert Restarts(99, 0).at(SERIES_ENDS_MS).pause_ms == 0
+
+
+@pytest.mark.parametrize(
+    ("down_ms", "is_owed"), [(QUORUM_KEPT_MS - 1, True), (QUORUM_KEPT_MS, False)]
+)
+def test_quorum_is_not_given_back_after_a_long_time(down_ms, is_owed):
+    crashes = EngineCrashes()
+    join(SimpleNamespace(hear=lambda event: crashes.hear(event, 0)), 1, is_quorate=True)
+    crashes.hear(EngineLost(), 0)
+    join(SimpleNamespace(hear=lambda event: crashes.hear(event, down_ms)), 1, is_quorate=False)
+    assert crashes.is_owed_quorum(down_ms) == is_owed

@@ -113,6 +113,21 @@ def test_failed_stop_stays_and_no_retry_is_promised_for_its_service():
         assert "tries it again" not in overview
 
 
+def test_failure_stays_on_record_until_a_slow_stop_has_ended():
+    parts = (f"pcs resource create {x} ocf:heartbeat:Dummy --group g" for x in ("fs", "u"))
+    with web(2, *parts, "pcs resource meta g paceline-service=g migration-threshold=1") as cluster:
+        cluster.change("pcs node standby node1", "pcs resource update u op stop timeout=100s")
+        troubles = cluster.machine("node2").agents.troubles
+        troubles["fs", "monitor"], troubles["u", "stop"] = Trouble("fail", 1), Trouble("slow", 1)
+        while ("fs", "monitor") in troubles:
+            cluster.wait(1)
+        cluster.wait(6)
+        assert "stop fs node2" not in cluster.events("fs")
+        assert "node2: 1" in said(cluster, "pcs resource failcount show fs")
+        cluster.wait(110)
+        assert cluster.events("fs")[-2:] == ["stop fs node2", "start fs node2"]
+
+
 def test_retry_does_not_wait_for_a_plan_that_cannot_end():
     group = ("pcs resource create d ocf:heartbeat:Dummy", "pcs resource meta d paceline-service=d")
     with web(2, NO_FENCING, *group) as cluster:
