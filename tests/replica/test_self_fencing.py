@@ -4,6 +4,7 @@ import pytest
 from replica_bus import Bus
 from replica_stories import configure, options, started
 
+from paceline.replica.events import EngineConnected
 from paceline.replica.requests import Shutdown
 
 NAMES = ("worker1", "worker2", "worker3")
@@ -78,5 +79,13 @@ def test_node_that_is_shutting_down_stays_up() -> None:
     bus = cluster(no_quorum_policy="fence")
     bus.ask("worker3", Shutdown())
     bus.settle()
+    isolate_worker3(bus)
+    assert self_fenced(bus) == {}
+
+
+def test_node_stays_up_while_its_restarted_corosync_is_alone() -> None:
+    bus = cluster(no_quorum_policy="fence")
+    bus.lose_engine("worker3")
+    bus.feed("worker3", EngineConnected(address=bus["worker3"].address))
     isolate_worker3(bus)
     assert self_fenced(bus) == {}
