@@ -240,3 +240,26 @@ def test_a_primary_with_recycled_segments_stays_and_is_restarted(start, monkeypa
     world.placement.banned.clear()
     assert next_primary(world, 40) == "n1"
     assert world.find_primary() is not server
+
+
+def test_a_standby_whose_journal_fails_is_not_fenced_while_it_streams(start, monkeypatch):
+    world = start(2, Mode.ADAPTIVE)
+    break_journal(monkeypatch, world.hosts["n2"])
+    fill(world, Full.TABLESPACE, "n2", then_s=30)
+    assert world.hosts["n2"].is_on
+
+
+def test_a_full_primary_is_demoted_without_a_checkpoint(start, monkeypatch):
+    world, asked = start(2, Mode.ASYNCHRONOUS), []
+    monkeypatch.setattr(ModelQueries, "checkpoint", lambda *_: asked.append(world.kernel.current))
+    fill(world, Full.DATA, "n1", then_s=80)
+    assert [each.node for each in asked] == ["n2"]
+
+
+def test_a_candidate_whose_disk_has_just_filled_refuses_its_promotion(start):
+    world = start(3, Mode.ASYNCHRONOUS)
+    world.membership.power_off("n1")
+    assert world.kernel.wait_for(lambda: world.instances["n2"].pending == "promote", 40)
+    fill(world, Full.WAL, "n2")
+    assert next_primary(world, 40) == "n3"
+    assert ("n2", "db-election") not in world.membership.find_working().configuration.attributes
