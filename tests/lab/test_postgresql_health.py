@@ -66,12 +66,13 @@ def test_frozen_disk_gets_the_primary_fenced_unless_commits_need_its_node(volume
                 time.sleep(45)
             database.wait_for_commits()
             assert database.postmasters() == before
-            wait_for("its end", lambda: "no write" not in overview(database, "worker2"))
+            wait_for("its end", lambda: "is DOWN" not in overview(database, "worker2"))
 
             with frozen(volume), timed("from the freeze to the failed stop"):
                 with timed("from the freeze to the report"):
-                    wait_for("the outage", lambda: "no write" in overview(database, "worker2"))
-                assert "db-clone is DOWN" in overview(database, "worker2")
+                    wait_for("the outage", lambda: "is DOWN" in overview(database, "worker2"))
+                # The history names the disk too, since the first freeze.
+                assert "no write" in overview(database, "worker2").partition("Recent history")[0]
                 database.shell("worker2", "paceline service update db --mode adaptive")
                 # A lab's power switch cannot end the processes that wait for the disk.
                 status = lab.node("worker2").shell
