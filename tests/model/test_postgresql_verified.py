@@ -5,7 +5,13 @@ from dataclasses import replace
 import pytest
 
 from paceline.model.postgresql.guarantee import Guarantee, Mode, Policy, alone
-from paceline.model.postgresql.primary import Primary, Surroundings, awaits_half_record, decide
+from paceline.model.postgresql.primary import (
+    Primary,
+    Surroundings,
+    awaits_half_record,
+    decide,
+    may_skip_segment,
+)
 from paceline.model.postgresql.report import Report, Standby
 from paceline.model.postgresql.verified import Verified, parse_verified, reported_positions
 from paceline.model.postgresql.wal import Position
@@ -141,3 +147,15 @@ def test_standby_at_the_fork_that_asks_for_unwritten_wal_needs_a_new_segment():
     assert not awaits_half_record(stuck, replace(seen, flushed_lsn=1000))
     for other in ({"lsn": 900}, {"stuck_since_s": 0}, {"is_paused": True}):
         assert not awaits_half_record(replace(stuck, **other), seen)
+
+
+def test_standby_with_half_a_record_is_distrusted_while_it_streams_from_the_next_segment():
+    seen = Primary(
+        node="a", position=Position(timeline=2, lsn=2000, ancestors=((1, 100),)), flushed_lsn=2000,
+        segment_bytes=1000, senders=(Standby(node="b"),), standby_names="",
+    )  # fmt: skip
+    stuck = replace(REPORT, node="b", timeline=1, lsn=100, received_lsn=1000, stuck_since_s=1)
+    assert may_skip_segment(stuck, seen)
+    assert not may_skip_segment(stuck, replace(seen, senders=()))
+    for other in ({"received_lsn": 999}, {"timeline": 2}):
+        assert not may_skip_segment(replace(stuck, **other), seen)

@@ -220,8 +220,11 @@ def test_no_guarantee_is_recorded_while_a_standby_gets_past_half_a_record(start,
     before = recorded()
     monkeypatch.setattr(ModelQueries, "switch_wal", note_guarantee)
     monkeypatch.setattr(primary, "awaits_half_record", lambda *_: not at_switch)
-    world.kernel.sleep(40)
-    assert at_switch[0] == str(alone("n1", 1))
+    with monkeypatch.context() as patched:
+        patched.setattr(primary, "may_skip_segment", lambda *_: bool(at_switch))
+        world.kernel.sleep(20)
+    assert at_switch == [recorded()] == [str(alone("n1", 1))]
+    world.kernel.sleep(20)
     assert recorded() == before
 
 

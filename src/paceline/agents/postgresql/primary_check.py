@@ -45,7 +45,8 @@ class PrimaryCheck:
         around = self._surroundings()
         observed = self._observed(is_undermined=bool(broken))
         reports = self._cluster.view.reports.values()
-        if is_awaited := any(primary.awaits_half_record(each, observed) for each in reports):
+        is_awaited = any(primary.awaits_half_record(each, observed) for each in reports)
+        if is_awaited or any(primary.may_skip_segment(each, observed) for each in reports):
             observed = replace(observed, is_undermined=True)
         decision = primary.decide(observed, self._cluster.own, around)
         faults = [*Health(node).watch_flush(seen), *shown, *self._faults(decision, around)]

@@ -108,12 +108,24 @@ def awaits_half_record(standby: Report, seen: Primary) -> bool:
     """Say whether a standby waits for the rest of a record that the former primary never wrote.
 
     A full disk stops a primary at the end of a WAL segment, usually within a record. The standby
-    asks for the next segment, and learns that the record is void only once that exists. It then
-    confirms the commits in the segment that it has skipped, so the guarantee is withdrawn first.
+    asks for the next segment, and learns that the record is void only once that exists.
     """
-    fork = standby.timeline, standby.lsn
-    is_at_fork = fork in seen.position.ancestors and not standby.stands_still
-    return is_at_fork and bool(standby.stuck_since_s) and standby.received_lsn > seen.flushed_lsn
+    return _is_stuck_at_fork(standby, seen) and standby.received_lsn > seen.flushed_lsn
+
+
+def may_skip_segment(standby: Report, seen: Primary) -> bool:
+    """Say whether a standby with half a record may stream from the next segment.
+
+    It then confirms commits that it does not have, until it notices that the record is void.
+    """
+    is_beyond = standby.received_lsn // seen.segment_bytes > standby.lsn // seen.segment_bytes
+    is_connected = any(each.node == standby.node for each in seen.senders)
+    return is_connected and is_beyond and _is_stuck_at_fork(standby, seen)
+
+
+def _is_stuck_at_fork(standby: Report, seen: Primary) -> bool:
+    is_at_fork = (standby.timeline, standby.lsn) in seen.position.ancestors
+    return is_at_fork and bool(standby.stuck_since_s) and not standby.stands_still
 
 
 def _decide_synchronous(
