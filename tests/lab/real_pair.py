@@ -158,7 +158,7 @@ class RealPair:
     def _repair(self, fault: Fault) -> None:
         self._faults.remove(fault)
         is_woken = fault.kind is Kind.PAUSE and not self._has(fault.node, Kind.PAUSE)
-        if is_woken and self._power(WORKERS[fault.node]) == "hung":
+        if is_woken and self._power(WORKERS[fault.node]) == "frozen":
             self._lab.thaw(WORKERS[fault.node])
         self._rewire()
 
@@ -179,7 +179,7 @@ class RealPair:
             is_bmc_away = self._has(node, Kind.UNPLUG, Kind.RACK, Kind.BMC)
             self._set_cuts(worker, links if self._has(node, *NETWORK_FAULTS) else set())
             self._set_cuts(controller_of(worker), {PUBLIC.device} if is_bmc_away else set())
-            if self._power(worker) in ("on", "hung"):
+            if self._power(worker) in ("on", "frozen"):
                 self._lab.set_cable(worker, is_plugged=not self._has(node, Kind.CABLE))
             self._run(node, self._local_faults(node))
         verb = "del" if self._has("", Kind.GATEWAY) else "add"
