@@ -28,6 +28,7 @@ pytestmark = [
 ]
 
 STORIES, QUIET_MS, LENGTH_MS_MAX = 10, 45_000, 240_000
+MONITOR_MS = 10_000
 MARGIN_S = 10
 """Checks and monitors fire at any point of their period, and real agents take longer."""
 
@@ -56,6 +57,14 @@ def outcome(history, record):
     }
 
 
+def find_simulated_outcomes(history):
+    """Yield one for each point of a monitor's period at which the story may begin."""
+    for shift_ms in range(0, MONITOR_MS, 500):
+        faults = tuple(replace(each, at_ms=each.at_ms + shift_ms) for each in history.faults)
+        shifted = replace(history, faults=faults)
+        yield outcome(shifted, play(shifted).record)
+
+
 @pytest.mark.parametrize("number", range(STORIES))
 def test_story_has_the_simulated_outcome(number):
     need_programs("/usr/bin/ipmi_sim", "/usr/bin/ipmitool", "/usr/sbin/fence_ipmilan")
@@ -74,5 +83,5 @@ def test_story_has_the_simulated_outcome(number):
         print([(next(same)[0], node) for node, same in changes], record.resets)
     down_s = [judge(history, each)[Harm.DOWN_S] for each in (simulated, real)]
     print("seconds down, simulated and real:", *down_s)
-    assert outcome(history, real) == outcome(history, simulated)
+    assert outcome(history, real) in find_simulated_outcomes(history)
     assert abs(down_s[0] - down_s[1]) <= max(MARGIN_S, down_s[0] // 4)
