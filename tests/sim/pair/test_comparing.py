@@ -17,7 +17,7 @@ def test_one_more_event_is_worse_but_a_time_needs_a_margin():
 
     assert worse(Harm.RESETS, 1, 0)
     assert not worse(Harm.RESETS, 1, 1)
-    assert [worse(Harm.DOWN_S, new, 2) for new in (5, 6)] == [False, True]
+    assert [worse(Harm.DOWN_S, new, 2) for new in (3, 4)] == [False, True]
     assert [worse(Harm.DOWN_S, new, 100) for new in (110, 111)] == [False, True]
 
 

@@ -16,8 +16,8 @@ from paceline.sim.pair.shrinking import shrink
 PlayBoth = Callable[[History], tuple[Harms, Harms]]
 """Returns the harms of the new release, and those of the control."""
 
-MARGIN_S, MARGIN_PERCENT = 3, 10
-"""A time is worse only by more than both. Checks and monitors fire at any point of their period."""
+MARGIN_S, MARGIN_PERCENT = 1, 10
+"""A time is worse only by more than both: it is rounded, and small delays add up."""
 QUICK_TIMINGS, TIMINGS = 2, 5
 """A story is replayed so often before it is shrunk, and afterwards."""
 LEAD_MIN = 2
