@@ -22,6 +22,8 @@ from paceline.model.errors import refusal
 from paceline.model.health.problem import ServiceState
 from paceline.model.identifiers import base_name
 from paceline.model.service.decision import Condition
+from paceline.model.service.retries import is_on_streak
+from paceline.model.status import OperationOutcome
 from paceline.problems.finder import find_problems
 from paceline.services.checks.configured import read_checked
 from paceline.services.checks.results import results_of, verdict_of
@@ -46,13 +48,22 @@ def retry_failed_starts(steps: Steps, ports: Ports, resources: Sequence[str]) ->
 
 
 def has_given_up(job: Job, resources: Sequence[str]) -> bool:
-    """Say whether a start has failed, and nothing of the service is starting or stuck."""
-    view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
+    """Say whether a start has failed, and nothing of the service is stuck or on its first start.
+
+    The cluster retries within seconds, and clears the failure for that. Only its streak stays.
+    """
+    read, now_ms = job.ports.cib.read(), job.ports.now_ms()
+    view, nodes = view_of_snapshot(read, now_ms), status_of(read, now_ms).nodes
     states = tuple(state for name in resources for state in find_resources(view.resources, name))
-    parts = list(primitives(states))
+    parts = {base_name(each.id) for each in primitives(states)}
+    if any(each.is_blocked or not each.is_managed for each in primitives(states)):
+        return False
+    retried = [each.name for each in nodes if is_on_streak(dict(each.attributes), parts, now_ms)]
+    rows = (row for each in nodes if each.name not in retried for row in each.history)
+    if any(x.outcome is OperationOutcome.PENDING and base_name(x.resource) in parts for x in rows):
+        return False
     failed = {base_name(each.resource) for each in view.failures if each.task == "start"}
-    is_busy = any(each.pending_task or each.is_blocked or not each.is_managed for each in parts)
-    return not is_busy and any(base_name(each.id) in failed for each in parts)
+    return bool(retried or failed & parts)
 
 
 def wait_until_settled(job: Job, resources: Sequence[str]) -> None:

@@ -3,7 +3,7 @@
 A retry clears the fail count, so the length of a streak of failures is in a node attribute.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from paceline.model.values.numbers import clamped_int
@@ -51,6 +51,12 @@ def read_streak(text: str) -> Streak:
     if len(numbers) != len(Streak._fields) or not all(map(str.isdecimal, numbers)):
         return Streak(retries=_DOUBLINGS_MAX)
     return Streak(*map(clamped_int, numbers))
+
+
+def is_on_streak(attributes: Mapping[str, str], resources: Iterable[str], now_ms: int) -> bool:
+    """Say whether one of some resources has just failed on a node, even if that was cleared."""
+    texts = filter(None, (attributes.get(STREAK_PREFIX + each) for each in resources))
+    return any(now_ms // 1000 - read_streak(each).last_failure_s < STREAK_ENDS_S for each in texts)
 
 
 def streak_after_failure(
