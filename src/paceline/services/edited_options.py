@@ -12,6 +12,7 @@ import shlex
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from posixpath import normpath
 
 from paceline.cib.features.services import check_command_options, parse_check_duration
 from paceline.cib.options.service_meta import OPTIONS
@@ -21,12 +22,15 @@ from paceline.model.configuration import (
     ConfiguredResource,
     LocationConstraint,
 )
+from paceline.model.postgresql.guarantee import MODE_VALUES, Mode
+from paceline.model.postgresql.timeouts import DEFAULTS_S
 from paceline.model.resource_tree import own_meta, primitives_in, virtual_ips, with_inner
 from paceline.model.service import user_commands as names
 from paceline.model.service.check_settings import parse_target
 from paceline.model.service.preference import PREFER, PREFER_AFTER, preference_ids
 from paceline.model.service.services import NEEDS, WARM, Service, ban_id
 from paceline.model.stateless import is_marked
+from paceline.model.values.durations import parse_duration_ms
 from paceline.services.checks.configured import read_all_checks
 from paceline.services.needs import awaited_resources, need_id
 from paceline.services.preference import read_preferences
@@ -37,6 +41,12 @@ _OF_COMMANDS = (
 )  # fmt: skip
 _ADDRESSES = ("address", "more-addresses")
 _SWITCHES = (WARM, "stateless")
+_PARAMETERS = {
+    "mode": "synchronous", "rejoin": "rejoin", "locale": "locale",
+    "data-dir": "pgdata", "bin-dir": "bindir", "device": "device", "directory": "directory",
+    "export-options": "options", "unit": "", **{x.replace("_", "-"): x for x in DEFAULTS_S},
+}  # fmt: skip
+"""The parameter that a built-in recipe makes of an option. "" stands for the agent."""
 _RECORD = re.compile(rb'<nvpair [^>]*?name="%b"[^>]*' % OPTIONS.encode())
 
 
@@ -96,6 +106,14 @@ def find_edits(before: Configuration, after: Configuration) -> Iterator[Edit]:
 def find_faults(edit: Edit) -> list[Fault]:
     """Return what would be misread or have no effect. No recipe is needed for that."""
     return [*_syntax_faults(edit)] or [*_value_faults(edit)] or [*_effect_faults(edit)]
+
+
+def is_like(edit: Edit, earlier: Configuration) -> bool:
+    """Say whether the service had the new options before, and they fitted it no better."""
+    service = read_services(earlier).get(edit.service.name)
+    if service is None or _text_of(earlier, service) != _text_of(edit.after, edit.service):
+        return False
+    return find_faults(replace(edit, service=service, after=earlier)) == find_faults(edit)
 
 
 def _text_of(configuration: Configuration, service: Service) -> str:
@@ -169,7 +187,10 @@ def _effect_faults(edit: Edit) -> Iterator[Fault]:
         given = shlex.quote(value) if value else "no" if option in _SWITCHES else "none"
         why = "has no effect by itself: the resources and constraints do not follow it"
         fault = edit.fault(option, why, given, warns=not _follows_old_value(edit, option))
-        yield replace(fault, is_guess=known is None and option != WARM)
+        if known is None and option != WARM:  # An update to the recorded value changes nothing.
+            advice = fault.advice.replace(":", ", undo that edit, and run:", 1)
+            fault = replace(fault, advice=advice, is_guess=True)
+        yield fault
 
 
 def _follows_old_value(edit: Edit, option: str) -> bool:
@@ -264,7 +285,7 @@ def _seems_to_have_effect(edit: Edit, option: str) -> bool:
     """Look for the value in the parameters and checks; else for any change that may be its."""
     service, old = edit.service, edit.old
     if old is None:
-        return option != "port" or not _is_built_in(edit) or _has_port(edit)
+        return not _is_built_in(edit) or _has_parameter(edit, option)
     tops = _tops(edit.after, service)
     ips = virtual_ips(tops)
     values = (value for (resource, _), value in _parameters(tops).items() if resource not in ips)
@@ -273,6 +294,25 @@ def _seems_to_have_effect(edit: Edit, option: str) -> bool:
     if has_new or has_old:
         return has_new
     return not _has_same_settings(edit, old)
+
+
+def _has_parameter(edit: Edit, option: str) -> bool:
+    """Say whether the resources have what their recipe makes of an option, if that is known."""
+    if option not in _PARAMETERS:
+        return option != "port" or _has_port(edit)
+    name, value = _PARAMETERS[option], edit.service.answers[option]
+    with suppress(ValueError):
+        if option == "mode":
+            value = MODE_VALUES[Mode(value)]
+        elif name in DEFAULTS_S:
+            value = str(parse_duration_ms(value) // 1000)
+    parameters = _parameters(_tops(edit.after, edit.service))
+    found = {_plain(each) for (_, key), each in parameters.items() if key == name}
+    return _plain(value) in (found or {"none"})
+
+
+def _plain(value: str) -> str:
+    return normpath(value).removesuffix(".service")
 
 
 def _has_port(edit: Edit) -> bool:

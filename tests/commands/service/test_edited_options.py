@@ -174,6 +174,51 @@ def test_unchanged_export_applies_although_its_options_have_no_trace(cluster, be
     assert "nothing to do" in cluster.run(APPLY)
 
 
+def test_unchanged_export_applies_although_it_looks_like_an_edit(cluster):
+    cluster.run("pcs resource update vip-ip ip=192.168.222.131")
+    save(cluster, export(cluster))
+    cluster.run("pcs cluster cib saved.xml")
+    for line in (APPLY, "pcs cluster cib-push saved.xml --config"):
+        cluster.run("paceline service update vip --address 192.168.222.131/24")
+        assert "service update vip --address 192.168.222.30/24" in cluster.run(line)
+        assert RECORD in export(cluster)
+
+
+def test_edit_back_to_an_earlier_value_is_still_refused(cluster):
+    cluster.run("paceline service update vip --prefer node2")
+    save(cluster, export(cluster), "prefer=node2", "prefer=node1")
+    assert "service update vip --prefer node1" in cluster.refused(APPLY)
+
+
+def test_unchanged_export_applies_although_its_hook_is_gone(cluster):
+    cluster.run("paceline service update vip --on-active note")
+    text = export(cluster)
+    cluster.run("paceline service update vip --on-active none")
+    cluster.system("node2").programs.remove("note")
+    save(cluster, text, "on-active", "on-standby")
+    assert "--on-standby cannot be run on node2" in cluster.refused(APPLY)
+    save(cluster, text)
+    assert "--on-active cannot be run on node2" in cluster.run(APPLY)
+    assert options(cluster)["on-active"] == "note"
+
+
+def test_new_database_warns_of_each_option_that_its_parameters_do_not_follow(tmp_path):
+    (tmp_path / "two").mkdir()
+    cluster, empty = test_postgresql.Cluster(tmp_path), test_postgresql.Cluster(tmp_path / "two")
+    cluster.run(f"{test_postgresql.ADD} --mode adaptive --disk-timeout 1min --vote-timeout 9s")
+    text = export(cluster)
+    save(empty, text)
+    assert "the option" not in empty.run("paceline cluster plan edited.yaml")
+    save(empty, text, "mode=adaptive", "mode=synchronous recovery-timeout=5s", "=1min", "=2min")
+    said = empty.run(APPLY)
+    assert re.findall(r"the option '(\S+)'", said) == ["mode", "recovery-timeout", "disk-timeout"]
+    assert "undo that edit, and run: paceline service update pg --mode synchronous" in said
+    save(empty, text)
+    empty.run(APPLY)
+    empty.run("paceline service update pg --mode synchronous")
+    assert "synchronous=true" in empty.run("pcs resource config pg")
+
+
 def test_database_takes_another_spelling_of_an_option_but_not_another_meaning(tmp_path):
     cluster = test_postgresql.Cluster(tmp_path)
     cluster.run(f"{test_postgresql.ADD} --mode adaptive --disk-timeout 1min")

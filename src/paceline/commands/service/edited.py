@@ -2,14 +2,19 @@
 
 `services.edited_options` judges the text and its effect. This adds what the recipe and the nodes
 know, as `service update` would.
+
+An unchanged export can look exactly like an edit: `pcs` had changed the resources, or a script has
+been deleted since. Only the checkpoints tell them apart. A return to one is never refused.
 """
 
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import replace
 
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import check_may_push
+from paceline.commands.request.recent_past import kept_versions
 from paceline.commands.service.answers import (
     all_options,
     changeable_of,
@@ -32,10 +37,13 @@ from paceline.services.edited_options import (
     check_urls,
     find_edits,
     find_faults,
+    is_like,
     may_have_edits,
 )
 
 CODE = "service-options-edited"
+CHECKPOINT_BYTES_MAX = 100 << 20
+"""All of a node's 100 checkpoints, up to a thousand resources or so."""
 
 
 def check_edits(request: Request, ports: Ports, before: CibSnapshot, after: bytes) -> None:
@@ -48,7 +56,7 @@ def check_edits(request: Request, ports: Ports, before: CibSnapshot, after: byte
     except InvalidRequestError:
         return  # The push says why.
     told = request.findings.reports
-    for fault in (x for each in edits for x in _faults(request, ports, each)):
+    for fault in (x for each in edits for x in _judge(request, ports, each)):
         if any(fault.message in each.message for each in told):
             continue
         if fault.is_warning:
@@ -56,6 +64,20 @@ def check_edits(request: Request, ports: Ports, before: CibSnapshot, after: byte
         else:
             request.findings.error(CODE, fault.message, advice=fault.advice, is_forceable=True)
     request.findings.stop_if_errors()
+
+
+def _judge(request: Request, ports: Ports, edit: Edit) -> list[Fault]:
+    faults = _faults(request, ports, edit)
+    if not all(each.is_warning for each in faults) and _is_return(ports, edit):
+        return [replace(each, is_warning=True) for each in faults]
+    return faults
+
+
+def _is_return(ports: Ports, edit: Edit) -> bool:
+    with suppress(InvalidRequestError, OSError):
+        kept = kept_versions(ports, CHECKPOINT_BYTES_MAX)
+        return any(is_like(edit, read_configuration(document)) for _, document in kept)
+    return False
 
 
 def _faults(request: Request, ports: Ports, edit: Edit) -> list[Fault]:
