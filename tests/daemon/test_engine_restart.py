@@ -17,6 +17,7 @@ from paceline.model.corosync.restarts import (
     Restarts,
     why_no_restart,
 )
+from paceline.model.status import EngineOutage
 from paceline.replica.events import (
     EngineConnected,
     EngineLost,
@@ -145,3 +146,17 @@ def test_quorum_is_not_given_back_after_a_long_time(down_ms, is_owed):
     crashes.hear(EngineLost(), 0)
     join(SimpleNamespace(hear=lambda event: crashes.hear(event, down_ms)), 1, is_quorate=False)
     assert crashes.is_owed_quorum(down_ms) == is_owed
+
+
+def test_status_has_the_outage_until_the_new_corosync_can_have_quorum():
+    clock = SimpleNamespace(now_ms=lambda: 0, wall_ms=lambda: 7)
+    restarter = EngineRestarter({}, clock, lambda *_: None)
+    join(restarter, 1, is_quorate=True)
+    assert restarter.find_outage() is None
+    restarter.hear(EngineLost())
+    assert restarter.find_outage() == EngineOutage(since_ms=7)
+    join(restarter, 1, is_quorate=False)
+    clock.now_ms = lambda: engine_crashes.wait_for_links_ms(0) + 500
+    assert restarter.find_outage() == EngineOutage(since_ms=7, is_over=True)
+    clock.now_ms = lambda: 60_000
+    assert restarter.find_outage() is None

@@ -27,6 +27,8 @@ from paceline.replica.member.engine_crashes import EngineCrashes, wait_for_links
 
 LOOK_S_MIN, LOOK_S_MAX = 0.1, 2.0
 """The pause between two looks at the unit doubles. systemd may still be saving a core dump."""
+QUORUM_MS_MAX = 2_000
+"""After its links are up, a new Corosync has quorum within this time, or it lacks other nodes."""
 
 T = TypeVar("T")
 
@@ -44,7 +46,18 @@ class EngineRestarter:
         self._is_lost = asyncio.Event()
         self._crashes = EngineCrashes()
         self.outage: EngineOutage | None = None
-        """For the status; None while Corosync runs."""
+        """None while Corosync runs."""
+        self._links_ms = wait_for_links_ms(0)
+        self._last: tuple[EngineOutage, int] | None = None
+        """The last outage, and when it ended."""
+
+    def find_outage(self) -> EngineOutage | None:
+        """Return the outage for the status, which has it until the new Corosync can have quorum."""
+        if self.outage is None and self._last is not None:
+            outage, ended_ms = self._last
+            if self._clock.now_ms() - ended_ms < self._links_ms + QUORUM_MS_MAX:
+                return EngineOutage(since_ms=outage.since_ms, is_over=True)
+        return self.outage
 
     def hear(self, event: Event) -> None:
         """Take one of Corosync's events."""
@@ -54,6 +67,8 @@ class EngineRestarter:
                 self.outage = EngineOutage(since_ms=self._clock.wall_ms())
                 self._is_lost.set()
             case EngineConnected():
+                if self.outage is not None:
+                    self._last = self.outage, self._clock.now_ms()
                 self.outage = None
                 self._is_lost.clear()
 
@@ -68,8 +83,8 @@ class EngineRestarter:
         look_s = LOOK_S_MIN
         while True:
             if self.outage is None:
-                look_s = LOOK_S_MIN
-                await self._end_wait_for_all(wait_for_links_ms(read_token_ms()))
+                look_s, self._links_ms = LOOK_S_MIN, wait_for_links_ms(read_token_ms())
+                await self._end_wait_for_all()
                 await self._is_lost.wait()
             await asyncio.sleep(look_s)
             look_s = min(LOOK_S_MAX, 2 * look_s)
@@ -128,10 +143,10 @@ class EngineRestarter:
             return str(problem)
         return self._services.act(ServiceAction.START, Service.QDEVICE) if has_device else ""
 
-    async def _end_wait_for_all(self, links_ms: int) -> None:
+    async def _end_wait_for_all(self) -> None:
         """Give a last node back the quorum that it had, unless another node appears."""
         with suppress(TimeoutError):
-            await asyncio.wait_for(self._is_lost.wait(), links_ms / 1000)
+            await asyncio.wait_for(self._is_lost.wait(), self._links_ms / 1000)
         try:
             is_waiting = self._is_owed_quorum() and await _in_thread(self._tool.is_waiting_for_all)
             if is_waiting and self._is_owed_quorum():

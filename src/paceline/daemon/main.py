@@ -573,7 +573,7 @@ class Daemon:
             find_plan_error=trial,
             figures=figures,
             is_engine_blocked=lambda: self._is_engine_blocked,
-            find_engine_outage=lambda: self._restarter.outage,
+            find_engine_outage=self._restarter.find_outage,
             reports=lambda: self._address_watch.refresh(reporter.reports(), identity.node),
         )
         server = SocketServer(self._settings.runtime_dir, answerer, self._notes.say)

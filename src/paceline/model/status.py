@@ -280,6 +280,8 @@ class EngineOutage(Struct, frozen=True, gc=False, kw_only=True):
     """When the daemon starts it again."""
     why_left_down: str = ""
     """Why the daemon does not, although it has crashed."""
+    is_over: bool = False
+    """It has just started again, and cannot have quorum yet."""
 
 
 class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):

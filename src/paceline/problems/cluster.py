@@ -40,7 +40,8 @@ def quorum_problems(known: Known) -> Iterator[Problem]:
                 ),
             ),
         )
-    if outage := known.snapshot.status.engine_outage:
+    outage = known.snapshot.status.engine_outage
+    if outage and not (outage.is_over and view.is_quorate):
         yield _corosync_down(known, outage)
     if not view.is_quorate:
         yield _no_quorum(known)
@@ -84,6 +85,16 @@ def quorum_problems(known: Known) -> Iterator[Problem]:
 
 def _corosync_down(known: Known, outage: EngineOutage) -> Problem:
     here = known.view.local_node
+    why = Remedy(text="See why it ended", command="journalctl -u corosync -n 50")
+    if outage.is_over:
+        return Problem(
+            code="corosync-down",
+            severity=Severity.ERROR,
+            title=f"Corosync was down on {here}, and has just started again",
+            cause=f"It needs a few seconds to form a membership. Until then, {here} has no quorum.",
+            remedies=(why,),
+            since_ms=outage.since_ms,
+        )
     cause = f"Without Corosync, {here} has no quorum and knows nothing of the other nodes."
     start = "Start it"
     if outage.restart_ms:
@@ -101,10 +112,7 @@ def _corosync_down(known: Known, outage: EngineOutage) -> Problem:
         severity=Severity.ERROR,
         title=f"Corosync is not running on {here}",
         cause=cause,
-        remedies=(
-            Remedy(text=f"{start}, on {here}", command="pcs cluster start"),
-            Remedy(text="See why it ended", command="journalctl -u corosync -n 50"),
-        ),
+        remedies=(Remedy(text=f"{start}, on {here}", command="pcs cluster start"), why),
         since_ms=outage.since_ms,
     )
 
@@ -121,13 +129,14 @@ def _end_the_wait(awaited: tuple[str, ...]) -> tuple[Remedy, ...]:
 
 
 def _no_quorum(known: Known) -> Problem:
-    if known.snapshot.status.engine_outage:
+    if outage := known.snapshot.status.engine_outage:
+        start = Remedy(text="Start it", command="pcs cluster start")
         return Problem(
             code="no-quorum",
             severity=Severity.ERROR,
             title="no quorum",
             cause="There is no quorum without Corosync.",
-            remedies=(Remedy(text="Start it", command="pcs cluster start"),),
+            remedies=(Remedy(text="Wait a few seconds") if outage.is_over else start,),
             caused_by=("corosync-down",),
         )
     corosync = known.corosync

@@ -106,3 +106,18 @@ def test_dead_corosync_is_the_cause_and_not_the_missing_node():
         assert "started again in 4 s" in root.cause
         assert root.remedies[0].command == "pcs cluster start"
         assert "no-quorum" in [each.code for each in root.consequences]
+
+
+def test_restarted_corosync_is_the_cause_until_the_node_has_quorum():
+    def problems():
+        now = snapshot(cluster)
+        status = replace(now.status, engine_outage=EngineOutage(is_over=True))
+        return find_problems(known_from(replace(now, status=status)))
+
+    with web(2, NO_FENCING) as cluster:
+        assert "corosync-down" not in [each.code for each in problems()]
+        boot_node2_alone(cluster)
+        root, *others = problems()
+        assert root.title == "Corosync was down on node2, and has just started again"
+        assert "no-quorum" in [each.code for each in root.consequences]
+        assert not [each.title for each in others if "node1" in each.title]
