@@ -175,7 +175,8 @@ class Cluster:
 
     def _publish(self, report: Report, disk_fault: Fault | None) -> None:
         others = tuple(each for each in report.faults if each.code != DISK_UNWRITABLE)
-        report = replace(report, faults=(disk_fault, *others) if disk_fault else others)
+        faults = (disk_fault, *others) if disk_fault else others
+        report = replace(report, faults=faults, reports_full_disk=True)
         before = self.view.reports.get(report.node)
         if before is None or before.phase is not report.phase:
             report = replace(report, since_s=self._ports.clock.wall_s())

@@ -266,6 +266,8 @@ class Health:
         if not cluster.view.is_managed:
             return "it is unmanaged"
         barred, failure = cluster.view.barred, self.find_write_failure()
+        if since is Topic.UNWRITABLE:  # The disks of all nodes often fill together.
+            barred |= {each.node for each in self._peers() if not each.reports_full_disk}
         if since is Topic.UNWRITABLE and failure and failure.is_tablespace:
             barred |= {each.node for each in self._peers() if each.has_fault(DISK_UNWRITABLE)}
         known = Succession(

@@ -113,6 +113,8 @@ class Report:
     has_database: bool = False
     """When it was last found stopped, its data was from a primary that a cluster had elected."""
     faults: tuple[Fault, ...] = ()
+    reports_full_disk: bool = False
+    """The agents of release 0.6.0 and before have no fault `DISK_UNWRITABLE`."""
     pending_restart: tuple[str, ...] = ()
     slots: tuple[Slot, ...] = ()
     wal_folder: str = ""
