@@ -63,7 +63,7 @@ from paceline.daemon.checking import (
 )
 from paceline.daemon.device_checks import DeviceChecks
 from paceline.daemon.driver import Driver
-from paceline.daemon.engine_restart import EngineRestarter
+from paceline.daemon.engine_link import EngineLink
 from paceline.daemon.hooks import Hooks
 from paceline.daemon.late_edit import LateEdit
 from paceline.daemon.lifetimes import LifetimeKeeper
@@ -86,14 +86,7 @@ from paceline.model.errors import InvariantError, UnreachableError
 from paceline.model.identifiers import NodeId, NodeName, RequestId, ResourceId
 from paceline.ports.node_calls import FileName
 from paceline.replica.effects import KeepPlanInput, Leave, Note, RaiseAlert
-from paceline.replica.events import (
-    EngineConnected,
-    EngineLost,
-    Event,
-    RingChanged,
-    StartsHeld,
-    WatchdogArmed,
-)
+from paceline.replica.events import EngineLost, Event, StartsHeld, WatchdogArmed
 from paceline.replica.identity import Identity, Stored
 from paceline.replica.replica import Replica
 from paceline.replica.requests import Shutdown
@@ -104,8 +97,6 @@ EXIT_NOT_STARTED = 1
 EARLY_EVENTS_MAX = 200_000
 LAST_LOG_LINE_MS = 200
 """Time for the log's thread to write why the machine is about to be reset."""
-ENGINE_LOOK_MS = 20
-"""How often it is looked whether Corosync lets us in."""
 SHUTDOWN_MS_MAX = 30 * 60 * 1000
 """A clean leave waits for the agents' stops; systemd's own limit comes before this."""
 THREADS = 4
@@ -113,11 +104,6 @@ THREADS = 4
 CLOSE_MS_MAX = 2_000
 JOIN_MS_MAX = 10_000
 """After a planned restart, clients wait so long for a daemon that has joined the others."""
-ENGINE_BLOCKED = (
-    "Corosync has not accepted any message for 15 s: resources keep running, but nothing can be "
-    "changed or recovered. If the Corosync log ends with 'A new membership was formed' on all "
-    "nodes, its synchronization is stuck; restart Corosync on one node to force a new membership"
-)
 
 
 class Inlet:
@@ -170,8 +156,7 @@ class Daemon:
         self._version = full_version()
         self._is_stop_wanted = asyncio.Event()
         self._failure: BaseException | None = None
-        self._identity: Identity | None = None
-        self._is_engine_blocked = self._has_left = False
+        self._has_left = False
         self._driver: Driver | None = None
         self._feeder: WatchdogFeeder | None = None
         self._reset_ms = 0
@@ -189,7 +174,6 @@ class Daemon:
         self._lifetimes = LifetimeKeeper(self._settings.runtime_dir, self._notes, loop)
         self._survey = NetworkSurvey(self._notes, loop)
         self._address_watch = AddressWatch(clock)
-        self._restarter = EngineRestarter(os.environ, clock, self._notes.say)
 
     async def run(self) -> int:
         """Run until we leave; return the exit status."""
@@ -210,12 +194,14 @@ class Daemon:
         find_obstacle = self._roll_back_syncs()
         has_crashed = self._life.find_node() is not None
         inlet = Inlet()
-        engine: CorosyncEngine = CorosyncEngine(
-            lambda event: self._from_engine(event, engine, inlet),
-            loop=self._loop,
-            on_blocked=self._on_engine_blocked,
-            on_reloaded=lambda: self._tell_watchdog_times(engine, inlet),
+        link: EngineLink = EngineLink(
+            inlet,
+            self._notes,
+            self._clock,
+            on_ring=self._address_watch.ask_all,
+            on_timers=lambda: self._tell_watchdog_times(link.engine, inlet),
         )
+        engine = link.engine
         journal = FileJournal(
             inlet, self._settings.state_dir, on_problem=self._on_disk_problem, loop=self._loop
         )
@@ -233,12 +219,13 @@ class Daemon:
                 volatile=self._volatile.found,
             )
             self._note_stored(stored)
-            identity = await self._wait_for_engine(engine)
-            if identity is None:
+            found = await link.wait_for_node(self._life.find_node(), self._is_stop_wanted.is_set)
+            if found is None:
                 return 0
+            identity = self._identify(*found)
             self._life.keep_node(identity.node_id, identity.node)
             if engine.is_away:
-                self._from_engine(EngineLost(), engine, inlet)
+                link.hear(EngineLost())
             folders = _folders(self._settings, self._boot_id)
             executor = AgentExecutor(
                 inlet,
@@ -327,7 +314,7 @@ class Daemon:
                 devices=devices,
                 addresses=executor.addresses,
                 read_addresses=replica.active_addresses,
-                read_token_ms=engine.token_ms,
+                link=link,
             )
         finally:
             self._notifier.tell("STOPPING=1")
@@ -369,35 +356,8 @@ class Daemon:
     def _on_disk_problem(self, problem: str) -> None:
         self._notes.say("warning", "cib-file", problem)
 
-    async def _wait_for_engine(self, engine: CorosyncEngine) -> Identity | None:
-        """Return who we are as soon as Corosync says it; None where we are to stop before.
-
-        Where a daemon of this boot did not leave cleanly, its services may run on, and an
-        unreachable Corosync is a lost quorum at once (DESIGN 6): then we are who that one was.
-        """
-        told = ""
-        before = self._life.find_node()
-        while not self._is_stop_wanted.is_set():
-            try:
-                node_id, node = engine.local_node()
-            except UnreachableError as problem:
-                if before is not None and engine.is_away:
-                    text = (
-                        "Corosync is unreachable, and resources started by the previous daemon may "
-                        "still be running here"
-                    )
-                    self._notes.say("warning", "engine-away", f"{text}: {problem}")
-                    return self._identify(*before)
-                if str(problem) != told:
-                    told = str(problem)
-                    self._notes.say("info", "engine-awaited", told)
-                await asyncio.sleep(ENGINE_LOOK_MS / 1000)
-                continue
-            return self._identify(node_id, node)
-        return None
-
     def _identify(self, node_id: NodeId, node: NodeName) -> Identity:
-        self._identity = Identity(
+        return Identity(
             node=node,
             node_id=node_id,
             boot_id=self._boot_id,
@@ -406,36 +366,12 @@ class Daemon:
             has_watchdog=self._settings.watchdog is not None,
             machine_id=read_machine_id(),
         )
-        return self._identity
-
-    def _from_engine(self, event: Event, engine: CorosyncEngine, inlet: Inlet) -> None:
-        """Hand an event on, unless Corosync takes us for another node than we are."""
-        me = self._identity
-        if isinstance(event, EngineConnected):
-            self._is_engine_blocked = False
-            number = event.address.node_id
-            if me is not None and number != me.node_id:
-                raise InvariantError(f"this node's id changed from {me.node_id} to {number}")
-        self._restarter.hear(event)
-        if isinstance(event, RingChanged):
-            self._address_watch.ask_all()
-        inlet(event)
-        if isinstance(event, EngineConnected):
-            self._tell_watchdog_times(engine, inlet)
 
     def _tell_watchdog_times(self, engine: CorosyncEngine, inlet: Inlet) -> None:
         """Tell the replica what an armed watchdog has to outlast."""
         if self._reset_ms:
             token_ms, ring_ms = engine.token_ms(), engine.ring_ms()
             inlet(WatchdogArmed(reset_ms=self._reset_ms, token_ms=token_ms, ring_ms=ring_ms))
-
-    def _on_engine_blocked(self, is_blocked: bool) -> None:
-        """Tell of a Corosync that lives and passes nothing on: the cluster cannot decide then."""
-        self._is_engine_blocked = is_blocked
-        if is_blocked:
-            self._notes.say("error", "engine-blocked", ENGINE_BLOCKED)
-        else:
-            self._notes.say("notice", "engine-free", "Corosync is accepting messages again")
 
     def _make_recorder(self, replica: Replica, engine: CorosyncEngine) -> Recorder:
         def on_problem(problem: str) -> None:
@@ -560,7 +496,7 @@ class Daemon:
         devices: DeviceChecks,
         addresses: AddressRepair,
         read_addresses: Callable[[], tuple[VirtualAddress, ...]],
-        read_token_ms: Callable[[], int],
+        link: EngineLink,
     ) -> int:
         """Serve until the replica leaves; return its exit status."""
         self._driver = driver
@@ -572,8 +508,8 @@ class Daemon:
             check_configuration=check,
             find_plan_error=trial,
             figures=figures,
-            is_engine_blocked=lambda: self._is_engine_blocked,
-            find_engine_outage=self._restarter.find_outage,
+            is_engine_blocked=lambda: link.is_blocked,
+            find_engine_outage=link.restarter.find_outage,
             reports=lambda: self._address_watch.refresh(reporter.reports(), identity.node),
         )
         server = SocketServer(self._settings.runtime_dir, answerer, self._notes.say)
@@ -605,10 +541,10 @@ class Daemon:
             await server.open()
         restart.remove()
         self._notifier.tell(f"READY=1\nSTATUS=node {identity.node}")
-        restarting = self._restarter.run(
+        restarting = link.restarter.run(
             identity.node_id,
             lambda: driver.replica.configuration,
-            read_token_ms,
+            link.engine.token_ms,
             self._is_stop_wanted.is_set,
         )
         keepers = [
