@@ -284,8 +284,10 @@ def _parameters(tops: list[ConfiguredResource]) -> Mapping[tuple[str, str], str]
 def _seems_to_have_effect(edit: Edit, option: str) -> bool:
     """Look for the value in the parameters and checks; else for any change that may be its."""
     service, old = edit.service, edit.old
+    if option in _PARAMETERS and _is_built_in(edit) and service.answers.get(option):
+        return _has_parameter(edit, option)
     if old is None:
-        return not _is_built_in(edit) or _has_parameter(edit, option)
+        return option != "port" or not _is_built_in(edit) or _has_port(edit)
     tops = _tops(edit.after, service)
     ips = virtual_ips(tops)
     values = (value for (resource, _), value in _parameters(tops).items() if resource not in ips)
@@ -297,9 +299,7 @@ def _seems_to_have_effect(edit: Edit, option: str) -> bool:
 
 
 def _has_parameter(edit: Edit, option: str) -> bool:
-    """Say whether the resources have what their recipe makes of an option, if that is known."""
-    if option not in _PARAMETERS:
-        return option != "port" or _has_port(edit)
+    """Say whether the resources have what their recipe makes of an option."""
     name, value = _PARAMETERS[option], edit.service.answers[option]
     with suppress(ValueError):
         if option == "mode":

@@ -227,6 +227,8 @@ def test_database_takes_another_spelling_of_an_option_but_not_another_meaning(tm
         save(cluster, text, old, new)
         assert "has no effect" in cluster.refused(APPLY)
     save(cluster, text, "disk-timeout=1min", "disk-timeout=60s")
+    assert "the option" not in cluster.run(APPLY)
+    save(cluster, text, "mode=adaptive", "mode=adaptive without-fencing=yes")
     assert "is only recorded" in cluster.run(APPLY)
 
 
