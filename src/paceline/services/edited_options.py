@@ -180,6 +180,9 @@ def _check_value(option: str, value: str) -> None:
 def _effect_faults(edit: Edit) -> Iterator[Fault]:
     for option, value in edit.changed.items():
         if _is_in_record_only(edit, option):
+            if option == PREFER_AFTER and value and not edit.service.answers.get(PREFER):
+                why = f"has no effect without '{PREFER}'"
+                yield edit.fault(option, why, f"{value} --{PREFER} NODE", warns=edit.old is None)
             continue
         known = _has_known_effect(edit, option)
         if known or (known is None and _seems_to_have_effect(edit, option)):

@@ -54,6 +54,8 @@ def test_edit_that_would_be_misread_is_refused_with_the_remedy(cluster):
         ("port=53", "port=53 on_active=note", "unknown to the kind 'address'"),
         ("port=53", "port=53 on-active=none", "leave it out"),
         ("port=53", "port=53 on-active=missing", "--on-active cannot be run on node2"),
+        ("port=53", "port=53 hook-timeout=5s", "--hook-timeout needs --on-active"),
+        ("prefer=node1", "prefer-after=5s", "has no effect without 'prefer'"),
         ("port=53", "port=53 prefer-after=5mins", "not a duration from 100ms to 1h"),
         ("port=53", "port=53 prefer-after=1.5s", "write 1500ms"),
         ("port=53", "port=53 stateless=no", "either 'yes' or left out"),

@@ -24,7 +24,11 @@ from paceline.commands.service.answers import (
 from paceline.commands.service.kinds import find_recipe_of
 from paceline.commands.service.lookup import make_job
 from paceline.commands.service.recipe import Plan, Recipe
-from paceline.commands.service.user_commands import find_refused, find_warnings
+from paceline.commands.service.user_commands import (
+    find_literal_variables,
+    find_refused,
+    find_unmet_needs,
+)
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import Findings
 from paceline.model.reports import Severity
@@ -163,7 +167,10 @@ def _command_faults(request: Request, ports: Ports, edit: Edit) -> Iterator[Faul
     if service.built_in_kind not in names.KINDS:
         return
     job = make_job(request, ports, service.name, service.answers, is_configured=True)
-    for message in find_warnings(job, given):
+    for message in find_unmet_needs(job, given):
+        message = f"service '{service.name}': {message}"
+        yield Fault(message=message, advice="", is_warning=edit.old is None)
+    for message in find_literal_variables(job, given):
         yield Fault(message=f"service '{service.name}': {message}", advice="", is_warning=True)
     if names.CHECK_USER in given:
         given.append(names.CHECK_COMMAND)

@@ -107,9 +107,9 @@ def _plan(job: Job, plan: Plan) -> Plan:
     except ValueError as error:
         raise refusal("invalid-answer", str(error)) from None
     given = [each for each in NAMES if job.request.has(each) and job.answers[each]]
-    for message in _find_unmet_needs(job, given):
+    for message in find_unmet_needs(job, given):
         job.error("invalid-answer", message)
-    for message in _find_literal_variables(job, given):
+    for message in find_literal_variables(job, given):
         if all(each.message != message for each in job.request.findings.reports):
             job.request.findings.warn("variable-not-expanded", message)
     if given or job.request.has("nodes"):
@@ -118,18 +118,15 @@ def _plan(job: Job, plan: Plan) -> Plan:
     return replace(plan, synced=replace(plan.synced, own_test=test, check=check))
 
 
-def find_warnings(job: Job, given: Sequence[str]) -> list[str]:
-    """Return why these options, which are valid, will not do what they seem to."""
-    return [*_find_unmet_needs(job, given), *_find_literal_variables(job, given)]
-
-
-def _find_unmet_needs(job: Job, given: Sequence[str]) -> Iterator[str]:
+def find_unmet_needs(job: Job, given: Sequence[str]) -> Iterator[str]:
+    """Yield an error for each of these options that has no effect without another."""
     for name in given:
         if name in _NEEDS and not any(map(job.answers.get, _NEEDS[name])):
             yield f"--{name} needs --{' or --'.join(_NEEDS[name])}"
 
 
-def _find_literal_variables(job: Job, given: Sequence[str]) -> Iterator[str]:
+def find_literal_variables(job: Job, given: Sequence[str]) -> Iterator[str]:
+    """Yield a warning for each of these commands with a variable that no shell expands."""
     for name in (each for each in names.COMMANDS if each in given):
         text = job.answers[name]
         if variable := names.find_literal_variable(names.parse_command(text)):
