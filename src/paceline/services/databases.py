@@ -11,6 +11,7 @@ from paceline.model.identifiers import base_name
 from paceline.model.postgresql.attributes import AGENTS, ELECTION, GUARANTEE
 from paceline.model.postgresql.election import Election, find_last_election
 from paceline.model.postgresql.guarantee import (
+    MODE_VALUES,
     Guarantee,
     Mode,
     Policy,
@@ -31,13 +32,30 @@ from paceline.model.postgresql.report import (
     Report,
     Standby,
 )
+from paceline.model.postgresql.timeouts import DEFAULTS_S
 from paceline.model.resource_tree import primitives_in
 from paceline.model.serving import serving_in
 from paceline.model.status import ClusterStatus, NodeKind
+from paceline.model.values.durations import parse_duration_ms
 from paceline.services.failover.handover import Handover
 
 CONNECT_S = 20
 """How long a standby may take to connect after its own start or the primary's."""
+OPTION_PARAMETERS = {
+    "mode": "synchronous", "rejoin": "rejoin", "locale": "locale", "data-dir": "pgdata",
+    "bin-dir": "bindir", **{each.replace("_", "-"): each for each in DEFAULTS_S},
+}  # fmt: skip
+"""The options of the service that each decide one parameter of the agent."""
+
+
+def parameter_value(option: str, value: str) -> str:
+    """Return an option's value as its parameter has it. Any other value is returned as it is."""
+    with suppress(ValueError):
+        if option == "mode":
+            return MODE_VALUES[Mode(value)]
+        if OPTION_PARAMETERS.get(option) in DEFAULTS_S:
+            return str(parse_duration_ms(value) // 1000)
+    return value
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -22,16 +22,14 @@ from paceline.model.configuration import (
     ConfiguredResource,
     LocationConstraint,
 )
-from paceline.model.postgresql.guarantee import MODE_VALUES, Mode
-from paceline.model.postgresql.timeouts import DEFAULTS_S
 from paceline.model.resource_tree import own_meta, primitives_in, virtual_ips, with_inner
 from paceline.model.service import user_commands as names
 from paceline.model.service.check_settings import parse_target
 from paceline.model.service.preference import PREFER, PREFER_AFTER, preference_ids
 from paceline.model.service.services import NEEDS, WARM, Service, ban_id
 from paceline.model.stateless import is_marked
-from paceline.model.values.durations import parse_duration_ms
 from paceline.services.checks.configured import read_all_checks
+from paceline.services.databases import OPTION_PARAMETERS, parameter_value
 from paceline.services.needs import awaited_resources, need_id
 from paceline.services.preference import read_preferences
 from paceline.services.records import read_services
@@ -42,9 +40,8 @@ _OF_COMMANDS = (
 _ADDRESSES = ("address", "more-addresses")
 _SWITCHES = (WARM, "stateless")
 _PARAMETERS = {
-    "mode": "synchronous", "rejoin": "rejoin", "locale": "locale",
-    "data-dir": "pgdata", "bin-dir": "bindir", "device": "device", "directory": "directory",
-    "export-options": "options", "unit": "", **{x.replace("_", "-"): x for x in DEFAULTS_S},
+    "device": "device", "directory": "directory", "export-options": "options", "unit": "",
+    **OPTION_PARAMETERS,
 }  # fmt: skip
 """The parameter that a built-in recipe makes of an option. "" stands for the agent."""
 _RECORD = re.compile(rb'<nvpair [^>]*?name="%b"[^>]*' % OPTIONS.encode())
@@ -303,12 +300,7 @@ def _seems_to_have_effect(edit: Edit, option: str) -> bool:
 
 def _has_parameter(edit: Edit, option: str) -> bool:
     """Say whether the resources have what their recipe makes of an option."""
-    name, value = _PARAMETERS[option], edit.service.answers[option]
-    with suppress(ValueError):
-        if option == "mode":
-            value = MODE_VALUES[Mode(value)]
-        elif name in DEFAULTS_S:
-            value = str(parse_duration_ms(value) // 1000)
+    name, value = _PARAMETERS[option], parameter_value(option, edit.service.answers[option])
     parameters = _parameters(_tops(edit.after, edit.service))
     found = {_plain(each) for (_, key), each in parameters.items() if key == name}
     return _plain(value) in (found or {"none"})
