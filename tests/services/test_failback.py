@@ -8,7 +8,7 @@ from tests.services.test_warm_server import moves
 
 from paceline.commands.request.snapshots import cluster_of
 from paceline.display.failback import failback_text
-from paceline.model.service.observation import Outcome
+from paceline.model.service.observation import Answer, Outcome
 from paceline.services.observer import Interfaces
 
 STATE = "paceline-failback-web"
@@ -50,7 +50,13 @@ def fail_check(still):
     still.answer = lambda _node, x: Outcome.REFUSED if x.place == "node2" else Outcome.SERVED
 
 
+def lose_page(still):
+    missing = Answer(outcome=Outcome.SHALLOW, status=404)
+    still.answer = lambda _node, x: missing if x.place == "node2" else Outcome.SERVED
+
+
 FAULTS = {
+    "does not pass there": lose_page,
     "check does not pass": fail_check,
     "lost the network": lambda still: still.unplug("node2"),
     "not been examined": lambda still: change_status(still, readiness=()),

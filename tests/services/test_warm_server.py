@@ -9,6 +9,7 @@ from paceline.commands.request.snapshots import cluster_of
 from paceline.model.service.observation import Answer, Outcome
 from paceline.scheduler import schedule
 from paceline.services.observer import Interfaces
+from paceline.services.questions import Publish
 
 NOT_FOUND = Answer(outcome=Outcome.MISSING, status=404)
 
@@ -101,3 +102,17 @@ def test_one_failed_run_of_a_check_command_does_not_lower_the_answer(tmp_path):
         failures += [Outcome.ERROR] * count
         seen = {still.wait(1).attributes["node2"]["#answers-web-server"] for _ in range(33)}
         assert (len(seen), failures) == (count, [])
+
+
+def test_checks_that_fail_or_recover_together_change_the_answer_once(tmp_path):
+    cluster = Cluster(tmp_path)
+    for node in NODES:
+        cluster.system(node).programs.add("ask")
+    cluster.run(f"{WEB} --warm --check-command ask")
+    own = dict.fromkeys(NODES, Outcome.SERVED)
+    still = watch(cluster_of(cluster.replicas.pcs.read(), 0), own)
+    for outcome, points in ((Outcome.REFUSED, "0"), (Outcome.SERVED, "4")):
+        own["node2"], still.effects = outcome, []
+        sent = (x.values for _, x in still.wait(8).effects if isinstance(x, Publish))
+        answers = [text for each in sent for name, text in each if name == "#answers-web-server"]
+        assert [each.partition("-")[0] for each in answers] == [points]

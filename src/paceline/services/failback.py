@@ -7,7 +7,9 @@ The active node publishes no state. So one that was cut off or paused cannot ret
 `DUE`, and after a boot it waits too.
 """
 
+from paceline.model.service.observation import Sighting
 from paceline.model.service.preference import FailbackState
+from paceline.model.service.server_answer import falls_short, points_of
 from paceline.services.failover.evidence import Evidence
 from paceline.services.failover.memory import PAUSE_MS_MAX, PAUSE_MS_MIN, doubled_ms
 from paceline.services.survey import Survey
@@ -79,8 +81,12 @@ def _find_fault(evidence: Evidence, survey: Survey) -> FailbackState | None:
     if node not in standing.routes:
         return FailbackState.UNEXAMINED
     for check in watched.checks if watched.is_warm else ():
-        # Some servers answer only at the virtual IP, so the active node sets the standard.
         own, active = (evidence.find_sighting(x, check.key, x) for x in (node, evidence.holder))
-        if active and active.has_passed and not (own and own.outcome.passes):
+        if active and falls_short(_earned(own), _earned(active), must_answer=active.has_passed):
             return FailbackState.CHECK_FAILS
     return None
+
+
+def _earned(seen: Sighting | None) -> int:
+    """A failback is never urgent, so a missing page counts only where it passes the check."""
+    return points_of(seen) if seen and seen.outcome.passes else 0

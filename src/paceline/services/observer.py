@@ -80,6 +80,8 @@ class Attention:
     condition: Condition
     server_ms: int | None = None
     """The longest pause between two requests to this node's warm server, while that runs."""
+    awaited: frozenset[str] = frozenset()
+    """The checks that this server has to answer now."""
 
 
 class Observer:
@@ -244,7 +246,8 @@ class Observer:
         if attention.server_ms and self.address:
             for check in watched.checks:
                 host = "" if check.command else self.address
-                yield self._request(check, self._node, host), attention.server_ms
+                own_ms = RETRY_MS if check.key in attention.awaited else attention.server_ms
+                yield self._request(check, self._node, host), own_ms
         if is_holder and watched.requests and attention.condition is not Condition.SERVING:
             question = AskKernel(
                 resource=name,

@@ -94,7 +94,7 @@ class ServiceWatch:
         if now_ms - self.look_ms > ALARM_TICK_MS:
             self._sent = None  # This process has stood still, and may count as silent.
         self._server.follow(survey, standing, now_ms)
-        if standing != self._standing or self._server.is_awaited:
+        if standing != self._standing or self._server.awaited:
             self.look_ms = now_ms
         self._survey, self._standing = survey, standing
         self._decision = standing.decision or self._decision
@@ -115,7 +115,7 @@ class ServiceWatch:
         is_reported = not self._reporter or any(
             each.node == self._node and not each.problem for each in self._standing.results
         )
-        is_awaited = self._alarms or not is_reported or self._server.is_awaited
+        is_awaited = self._alarms or not is_reported or self._server.awaited
         if is_awaited or before != _essence(self.observer.observation(now_ms)):
             self.look_ms = now_ms
         if asked_ms is None or not isinstance(question, AskServer):
@@ -134,11 +134,13 @@ class ServiceWatch:
         condition = diagnose_server(evidence).condition if self._alarms else Condition.SERVING
         result = self._report(evidence, now_ms, wall_ms)
         marks = self._decide(evidence, condition, now_ms)
+        server_ms = self._server.score(evidence, now_ms)
         attention = Attention(
             is_checker=self._reporter is not None,
             alarm_ms=self._alarm_ms,
             condition=condition,
-            server_ms=self._server.score(evidence, now_ms),
+            server_ms=server_ms,
+            awaited=self._server.awaited,
         )
         self.observer.plan(evidence, attention, now_ms)
         self.ask_ms, self.look_ms = now_ms, now_ms + self._tick_ms(now_ms)

@@ -8,22 +8,23 @@ A node that watches the service without having the attribute runs 0.5.0, and cou
 answer. The others then claim no points, so that a finished start is enough.
 """
 
-from paceline.model.service.check_settings import HTTP_STATUS, PAGE_MISSING
 from paceline.model.service.observation import Outcome, Sighting
 from paceline.model.service.readiness import SERVER_SILENT
 from paceline.model.service.server_answer import (
     ANSWER_PREFIX,
-    POINTS_MISSING,
-    POINTS_PASSED,
     ServerAnswer,
+    falls_short,
     parse_server_answer,
+    points_of,
 )
 from paceline.services.failover.evidence import Evidence
-from paceline.services.observer import RETRY_MS, ROUTINE_MS
+from paceline.services.observer import ROUTINE_MS
 from paceline.services.survey import Standing, Survey, Watched
 
 BEHIND_MS = 2_000
 """The pause between two requests while the server starts, or another node's does better."""
+ROUND_MS = 2_000
+"""When one check begins to pass or to fail, the score waits so long for the other checks."""
 _NO_ANSWER = ServerAnswer(0, 0).text
 
 
@@ -39,8 +40,8 @@ class WarmServer:
         self._is_silent = self._has_older_node = False
         self._changed_ms = 0
         """When the server started, or an examination contradicted the last one."""
-        self.is_awaited = False
-        """The server runs, and some check has no answer since `_changed_ms`."""
+        self.awaited = frozenset[str]()
+        """While the server runs, the checks that have no answer in the present round."""
         self._best = 0
         self._text = self._published = ""
 
@@ -54,7 +55,8 @@ class WarmServer:
         call_id = survey.find_own_call(self._watched.server)
         is_silent = SERVER_SILENT in standing.not_ready.get(self._node, ())
         if (call_id, is_silent) != (self._call_id, self._is_silent):
-            self._changed_ms, self.is_awaited = now_ms, call_id is not None
+            self._changed_ms = now_ms
+            self.awaited = frozenset(() if call_id is None else self._points)
             self._text = _NO_ANSWER if is_silent and self._node not in standing.holders else ""
         self._call_id, self._is_silent = call_id, is_silent
         texts = {name: each.get(self.attribute, "") for name, each in survey.attributes.items()}
@@ -66,26 +68,22 @@ class WarmServer:
         """Read the answers. While the server runs, return the longest pause between requests."""
         if self._call_id is None:
             return None
-        found = (evidence.find_sighting(self._node, each, self._node) for each in self._points)
-        fresh = [each for each in found if each and each.streak.last_ms >= self._changed_ms]
-        self.is_awaited = len(fresh) < len(self._points)
-        if self.is_awaited:
-            return RETRY_MS
+        asked = (evidence.find_sighting(self._node, each, self._node) for each in self._points)
+        found = [each for each in asked if each]
+        turns_ms = [x.streak.first_ms for x in found if now_ms - x.streak.first_ms < ROUND_MS]
+        round_ms = max([self._changed_ms, *turns_ms])
+        fresh = [each for each in found if each.streak.last_ms >= round_ms]
+        self.awaited = frozenset(self._points).difference(each.check for each in fresh)
+        if self.awaited:
+            return BEHIND_MS
         is_holder = self._node in evidence.standing.holders
         # A server that has the clients may be too busy to answer in time.
-        self._points |= {x.check: _points_of(x) for x in fresh if not (is_holder and _is_busy(x))}
+        self._points |= {x.check: points_of(x) for x in fresh if not (is_holder and _is_busy(x))}
         points = sum(self._points.values())
         self._text = ServerAnswer(points, self._call_id).text if points else _NO_ANSWER
         is_starting = not points and now_ms - self._changed_ms < ROUTINE_MS
-        return BEHIND_MS if is_starting or points < self._best else ROUTINE_MS
+        return BEHIND_MS if is_starting or falls_short(points, self._best) else ROUTINE_MS
 
 
 def _is_busy(seen: Sighting) -> bool:
     return seen.outcome.is_timeout or seen.outcome is Outcome.CHECKER
-
-
-def _points_of(seen: Sighting) -> int:
-    """A missing page counts for less, also where it passes the check."""
-    if f"{HTTP_STATUS} {seen.status}" in PAGE_MISSING:
-        return POINTS_MISSING
-    return POINTS_PASSED if seen.outcome.passes else 0

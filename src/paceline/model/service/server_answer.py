@@ -1,7 +1,8 @@
 """How well a warm server answers at its node's own address, as the node tells the scheduler.
 
 Some sites exist only at the virtual IP, so no fixed result can be demanded. A server is compared
-with the one on the node that has the address.
+with the one on the node that has the address. The scheduler, the failback and the examination all
+do that with `points_of` and `falls_short`.
 """
 
 import re
@@ -9,6 +10,8 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from paceline.model.identifiers import base_name
+from paceline.model.service.check_settings import HTTP_STATUS, PAGE_MISSING
+from paceline.model.service.observation import Answer, Outcome, Sighting
 from paceline.model.status import HistoryEntry
 
 ANSWER_PREFIX = "#answers-"
@@ -29,6 +32,21 @@ class ServerAnswer(NamedTuple):
     def text(self) -> str:
         """The value of the attribute."""
         return f"{self.points}-{self.call_id}"
+
+
+def points_of(answer: Answer | Sighting) -> int:
+    """Return the points of one check. A missing page counts for less, also where it passes."""
+    if answer.outcome is Outcome.MISSING or f"{HTTP_STATUS} {answer.status}" in PAGE_MISSING:
+        return POINTS_MISSING
+    return POINTS_PASSED if answer.outcome.passes else 0
+
+
+def falls_short(points: int, active_points: int, *, must_answer: bool = False) -> bool:
+    """Say whether a server answers worse than the active node's.
+
+    One that `must_answer` is not excused by a failure of the active node's.
+    """
+    return points < max(active_points, POINTS_MISSING if must_answer else 0)
 
 
 def parse_server_answer(text: str | None) -> ServerAnswer:

@@ -8,6 +8,7 @@ from paceline.model.service.decision import AVOID_PREFIX
 from paceline.model.service.server_answer import (
     ANSWER_PREFIX,
     ServerAnswer,
+    falls_short,
     find_call_id,
     parse_server_answer,
 )
@@ -57,7 +58,6 @@ def _is_steady(resource: Resource, node: Node) -> bool:
 def _answers_as_well(server: Resource, node: Node, holder: Node) -> bool:
     """If the holder has no points, as without a check, it is enough that the server has started."""
     own, held = read_answer(server, node), read_answer(server, holder)
-    if node is holder or not held.points:
-        return True
     history = node.status.history if node.status is not None else ()
-    return own.points >= held.points and own.call_id == find_call_id(history, server.agent_id)
+    is_current = own.call_id == find_call_id(history, server.agent_id)
+    return node is holder or not falls_short(own.points if is_current else 0, held.points)
