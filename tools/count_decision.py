@@ -20,7 +20,7 @@ PLACING = {
     "scheduler/transition": "successors warm_moves",
     "replica/member": "stateless/* announcer",
     "model": "stateless gateways",
-    "adapters/host": "neighbors known_hosts uplinks client_network address_probes replies"
+    "adapters/host": "neighbors places known_hosts uplinks client_network address_probes replies"
     " connections",
     "daemon": "network_survey stateless",
 }

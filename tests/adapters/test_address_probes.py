@@ -101,7 +101,7 @@ def test_probe_gives_way_to_a_node_that_is_starting_the_address(net, monkeypatch
 def test_probe_whose_thread_dies_is_answered(net, monkeypatch):
     died = threading.Event()
     monkeypatch.setattr(threading, "excepthook", lambda _: died.set())
-    monkeypatch.setattr(net.networks, "required_gateways", lambda *_: 1 / 0)
+    monkeypatch.setattr(net.networks, "known_hosts", lambda *_: 1 / 0)
     assert net.probe() is Obstacle.CUT_OFF
     assert died.wait(20)
 

@@ -85,6 +85,16 @@ def test_gateway_and_hosts_are_still_asked_after_the_kernel_forgot_them(net):
     assert net.hear() == Hearing(gateway=False, others=True, address=True)
 
 
+def test_living_host_is_found_among_many_dead_ones_and_then_always_asked(net, monkeypatch):
+    monkeypatch.setattr(neighbors, "WAITS_S", (0.1, 0.2))
+    for number in (2, 3, 4, 5, 6):
+        dead = f"{net.gateway[:-1]}{number} dev eth0 lladdr 02:00:00:00:00:0{number}"
+        net.node.run(f"ip neighbor add {dead} nud reachable")
+    net.node.run(f"ip neighbor add {net.host} dev eth0 lladdr 02:00:00:00:00:07 nud stale")
+    assert any(net.hear().others for _ in range(3))
+    assert all(net.hear().others for _ in range(3))
+
+
 def test_holder_neither_waits_for_its_address_nor_asks_in_its_name(net, monkeypatch):
     monkeypatch.setattr(neighbors, "WAITS_S", (3600,))
     net.take(net.outside, net.service)

@@ -14,8 +14,8 @@ from ipaddress import ip_address
 
 from paceline.adapters.host import network_tables as tables
 from paceline.adapters.host.client_network import ClientNetworks
-from paceline.adapters.host.neighbors import NO_SENDER, Place, find_place
 from paceline.adapters.host.network_tables import Address
+from paceline.adapters.host.places import NO_SENDER, Place, find_place
 from paceline.adapters.host.solicitation import Solicitor
 from paceline.model.address_probe import (
     CLAIM_MS,
@@ -94,8 +94,8 @@ class AddressProbes:
     def _listen(self, link: Solicitor, place: Place, probe: AddressProbe) -> AddressProbed:
         """A witness is asked first, so its answer shows that the request behind it got out too."""
         address, virtual, is_heard = ip_address(probe.address), self._virtual, False
-        gateways = self._networks.required_gateways(place, virtual) if probe.has_rival else []
         known = self._networks.known_hosts(place)
+        gateways = known.required_gateways(place, virtual) if probe.has_rival else []
         hosts = known.choose(place, {*virtual, *gateways}) if probe.has_rival else []
         turns = [[], hosts[::2], hosts[1::2]] if gateways else [hosts[:2], hosts[2:3], hosts[3:]]
         # Other nodes give way to a request without a sender.
@@ -114,7 +114,7 @@ class AddressProbes:
                     obstacle = Obstacle.ANSWERED if address in answers else Obstacle.CLAIMED
                     return AddressProbed(probe=probe, obstacle=obstacle, hardware=hardware.hex(":"))
                 is_heard |= not answers.keys().isdisjoint(gateways)
-                is_heard |= known.hear({each: answers[each] for each in hosts if each in answers})
+                is_heard |= bool(known.hear({x: answers[x] for x in hosts if x in answers}))
         if probe.has_rival and not is_heard:  # After a boot, this is how clients become known.
             known.hear({x: mac for x, mac in link.askers.items() if x not in place.local})
         obstacle = Obstacle.NO_GATEWAY if gateways and not is_heard else Obstacle.NONE

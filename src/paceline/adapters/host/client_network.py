@@ -8,11 +8,10 @@ from ipaddress import ip_address
 from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.host import network_tables as tables
 from paceline.adapters.host.known_hosts import KnownHosts
-from paceline.adapters.host.neighbors import Place, find_answers, find_gateways, find_place
 from paceline.adapters.host.network_tables import Address
+from paceline.adapters.host.places import Place, find_answers, find_gateways, find_place
 from paceline.model.address_probe import Obstacle
 from paceline.model.client_network import Connection, VirtualAddress
-from paceline.model.gateways import Gateways
 
 RESOLVE_MS_MAX = 300
 """A fencing waits for the lookup, and the name server may have been on the lost node."""
@@ -30,16 +29,11 @@ class ClientNetworks:
         `on_mute` is told of a default gateway that is no longer required.
         """
         self._defaults, self._on_mute = _read_defaults(), on_mute
-        self._gateways: dict[str, Gateways] = {}
         self._hosts: dict[tuple[str, int], KnownHosts] = {}
 
     def known_hosts(self, place: Place) -> KnownHosts:
-        """Return the hosts that can stand in for a silent gateway in a takeover."""
+        """Return the gateways at a place, and the hosts that can stand in for them."""
         return self._hosts.setdefault((place.device.name, place.network.version), KnownHosts())
-
-    def required_gateways(self, place: Place, virtual: Set[Address]) -> list[Address]:
-        """Return the gateways of which one must answer. Raises OSError."""
-        return self._known(place).required(find_gateways(place, virtual))
 
     def test(self, addresses: Sequence[VirtualAddress]) -> Connection:
         """Return the result for the worst interface. This blocks for about a second if it fails."""
@@ -78,22 +72,21 @@ class ClientNetworks:
     def _survey(self, place: Place, virtual: Set[Address]) -> Obstacle:
         if not place.device.has_carrier:
             return Obstacle.CUT_OFF
-        known, routes = self._known(place), find_gateways(place, virtual)
+        hosts, routes = self.known_hosts(place), find_gateways(place, virtual)
         if not routes or self._hears(place, list(routes)):
             return Obstacle.NONE
-        required = known.required(routes)
+        required = hosts.gateways.required(routes)
         if not required:
             return Obstacle.NONE
         held = sorted(each for each in virtual - place.local if each in place.network)
         holder = b"".join(find_answers(place, held[:1]).values()) if held else b""
         # The holder will not answer when its address is to be taken over.
-        hosts = self.known_hosts(place)
         asked = hosts.choose(place, {*virtual, *routes}, holder)
-        is_heard = bool(asked) and hosts.hear(find_answers(place, asked))
-        if (holder or is_heard) and not any(map(known.has_answered, required)):
+        is_heard = bool(asked and hosts.hear(find_answers(place, asked)))
+        if (holder or is_heard) and not any(map(hosts.gateways.has_answered, required)):
             if not self._hears(place, required):  # The network may have only just come up.
                 for gateway in required:
-                    known.note_mute(gateway)
+                    hosts.gateways.note_mute(gateway)
                     self._on_mute(gateway)
             return Obstacle.NONE
         return Obstacle.NONE if is_heard else Obstacle.NO_GATEWAY
@@ -107,23 +100,19 @@ class ClientNetworks:
         found = Connection.CONNECTED
         for _, address in sorted({each.version: each for each in addresses}.items()):
             place = find_place(address, virtual, index=index)
-            if place is not None and (gateways := self.required_gateways(place, virtual)):
+            if place and (gateways := self.known_hosts(place).required_gateways(place, virtual)):
                 if self._hears(place, gateways):
                     return Connection.CONNECTED
                 found = Connection.NO_GATEWAY
         return found
 
     def _hears(self, place: Place, gateways: Sequence[Address]) -> bool:
-        answers = find_answers(place, gateways)
-        uplinks = self.known_hosts(place).uplinks
-        for gateway, hardware in answers.items():
-            self._known(place).note_answer(gateway)
-            uplinks.learn(place.device)
-            uplinks.note_outside(hardware)
+        """A gateway that is this machine's guest counts too: the clients come through it."""
+        answers, known = find_answers(place, gateways), self.known_hosts(place)
+        for gateway in answers:
+            known.gateways.note_answer(gateway)
+        known.hear_landmarks(place, answers)
         return bool(answers)
-
-    def _known(self, place: Place) -> Gateways:
-        return self._gateways.setdefault(place.device.name, Gateways())
 
 
 def is_unreachable(host: str, addresses: Sequence[VirtualAddress]) -> bool:

@@ -1,37 +1,56 @@
-"""The hosts whose answer shows that this machine is connected to a network (ADR 26)."""
+"""The hosts whose answer shows that this machine is connected to a network (ADR 26).
+
+The takeover, the fence race and the watch of the services all choose whom to ask here, and judge
+the answers here. The daemon has its own instances, so that it needs no other process.
+"""
 
 import threading
 from collections.abc import Mapping, Set
 
 from paceline.adapters.host import network_tables as tables
-from paceline.adapters.host.neighbors import KNOWN_MAX, Place
 from paceline.adapters.host.network_tables import Address
+from paceline.adapters.host.places import KNOWN_MAX, Place, find_gateways
 from paceline.adapters.host.uplinks import Uplinks
+from paceline.model.gateways import Gateways
 
 HOSTS_MAX = 256
 
 
 class KnownHosts:
-    """The hosts on one interface, in one version of IP. Any thread may call it.
+    """The gateways and other hosts on one interface, in one version of IP. Any thread may call it.
 
     Only a few are asked at a time, so they take turns. All methods raise OSError.
     """
 
     def __init__(self) -> None:
         """Know none yet."""
-        self.uplinks = Uplinks()
+        self.gateways = Gateways()
+        self._uplinks = Uplinks()
+        self._routed: list[Address] = []
         self._lock = threading.Lock()
         self._queue: list[Address] = []
+
+    def required_gateways(self, place: Place, virtual: Set[Address]) -> list[Address]:
+        """Return the gateways of which one must answer, for a node that decides alone."""
+        return self.gateways.required(find_gateways(place, virtual))
+
+    def last_gateways(self, place: Place, virtual: Set[Address]) -> list[Address]:
+        """Return the gateways, also after the kernel has dropped their routes with a link.
+
+        They may be gone for good, so their silence counts only if another node hears its own.
+        """
+        self._routed = list(find_gateways(place, virtual)) or self._routed
+        return self._routed
 
     def choose(self, place: Place, unfit: Set[Address], unfit_mac: bytes = b"") -> list[Address]:
         """Return the hosts to ask now. Those that the kernel has heard lately have two places."""
         device = place.device
         if device.kind in ("macvlan", "ipvlan") and device.lower:
             return []  # Guests on the same interface cannot be told from other hosts.
-        self.uplinks.learn(device)
+        self._uplinks.learn(device)
         neighbors = tables.read_neighbors(place.network.version, device.index)
         met = {host: mac for host, mac in neighbors.items() if mac}
-        skipped = self.uplinks.find_guests(met).union(unfit, place.local)
+        skipped = self._uplinks.find_guests(met).union(unfit, place.local)
         skipped.update(host for host, mac in met.items() if mac == unfit_mac)
         likely = [each for each in met if each not in skipped][: KNOWN_MAX // 2]
         with self._lock:
@@ -41,11 +60,21 @@ class KnownHosts:
             self._queue = [*(each for each in queue if each not in chosen), *chosen][:HOSTS_MAX]
         return chosen
 
-    def hear(self, senders: Mapping[Address, bytes]) -> bool:
-        """Say whether any of these packets came from outside. Such hosts are asked next."""
-        guests = self.uplinks.find_guests(senders) if senders else set()
+    def hear_landmarks(self, place: Place, senders: Mapping[Address, bytes]) -> list[Address]:
+        """Take answers of gateways or other nodes, which show the way out of this machine.
+
+        Returns those that came from outside.
+        """
+        uplinks = self._uplinks
+        if senders:
+            uplinks.learn(place.device)
+        return [x for x, mac in senders.items() if uplinks.note_outside(mac)]
+
+    def hear(self, senders: Mapping[Address, bytes]) -> list[Address]:
+        """Return the hosts whose packets came from outside. They are asked next."""
+        guests = self._uplinks.find_guests(senders) if senders else set()
         others = [(host, mac) for host, mac in senders.items() if host not in guests][:KNOWN_MAX]
-        heard = [host for host, mac in others if self.uplinks.is_outside(mac)]
+        heard = [host for host, mac in others if self._uplinks.is_outside(mac)]
         with self._lock:
             self._queue = list(dict.fromkeys((*heard, *self._queue)))[:HOSTS_MAX]
-        return bool(heard)
+        return heard

@@ -1,20 +1,17 @@
-"""Ask hosts on the local networks by ARP or NDP. Unlike ping, every host must answer that."""
+"""Find out for the watch of the services who answers beside a virtual IP."""
 
 import threading
 import time
-from collections.abc import Iterator, Mapping, Sequence, Set
+from collections.abc import Mapping, Sequence
 from contextlib import closing, suppress
-from dataclasses import dataclass
-from ipaddress import IPv4Address, ip_network
 
 from paceline.adapters.host import network_tables as tables
-from paceline.adapters.host.network_tables import Address, Device, LocalAddress, Network
+from paceline.adapters.host.known_hosts import KnownHosts
+from paceline.adapters.host.network_tables import Address, Network
+from paceline.adapters.host.places import WAITS_S, Place, ask_hosts, find_answers, find_place
 from paceline.adapters.host.solicitation import Solicitor
-from paceline.adapters.host.uplinks import Uplinks
 from paceline.model.service.observation import Hearing
 
-WAITS_S = (0.3, 0.4, 0.5)
-"""How long an answer is awaited after each request."""
 SHARED_S = 0.25
 """For this long, the answer of a gateway or host counts for all addresses in its network."""
 PACE_S, BURST = 0.125, 4
@@ -22,29 +19,6 @@ PACE_S, BURST = 0.125, 4
 ARP inspection shuts down a port that sends more than 15 packets a second."""
 TABLES_S = 4.0
 """How often the kernel's routes and neighbors are read, at most."""
-KNOWN_MAX = 4
-"""How many gateways, and how many other hosts, are asked."""
-NO_SENDER = IPv4Address(0)
-"""It makes a request an ARP probe (RFC 5227), from which no host learns anything."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Place:
-    """Where this machine is connected to the network of an address."""
-
-    device: Device
-    network: Network
-    local: frozenset[Address]
-    senders: tuple[LocalAddress, ...]
-
-    def sender_for(self, target: Address) -> Address:
-        """Some routers ignore an ARP request that comes from another network."""
-        best = min(
-            self.senders,
-            key=lambda x: x.is_global if target.version == 6 else target not in x.network,
-            default=None,
-        )
-        return best.address if best else NO_SENDER
 
 
 class _Pace:
@@ -70,49 +44,38 @@ class _Pace:
 
 
 class _Segment:
-    """The gateways and hosts that were met in one network.
-
-    The kernel forgets both when an interface goes down, and hosts after a while of silence.
-    """
+    """The questions and answers in one network, which all of its addresses share."""
 
     def __init__(self) -> None:
+        self._known = KnownHosts()
         self._gateways: list[Address] = []
         self._hosts: list[Address] = []
         self._answered_s: dict[Address, float] = {}
         self._asked_s: dict[Address, float] = {}
         self._guests: set[Address] = set()
-        self._uplinks = Uplinks()
         self._due_s = 0.0
 
     def learn(self, place: Place, virtual: set[Address]) -> None:
-        """Add what the kernel knows now."""
+        """Choose whom to ask. The host that has answered last comes first."""
         if time.monotonic() < self._due_s:
             return
-        self._uplinks.learn(place.device)
-        network, index = place.network, place.device.index
-        self._gateways = list(find_gateways(place, virtual)) or self._gateways
-        met = tables.read_neighbors(network.version, index)
-        unfit = self._uplinks.find_guests(met).union(self._gateways, place.local, virtual)
-        hosts = dict.fromkeys((*self._hosts[:1], *(x for x in met if met[x]), *self._hosts, *met))
-        self._hosts = [each for each in hosts if each not in unfit][:KNOWN_MAX]
+        self._gateways = self._known.last_gateways(place, virtual)
+        hosts = self._known.choose(place, {*virtual, *self._gateways})
+        self._hosts = sorted(hosts, key=lambda each: -self._answered_s.get(each, 0))
         known = {*self._gateways, *self._hosts}
         self._answered_s = {x: at_s for x, at_s in self._answered_s.items() if x in known}
         self._guests &= known
         self._due_s = time.monotonic() + TABLES_S
 
-    def take(self, answers: Mapping[Address, bytes], service: Address) -> None:
+    def take(self, place: Place, answers: Mapping[Address, bytes], service: Address) -> None:
         """Note who has answered, and whether from outside this machine."""
-        known = [each for each in (service, *self._gateways, *self._hosts) if each in answers]
-        for host in known:
+        landmarks = {x: answers[x] for x in (service, *self._gateways) if x in answers}
+        hosts = {x: answers[x] for x in self._hosts if x in answers}
+        heard = [*self._known.hear_landmarks(place, landmarks), *self._known.hear(hosts)]
+        self._answered_s.update(dict.fromkeys(heard, time.monotonic()))
+        self._guests = self._guests.union(landmarks).difference(heard)
+        for host in (*landmarks, *hosts):
             self._asked_s.pop(host, None)
-            is_landmark = host == service or host in self._gateways
-            is_outside = is_landmark and self._uplinks.note_outside(answers[host])
-            if is_outside or self._uplinks.is_outside(answers[host]):
-                self._answered_s[host] = time.monotonic()
-                self._guests.discard(host)
-            else:
-                self._guests.add(host)
-        self._hosts.sort(key=lambda each: -self._answered_s.get(each, 0))
 
     def hearing(self, since_s: float, *, hears_address: bool) -> Hearing:
         """Return who has answered since a time."""
@@ -206,90 +169,13 @@ class Neighbors:
                 hosts = segment.claim(segment.awaited(hearing, is_retry=attempt > 0))
             if is_awaited and attempt > 0:
                 self._pace(place).count()
-            for answers in _ask(link, place, [*hosts, address] if is_awaited else hosts, wait_s):
+            targets = [*hosts, address] if is_awaited else hosts
+            for answers in ask_hosts(link, place, targets, wait_s):
                 if is_awaited and address in answers:
                     is_awaited, is_heard = False, True
                 with self._lock:
-                    segment.take(answers, address)
+                    segment.take(place, answers, address)
                     hearing = segment.hearing(since_s, hears_address=is_heard)
                     if not is_awaited and not segment.awaited(hearing, is_retry=True):
                         return hearing
         return hearing
-
-
-def find_place(address: Address, virtual: Set[Address], *, index: int = 0) -> Place | None:
-    """Return where this machine is connected to an address's network. Raises OSError.
-
-    `index` names the interface, which then needs no address of its own in that network.
-    """
-    local = tables.read_addresses(address.version)
-    near = [x for x in local if address in x.network and x.network.num_addresses > 1]
-    if index:
-        alone = LocalAddress(
-            address=address,
-            network=ip_network(address),
-            device=index,
-            is_global=True,
-            is_preferred=False,
-        )
-        near = [each for each in near if each.device == index] or [alone]
-    devices = {index: tables.read_device(index) for index in {x.device for x in near}}
-    holding = {each.device for each in local if each.address == address}
-    best = max(
-        (each for each in near if devices[each.device].has_arp),
-        key=lambda x: (x.device in holding, devices[x.device].has_carrier, x.network.prefixlen),
-        default=None,
-    )
-    if best is None:
-        return None
-    # A request in the name of a virtual IP that has just moved would draw its clients back.
-    senders = tuple(
-        each
-        for each in local
-        if each.device == best.device and each.is_preferred and each.network.num_addresses > 1
-        if each.address not in virtual
-    )
-    if address.version == 6 and not senders:
-        return None
-    return Place(
-        device=devices[best.device],
-        network=best.network,
-        local=frozenset(each.address for each in local),
-        senders=senders,
-    )
-
-
-def find_gateways(place: Place, virtual: Set[Address]) -> dict[Address, bool]:
-    """Return the default gateways in a place's network, with True, or else its other gateways."""
-    routes = [
-        each
-        for each in tables.read_gateways(place.network.version)
-        if each.device == place.device.index or each.address in place.network
-        if each.address not in place.local and each.address not in virtual
-    ]
-    defaults = [each for each in routes if each.is_default]
-    found = list(dict.fromkeys(each.address for each in defaults or routes))
-    return dict.fromkeys(found[:KNOWN_MAX], bool(defaults))
-
-
-def find_answers(place: Place, targets: Sequence[Address]) -> dict[Address, bytes]:
-    """Return the hardware addresses of the first targets that answer. Raises OSError."""
-    with closing(Solicitor(place.device, place.network.version)) as link:
-        for wait_s in WAITS_S:
-            for answers in _ask(link, place, targets, wait_s):
-                if found := {each: answers[each] for each in targets if each in answers}:
-                    return found
-    return {}
-
-
-def _ask(
-    link: Solicitor, place: Place, targets: Sequence[Address], wait_s: float
-) -> Iterator[dict[Address, bytes]]:
-    """Ask each target once, and yield answers as they come, until the time is over."""
-    for target in targets:
-        link.ask(target, place.sender_for(target))
-    end_s = time.monotonic() + wait_s
-    yield link.receive(0)
-    while wait_s > 0:
-        wait_s = end_s - time.monotonic()
-        yield link.receive(wait_s)

@@ -33,10 +33,10 @@ class Uplinks:
         self._ports, self._has_real_port = real or self._ports or only, bool(real)
 
     def note_outside(self, hardware: bytes) -> bool:
-        """Without a real uplink, take the port of a gateway or another node for one, and say so."""
+        """Say whether a gateway or another node is outside. Without a real uplink, its port is."""
         if not self._has_real_port and (port := self._read_ports().get(hardware)) is not None:
             self._ports.add(port)
-        return not self._has_real_port
+        return not self._has_real_port or self.is_outside(hardware)
 
     def find_guests(self, hosts: Mapping[Address, bytes]) -> set[Address]:
         """Return the hosts that the bridge has last seen at another port than an uplink."""
