@@ -12,12 +12,28 @@ from importlib import import_module
 from importlib.util import find_spec, module_from_spec, spec_from_file_location
 from pathlib import Path
 from types import ModuleType
-from typing import Self, cast
+from typing import TYPE_CHECKING, Self, cast
 
 import msgspec
 
+if TYPE_CHECKING:
+    from paceline.model.status import ClusterStatus
+
 CHECKOUT = Path(__file__).resolve().parent.parent
-ADDED_FIELDS = (("paceline.replica.effects", "ProbeNetwork", "is_for_clients", True),)
+
+
+def _earlier_situation(status: "ClusterStatus") -> object:
+    """Return the things whose change makes 0.6.0 examine a node."""
+    marked = [x.name for x in status.nodes if "check-fails" in dict(x.attributes).values()]
+    failing = any(x.check == "--check-command" and x.problem for x in status.checks)
+    serving = import_module("paceline.model.serving").serving_in(status)
+    return status.readiness, serving, marked, failing
+
+
+ADDED_FIELDS = (
+    ("paceline.replica.effects", "ProbeNetwork", "is_for_clients", True),
+    ("paceline.api.readiness_watch", "ReadinessWatch", "situation_in", _earlier_situation),
+)
 """Fields that the world reads and 0.6.0 lacks, with the value that says what it did."""
 ADDED_PARTS = (("paceline.replica.member.engine_crashes", "paceline.sim.pair.restarter"),)
 """Modules that 0.6.0 lacks, each with its driver in the world, which then does nothing."""

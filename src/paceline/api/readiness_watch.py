@@ -18,13 +18,13 @@ from paceline.adapters.node_paths import CIB_NAME, node_paths
 from paceline.api.watched_work import WatchedWork
 from paceline.cib.options.service_meta import SERVICE
 from paceline.model.errors import UnreachableError
-from paceline.model.service.check_settings import COMMAND_CHECK
-from paceline.model.service.decision import CHECK_FAILS
 from paceline.model.service.readiness import FILE_MISSING, INTERVAL_MS, READINESS_PREFIX, Readiness
+from paceline.model.service.server_answer import POINTS_PASSED, points_of
 from paceline.model.serving import serving_in
 from paceline.model.status import ClusterStatus
 from paceline.ports.daemon import Daemon
 from paceline.runtime.overview_client import AS_JSON, Run, run_in_service, watch
+from paceline.services.own_answers import read_own_answers
 
 LOG = logging.getLogger("paceline.api")
 
@@ -79,20 +79,22 @@ class ReadinessWatch:
                     rerouted_s = examined_s if is_rerouted else rerouted_s
                     self._examine_in_time()
 
-    def _situation(self) -> object:
+    @staticmethod
+    def situation_in(status: ClusterStatus) -> object:
         """Return what an examination depends on. Attributes change far more often.
 
         A new result of any node counts: a difference needs this node's confirmation, and a new
-        obstacle of its own may be over already.
+        obstacle of its own may be over already. `status` must have the private attributes.
         """
+        answers = read_own_answers(x for x in status.nodes if x.name == status.local_node)
+        points = {key: points_of(each) for key, each in answers.items()}
+        lacking = {key: each for key, each in points.items() if each < POINTS_PASSED}
+        return status.readiness, serving_in(status), lacking
+
+    def _situation(self) -> object:
         with suppress(UnreachableError, msgspec.ValidationError):
-            answer = self._daemon.state("status")
-            status = msgspec.convert(answer.status, ClusterStatus)
-            failing = [
-                (x.name, a) for x in status.nodes for a in x.attributes if a[1] == CHECK_FAILS
-            ]
-            checks = {x.resource for x in status.checks if x.check == COMMAND_CHECK and x.problem}
-            return answer.version, status.readiness, serving_in(status), failing, checks
+            answer = self._daemon.state("status", with_private=True)
+            return answer.version, self.situation_in(msgspec.convert(answer.status, ClusterStatus))
         return None
 
     def _examine_in_time(self) -> None:

@@ -27,6 +27,7 @@ from paceline.model.service.observation import (
     Streak,
     Traffic,
 )
+from paceline.model.service.readiness import SERVER_SILENT
 from paceline.services.failover.evidence import Evidence
 from paceline.services.failover.marks import FAILED_MARKS, NETWORK_MARKS
 from paceline.services.questions import (
@@ -49,6 +50,10 @@ TURNED_AWAY_MS = 12_000
 """The pause of a node that the server turns away. Rate limits often count over 10 seconds."""
 NETWORK_MS, ROUTINE_MS = 5_000, 30_000
 """How often the network and the warm servers are asked while all is well."""
+OWN_MS = 15_000
+"""How often a node asks its own server. The examination that reads the answer takes time too."""
+BEHIND_MS = 2_000
+"""The pause while that server starts, is reported as silent, or another node's does better."""
 OVERTIME_MS, OPEN_MAX = 55_000, 15
 """How long a request stays open after its timeout: few clients wait for more than a minute. A very
 frequent check gets less, so that it has only about so many requests open."""
@@ -243,11 +248,8 @@ class Observer:
                 is_routine = not is_needed or (is_holder and place == self._node)
                 own_ms = max(ROUTINE_MS, pause_ms) if is_routine else pause_ms
                 yield self._request(check, place, host), own_ms
-        if attention.server_ms and self.address:
-            for check in watched.checks:
-                host = "" if check.command else self.address
-                own_ms = RETRY_MS if check.key in attention.awaited else attention.server_ms
-                yield self._request(check, self._node, host), own_ms
+        if watched.is_warm and self.address and self._node in standing.running:
+            yield from self._own_questions(evidence, attention)
         if is_holder and watched.requests and attention.condition is not Condition.SERVING:
             question = AskKernel(
                 resource=name,
@@ -259,6 +261,20 @@ class Observer:
         # Ahead of time: without a carrier, DNS may not work.
         if standing.database and (host := standing.database.hosts.get(self._node, "")):
             yield Resolve(resource=name, name=host), ROUTINE_MS
+
+    def _own_questions(
+        self, evidence: Evidence, attention: Attention
+    ) -> Iterator[tuple[Question, int]]:
+        """Yield the questions for this node's own server, if that runs on all nodes."""
+        node, obstacles = self._node, evidence.standing.not_ready.get(self._node, ())
+        # An examination that a user has asked for may have seen a failure first.
+        is_silent = SERVER_SILENT in obstacles and node != evidence.holder
+        for check in self._watched.requests:
+            yield self._request(check, node, self.address), BEHIND_MS if is_silent else OWN_MS
+        if attention.server_ms:
+            for check in self._watched.checks:
+                pause_ms = RETRY_MS if check.key in attention.awaited else attention.server_ms
+                yield self._request(check, node, "" if check.command else self.address), pause_ms
 
     def _other_places(self, evidence: Evidence, *, is_alarm: bool) -> list[tuple[str, str]]:
         """Return the nodes whose server is asked at their own address, each with that address."""

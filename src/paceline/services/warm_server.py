@@ -9,7 +9,6 @@ answer. The others then claim no points, so that a finished start is enough.
 """
 
 from paceline.model.service.observation import Outcome, Sighting
-from paceline.model.service.readiness import SERVER_SILENT
 from paceline.model.service.server_answer import (
     ANSWER_PREFIX,
     ServerAnswer,
@@ -18,11 +17,9 @@ from paceline.model.service.server_answer import (
     points_of,
 )
 from paceline.services.failover.evidence import Evidence
-from paceline.services.observer import ROUTINE_MS
+from paceline.services.observer import BEHIND_MS, ROUTINE_MS
 from paceline.services.survey import Standing, Survey, Watched
 
-BEHIND_MS = 2_000
-"""The pause between two requests while the server starts, or another node's does better."""
 ROUND_MS = 2_000
 """When one check begins to pass or to fail, the score waits so long for the other checks."""
 _NO_ANSWER = ServerAnswer(0, 0).text
@@ -37,9 +34,9 @@ class WarmServer:
         self.attribute = ANSWER_PREFIX + watched.server
         self._points = {each.key: 0 for each in watched.checks}
         self._call_id: int | None = None
-        self._is_silent = self._has_older_node = False
+        self._has_older_node = False
         self._changed_ms = 0
-        """When the server started, or an examination contradicted the last one."""
+        """When the server started or stopped."""
         self.awaited = frozenset[str]()
         """While the server runs, the checks that have no answer in the present round."""
         self._best = 0
@@ -51,14 +48,11 @@ class WarmServer:
         return _NO_ANSWER if self._has_older_node else self._text or self._published or _NO_ANSWER
 
     def follow(self, survey: Survey, standing: Standing, now_ms: int) -> None:
-        """Take a new state of the cluster. An examination, as before a move, is news too."""
+        """Take a new state of the cluster."""
         call_id = survey.find_own_call(self._watched.server)
-        is_silent = SERVER_SILENT in standing.not_ready.get(self._node, ())
-        if (call_id, is_silent) != (self._call_id, self._is_silent):
-            self._changed_ms = now_ms
+        if call_id != self._call_id:
+            self._call_id, self._changed_ms, self._text = call_id, now_ms, ""
             self.awaited = frozenset(() if call_id is None else self._points)
-            self._text = _NO_ANSWER if is_silent and self._node not in standing.holders else ""
-        self._call_id, self._is_silent = call_id, is_silent
         texts = {name: each.get(self.attribute, "") for name, each in survey.attributes.items()}
         self._published = texts.pop(self._node, "")
         self._best = max((parse_server_answer(each).points for each in texts.values()), default=0)

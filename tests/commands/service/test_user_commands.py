@@ -6,6 +6,7 @@ from itertools import cycle
 
 import pytest
 from tests.commands.service.test_add import NODES, WEB, Cluster
+from tests.commands.service.test_own_answers import publish_watched
 from tests.services.still_cluster import StillCluster
 
 from paceline.api.web.commands import find_action
@@ -240,9 +241,7 @@ def test_sync_reloads_the_unit_and_is_taken_back_if_a_command_fails(cluster, tmp
 def test_periodic_examination_repeats_the_check_only_if_the_watch_has_seen_it_fail(cluster):
     cluster.run(f"{ADDRESS} {CHECK}")
     fail(cluster, "node1", "ask")
-    for condition, status in (("serving", 0), ("command-fails", 1)):
-        decision = {"resource": "vip", "node": "node1", "state": "staying", "reason": "no-trouble"}
-        text = json.dumps(decision | {"condition": condition})
-        cluster.run(f"attrd_updater -p -n paceline-decision-vip -U '{text}'")
+    for outcome, status in ((Outcome.SERVED, 0), (Outcome.ERROR, 1)):
+        publish_watched(cluster, "vip", {"node1": outcome, "node2": Outcome.SERVED})
         cluster.run("paceline service verify --local", status)
         cluster.run("paceline service verify", 1)

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from msgspec import structs
+from msgspec import convert, structs
 
 from paceline.commands.peers.hosts import Hosts
 from paceline.commands.request.service_failures import publish_readiness, with_failure
@@ -23,6 +23,7 @@ from paceline.model.resource_tree import primitives_in
 from paceline.model.service.readiness import Connection, Readiness
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
+from paceline.model.status import NodeStatus
 from paceline.ports.cib_store import CibSnapshot, PushOutcome
 from paceline.ports.host_calls import (
     ITEMS_MAX,
@@ -33,6 +34,7 @@ from paceline.ports.host_calls import (
     RunProgram,
 )
 from paceline.services.checks.configured import find_lacking_failover
+from paceline.services.own_answers import read_own_answers
 from paceline.services.readiness import find_result, with_seen
 
 
@@ -46,9 +48,11 @@ def examine_services(services: Sequence[tuple[Service, Job]]) -> list[Readiness]
     by_main = {service.resources[0]: service for service, _ in services}
     hosts = _RememberedHosts(first, _units_of(before, [service for service, _ in services]))
     fixed = replace(ports, cib=_FixedCib(read))
+    nodes = ports.daemon.state("status", with_private=True, with_history=False).nodes
+    answers = read_own_answers(convert(nodes, list[NodeStatus]))
     online = {each.name for each in before.status.nodes if each.has_joined}
     results = [
-        examine(replace(job, hosts=hosts, ports=fixed), service, node, view)
+        examine(replace(job, hosts=hosts, ports=fixed, own_answers=answers), service, node, view)
         for service, job in services
         for node in job.nodes
         if node in online

@@ -1,4 +1,8 @@
-"""Examine a server that runs on all nodes: send the service's check to the node's own address."""
+"""Examine a server that runs on all nodes, by the service's check at the node's own address.
+
+The routine examination reads the watch's record of that (`services.own_answers`). It sends a
+request only to confirm a failure, or if there is no record. A user or a planned move asks now.
+"""
 
 from ipaddress import ip_interface
 from urllib.parse import urlsplit
@@ -11,8 +15,9 @@ from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.recipe import Check, Job, Plan
 from paceline.display.services import serving_nodes
 from paceline.model.service.check_settings import PAGE_MISSING, parse_target
-from paceline.model.service.observation import Outcome
+from paceline.model.service.observation import Answer, Outcome, Sighting
 from paceline.model.service.readiness import SERVER_SILENT, Setup
+from paceline.model.service.server_answer import POINTS_PASSED, falls_short, points_of
 from paceline.ports.host_calls import InspectHost
 from paceline.services.checks.configured import read_checks
 
@@ -26,6 +31,18 @@ def examine_answers(job: Job, plan: Plan, node: str, *, clone: str = "") -> Setu
     is_serving = _check_answers(job, node, plan.check, clone)
     setup = plan.examine(node) if plan.examine else None
     return setup and structs.replace(setup, is_serving=is_serving)
+
+
+def find_routine_pass(job: Job, node: str, key: str) -> Sighting | None:
+    """Return the watch's record of a check that passes; None if the node has to be asked now."""
+    is_routine = job.request.has("local") and not job.request.arguments
+    return _find_pass(job, node, key) if is_routine else None
+
+
+def _find_pass(job: Job, node: str, key: str) -> Sighting | None:
+    """A failure in the record may be from before a start or a repair."""
+    seen = job.own_answers.get((node, key))
+    return seen if seen and points_of(seen) == POINTS_PASSED else None
 
 
 def _check_answers(job: Job, node: str, planned: Check | None, clone: str) -> bool:
@@ -44,33 +61,42 @@ def _check_answers(job: Job, node: str, planned: Check | None, clone: str) -> bo
     is_bound = any(each.address == virtual_ip for each in sockets)
     if not own or (is_bound and not any(is_reached_at(each, own) for each in sockets)):
         return False
-    outcome, problem = _ask(job, node, check, own)
-    if problem and (clone or _is_answered_by_active_node(job, node, check)):
-        advice = "See its log, or restart it" + f": pcs resource restart {clone} {node}" * bool(
-            clone
-        )
-        job.error(SERVER_SILENT, f"the server on {node} does not answer ({problem})", advice)
-    return outcome is Outcome.SERVED
+    key = stored.key if stored else ""
+    if seen := find_routine_pass(job, node, key):
+        return seen.outcome is Outcome.SERVED
+    answer = _ask(job, node, check, own)
+    points = points_of(answer)
+    if points == POINTS_PASSED or answer.outcome is Outcome.CHECKER:
+        return answer.outcome is Outcome.SERVED
+    if falls_short(points, _find_active_points(job, node, check, key), must_answer=bool(clone)):
+        _report(job, node, answer.text, clone)
+    return False
 
 
-def _is_answered_by_active_node(job: Job, node: str, check: Check) -> bool:
-    return any(
-        not _ask(job, node, check, each.address)[1]
-        for each in status_of(job.ports.cib.read(), job.ports.now_ms()).readiness
-        if each.resource == job.name and each.is_active and each.address and each.node != node
-    )
+def _report(job: Job, node: str, problem: str, clone: str) -> None:
+    advice = "See its log, or restart it" + f": pcs resource restart {clone} {node}" * bool(clone)
+    job.error(SERVER_SILENT, f"the server on {node} does not answer ({problem})", advice)
 
 
-def _ask(job: Job, node: str, check: Check, address: str) -> tuple[Outcome | None, str]:
-    """Send a check from a node to another address. Return the outcome, and any problem."""
+def _find_active_points(job: Job, node: str, check: Check, key: str) -> int:
+    """The active node's own record comes first: a firewall may hide its address from others."""
+    for each in status_of(job.ports.cib.read(), job.ports.now_ms()).readiness:
+        if each.resource == job.name and each.is_active and each.address and each.node != node:
+            seen = _find_pass(job, each.node, key)
+            return points_of(seen or _ask(job, node, check, each.address))
+    return 0
+
+
+def _ask(job: Job, node: str, check: Check, address: str) -> Answer:
+    """Send a check from a node to another address."""
     parts, is_ipv6 = urlsplit(check.url), ":" in address
     place = (f"[{address}]" if is_ipv6 else address) + (f":{parts.port}" if parts.port else "")
     url = parts._replace(netloc=place).geturl()
     # The virtual IP selects the site, as it does for clients. An IPv6 address is no valid name.
     name = check.host or (str(parts.hostname) if url.startswith("http") and not is_ipv6 else "")
     found = job.hosts.inspect((node,), InspectHost(sites=((url, name),)))[node]
-    outcome = next((each.outcome for each in found.answers), None)
-    # Never strictly: a virtual host for the virtual IP has no page at the node's own address.
+    if found.answers:
+        return found.answers[0]
     # A node of 0.4.0 gives only the text.
     problem = next((each for each in found.sites if each not in PAGE_MISSING), "")
-    return outcome, "" if outcome in (Outcome.MISSING, Outcome.CHECKER) else problem
+    return Answer(outcome=Outcome.ERROR if problem else Outcome.SHALLOW, text=problem)

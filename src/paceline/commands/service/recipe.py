@@ -29,6 +29,7 @@ from paceline.ports.host_calls import (
     InspectHost,
     RunProgram,
 )
+from paceline.services.own_answers import OwnAnswers
 
 ADDRESS_AGENT = "ocf:heartbeat:IPaddr2"
 UNIT_MONITOR = Operation(name="monitor", interval="10s", timeout="100s")
@@ -142,6 +143,8 @@ class Job:
     hosts: Hosts
     interfaces: Mapping[str, tuple[str, int]] = field(default_factory=dict)
     """For each new address, the interface and prefix length that all nodes have in common."""
+    own_answers: OwnAnswers = field(default_factory=dict)
+    """In an examination, what the nodes' watches have last got from their own servers."""
 
     def on(self, *nodes: str) -> "Job":
         """Return the same job for only these nodes."""

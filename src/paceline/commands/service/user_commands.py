@@ -9,19 +9,20 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from paceline.cib.features.services import check_command_options
-from paceline.commands.request.snapshots import status_of, view_of_snapshot
+from paceline.commands.request.snapshots import view_of_snapshot
+from paceline.commands.service.lookup import read_configured
+from paceline.commands.service.own_answers import find_routine_pass
 from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe, addresses_in
 from paceline.display.services import is_disabled, serving_nodes
 from paceline.display.status.view import StatusView
 from paceline.model.errors import refusal
 from paceline.model.reports import Report
 from paceline.model.service import user_commands as names
-from paceline.model.service.decision import Condition, Reason, find_decision
 from paceline.model.service.readiness import SERVER_SILENT
 from paceline.model.service.services import ADDRESS_KIND, Service
 from paceline.model.values.durations import without_fraction
 from paceline.ports.host_calls import InspectHost, RunProgram
-from paceline.services.failover.marks import marks_of
+from paceline.services.checks.configured import read_all_checks
 from paceline.services.files.excuses import is_excused
 from paceline.services.user_commands import find_command, has_command
 
@@ -233,13 +234,6 @@ def examine_commands(job: Job, service: Service, plan: Plan, view: StatusView) -
 
 
 def _is_seen_passing(job: Job, service: Service) -> bool:
-    """Say whether a node's periodic examination can rely on the check that runs anyway."""
-    if not job.request.has("local") or job.request.arguments:
-        return False
-    status, main = status_of(job.ports.cib.read(), job.ports.now_ms()), service.resources[0]
-    decision = find_decision(status.decisions, main)
-    return (
-        decision is not None
-        and (decision.condition, decision.reason) == (Condition.SERVING, Reason.NO_TROUBLE)
-        and not marks_of(status.nodes, main).get(job.nodes[0])
-    )
+    """Say whether a node's routine examination can rely on the check that runs anyway."""
+    checks = read_all_checks(read_configured(job)).get(service.resources[0], ())
+    return any(find_routine_pass(job, job.nodes[0], each.key) for each in checks if each.command)

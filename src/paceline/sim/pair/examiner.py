@@ -3,11 +3,8 @@
 A routine examination is skipped while nothing that it looks at has changed.
 """
 
-from paceline.api.readiness_watch import LOOK_S, PAUSE_S_MIN
-from paceline.model.service.check_settings import COMMAND_CHECK
-from paceline.model.service.decision import CHECK_FAILS
+from paceline.api.readiness_watch import LOOK_S, PAUSE_S_MIN, ReadinessWatch
 from paceline.model.service.readiness import INTERVAL_MS
-from paceline.model.serving import serving_in
 from paceline.model.snapshot import Snapshot
 from paceline.sim.admins.process import Process
 from paceline.sim.pair.console import Console
@@ -58,8 +55,4 @@ class Examiner:
         self._command = self._console.run(self._life.machine, line, lambda _: None)
 
     def _read_situation(self, snapshot: Snapshot) -> object:
-        status = snapshot.status
-        marked = [x.name for x in status.nodes if CHECK_FAILS in dict(x.attributes).values()]
-        failing = any(x.check == COMMAND_CHECK and x.problem for x in status.checks)
-        version = self._life.daemon.replica.version
-        return version, status.readiness, serving_in(status), marked, failing
+        return self._life.daemon.replica.version, ReadinessWatch.situation_in(snapshot.status)

@@ -1,0 +1,87 @@
+"""The examination of a server that runs on all nodes follows the record of the real watches."""
+
+import pytest
+from msgspec.structs import replace
+from tests.commands.service.pairs import ADDRESS, Pair
+from tests.commands.service.test_add import NODES
+from tests.services.test_warm_server import NOT_FOUND, watch
+
+from paceline.api.readiness_watch import ReadinessWatch
+from paceline.commands.request.snapshots import cluster_of
+from paceline.model.service.observation import OBSERVATION_PREFIX, Outcome
+
+VERIFY = "paceline service verify"
+PASSING = dict.fromkeys(NODES, Outcome.SERVED)
+
+
+@pytest.fixture
+def pair(tmp_path):
+    pair = Pair(tmp_path)
+    pair.run(f"{ADDRESS} --check http://192.168.222.30/")
+    return pair
+
+
+def publish_watched(cluster, name, own):
+    still = watch(cluster_of(cluster.replicas.pcs.read(), 0), own)
+    for node, values in still.attributes.items():
+        text = values[OBSERVATION_PREFIX + name]
+        cluster.run(f"attrd_updater -p -N {node} -n {OBSERVATION_PREFIX}{name} -U '{text}'")
+
+
+def answer(pair, **problems):
+    """Let each node's own address answer with a problem. Return the list of the asked nodes."""
+    asked, nodes = [], {pair.system(x).addresses[0].partition("/")[0]: x for x in NODES}
+
+    def answer_site(url, _name):
+        asked.append(nodes[url.split("/")[2]])
+        return problems.get(asked[-1], "")
+
+    for system in pair.systems:
+        system.answer_site = answer_site
+    return asked
+
+
+@pytest.mark.parametrize(
+    ("line", "seen", "is_asked"),
+    [
+        ("--local", Outcome.SERVED, False),
+        ("--local", Outcome.REFUSED, True),
+        ("vip --local", Outcome.SERVED, True),
+        ("", Outcome.SERVED, True),
+    ],
+)
+def test_only_the_routine_examination_relies_on_a_recorded_pass(pair, line, seen, is_asked):
+    publish_watched(pair, "vip", PASSING | {"node1": seen})
+    asked = answer(pair)
+    pair.run(f"{VERIFY} {line}")
+    assert ("node1" in asked) == is_asked
+
+
+@pytest.mark.parametrize(("active", "status"), [("", 1), ("HTTP status 404", 0)])
+def test_missing_page_is_an_obstacle_only_if_the_active_node_has_it(pair, active, status):
+    answer(pair, node1=active, node2="HTTP status 404")
+    said = pair.run(VERIFY, status)
+    assert ("on node2 does not answer (HTTP status 404)" in said) == bool(status)
+
+
+def test_active_node_that_only_reaches_itself_sets_the_standard(pair):
+    answer(pair, node1="refused", node2="refused")
+    pair.run(VERIFY)
+    publish_watched(pair, "vip", PASSING)
+    assert "on node2 does not answer" in pair.run(VERIFY, 1)
+
+
+def test_change_of_the_record_calls_for_an_examination_within_20_seconds(pair):
+    own = dict(PASSING)
+    still = watch(cluster_of(pair.replicas.pcs.read(), 0), own)
+
+    def situation():
+        return ReadinessWatch.situation_in(replace(still.wait(17).status, local_node="node2"))
+
+    healthy = situation()
+    assert situation() == healthy
+    for outcome in (Outcome.REFUSED, NOT_FOUND):
+        own["node2"] = outcome
+        assert situation() != healthy
+        own["node2"] = Outcome.SERVED
+        assert situation() == healthy
