@@ -2,6 +2,7 @@
 
 import pytest
 from msgspec.structs import replace
+from tests.commands.service.pairs import ADDRESS, Pair
 from tests.commands.service.test_add import WEB, Cluster
 from tests.services.still_cluster import StillCluster
 from tests.services.test_warm_server import moves
@@ -76,6 +77,16 @@ def test_wait_begins_again_after_each_fault(still, text):
     plug_in(still)
     assert not moves(still.wait(9))
     assert moves(still.wait(8))
+
+
+def test_address_returns_to_a_node_that_lacks_the_page_only_while_it_is_a_standby(tmp_path):
+    pair = Pair(tmp_path)
+    pair.run(f"{ADDRESS} --check http://192.168.222.30/")
+    pair.run("paceline service update vip --prefer node2 --prefer-after 5s")
+    still = StillCluster(cluster_of(pair.replicas.pcs.read(), 0))
+    plug_in(still)
+    lose_page(still)
+    assert still.wait(8).attributes["node2"]["paceline-failback-vip"] == "due"
 
 
 def test_cold_service_waits_for_its_needs_but_not_for_its_check_command(tmp_path):

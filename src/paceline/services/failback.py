@@ -82,11 +82,17 @@ def _find_fault(evidence: Evidence, survey: Survey) -> FailbackState | None:
         return FailbackState.UNEXAMINED
     for check in watched.checks if watched.is_warm else ():
         own, active = (evidence.find_sighting(x, check.key, x) for x in (node, evidence.holder))
-        if active and falls_short(_earned(own), _earned(active), must_answer=active.has_passed):
+        if active and _is_behind(own, active, has_server=bool(watched.server)):
             return FailbackState.CHECK_FAILS
     return None
 
 
-def _earned(seen: Sighting | None) -> int:
-    """A failback is never urgent, so a missing page counts only where it passes the check."""
-    return points_of(seen) if seen and seen.outcome.passes else 0
+def _is_behind(own: Sighting | None, active: Sighting, *, has_server: bool) -> bool:
+    """Some servers answer only at the virtual IP, so the active node sets the standard.
+
+    The scheduler also demands the active node's page of a server that the cluster runs. Any other
+    may get its pages only from the `--on-active` hook.
+    """
+    if own is None or not own.outcome.passes:
+        return active.has_passed
+    return has_server and falls_short(points_of(own), points_of(active))

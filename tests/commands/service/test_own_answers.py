@@ -57,18 +57,23 @@ def test_only_the_routine_examination_relies_on_a_recorded_pass(pair, line, seen
     assert ("node1" in asked) == is_asked
 
 
-@pytest.mark.parametrize(("active", "status"), [("", 1), ("HTTP status 404", 0)])
-def test_missing_page_is_an_obstacle_only_if_the_active_node_has_it(pair, active, status):
-    answer(pair, node1=active, node2="HTTP status 404")
-    said = pair.run(VERIFY, status)
-    assert ("on node2 does not answer (HTTP status 404)" in said) == bool(status)
-
-
-def test_active_node_that_only_reaches_itself_sets_the_standard(pair):
-    answer(pair, node1="refused", node2="refused")
-    pair.run(VERIFY)
+@pytest.mark.parametrize(
+    ("active", "standby", "status"),
+    [
+        ("", "refused", 1),
+        ("HTTP status 404", "refused", 1),
+        ("", "HTTP status 404", 0),
+        ("", "HTTP status 403", 0),
+        ("refused", "refused", 0),
+    ],
+)
+def test_standby_is_not_ready_only_if_it_is_silent_and_the_active_node_answers_it(
+    pair, active, standby, status
+):
     publish_watched(pair, "vip", PASSING)
-    assert "on node2 does not answer" in pair.run(VERIFY, 1)
+    answer(pair, node1=active, node2=standby)
+    assert ("on node2 does not answer" in pair.run(VERIFY, status)) == bool(status)
+    pair.run("paceline service move vip node2", status)
 
 
 def test_change_of_the_record_calls_for_an_examination_within_20_seconds(pair):

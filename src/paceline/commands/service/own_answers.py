@@ -17,7 +17,7 @@ from paceline.display.services import serving_nodes
 from paceline.model.service.check_settings import PAGE_MISSING, parse_target
 from paceline.model.service.observation import Answer, Outcome, Sighting
 from paceline.model.service.readiness import SERVER_SILENT, Setup
-from paceline.model.service.server_answer import POINTS_PASSED, falls_short, points_of
+from paceline.model.service.server_answer import points_of
 from paceline.ports.host_calls import InspectHost
 from paceline.services.checks.configured import read_checks
 
@@ -36,13 +36,9 @@ def examine_answers(job: Job, plan: Plan, node: str, *, clone: str = "") -> Setu
 def find_routine_pass(job: Job, node: str, key: str) -> Sighting | None:
     """Return the watch's record of a check that passes; None if the node has to be asked now."""
     is_routine = job.request.has("local") and not job.request.arguments
-    return _find_pass(job, node, key) if is_routine else None
-
-
-def _find_pass(job: Job, node: str, key: str) -> Sighting | None:
-    """A failure in the record may be from before a start or a repair."""
-    seen = job.own_answers.get((node, key))
-    return seen if seen and points_of(seen) == POINTS_PASSED else None
+    seen = job.own_answers.get((node, key)) if is_routine else None
+    # A failure in the record may be from before a start or a repair.
+    return seen if seen and points_of(seen) else None
 
 
 def _check_answers(job: Job, node: str, planned: Check | None, clone: str) -> bool:
@@ -65,12 +61,14 @@ def _check_answers(job: Job, node: str, planned: Check | None, clone: str) -> bo
     if seen := find_routine_pass(job, node, key):
         return seen.outcome is Outcome.SERVED
     answer = _ask(job, node, check, own)
-    points = points_of(answer)
-    if points == POINTS_PASSED or answer.outcome is Outcome.CHECKER:
-        return answer.outcome is Outcome.SERVED
-    if falls_short(points, _find_active_points(job, node, check, key), must_answer=bool(clone)):
+    if _is_silent(answer) and (clone or _is_answered_by_active_node(job, node, check)):
         _report(job, node, answer.text, clone)
-    return False
+    return answer.outcome is Outcome.SERVED
+
+
+def _is_silent(answer: Answer) -> bool:
+    """A missing page is no obstacle: it may come with the virtual IP, by a hook or a mount."""
+    return not points_of(answer) and answer.outcome is not Outcome.CHECKER
 
 
 def _report(job: Job, node: str, problem: str, clone: str) -> None:
@@ -78,13 +76,12 @@ def _report(job: Job, node: str, problem: str, clone: str) -> None:
     job.error(SERVER_SILENT, f"the server on {node} does not answer ({problem})", advice)
 
 
-def _find_active_points(job: Job, node: str, check: Check, key: str) -> int:
-    """The active node's own record comes first: a firewall may hide its address from others."""
-    for each in status_of(job.ports.cib.read(), job.ports.now_ms()).readiness:
-        if each.resource == job.name and each.is_active and each.address and each.node != node:
-            seen = _find_pass(job, each.node, key)
-            return points_of(seen or _ask(job, node, check, each.address))
-    return 0
+def _is_answered_by_active_node(job: Job, node: str, check: Check) -> bool:
+    return any(
+        not _is_silent(_ask(job, node, check, each.address))
+        for each in status_of(job.ports.cib.read(), job.ports.now_ms()).readiness
+        if each.resource == job.name and each.is_active and each.address and each.node != node
+    )
 
 
 def _ask(job: Job, node: str, check: Check, address: str) -> Answer:

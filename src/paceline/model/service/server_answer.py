@@ -1,8 +1,8 @@
 """How well a warm server answers at its node's own address, as the node tells the scheduler.
 
 Some sites exist only at the virtual IP, so no fixed result can be demanded. A server is compared
-with the one on the node that has the address. The scheduler, the failback and the examination all
-do that with `points_of` and `falls_short`.
+with the one on the node that has the address. The scheduler and the failback both do that with
+`points_of` and `falls_short`. For the examination, any points are enough.
 """
 
 import re
@@ -41,12 +41,9 @@ def points_of(answer: Answer | Sighting) -> int:
     return POINTS_PASSED if answer.outcome.passes else 0
 
 
-def falls_short(points: int, active_points: int, *, must_answer: bool = False) -> bool:
-    """Say whether a server answers worse than the active node's.
-
-    One that `must_answer` is not excused by a failure of the active node's.
-    """
-    return points < max(active_points, POINTS_MISSING if must_answer else 0)
+def falls_short(points: int, active_points: int) -> bool:
+    """Say whether a server answers worse than the active node's."""
+    return points < active_points
 
 
 def parse_server_answer(text: str | None) -> ServerAnswer:
