@@ -75,6 +75,17 @@ def test_only_a_node_with_a_rival_needs_the_gateway(net):
     assert net.probe() is Obstacle.NONE
 
 
+@pytest.mark.parametrize("kind", ["", "macvlan"])
+def test_host_stands_in_for_the_gateway_unless_it_could_be_a_guest(net, kind):
+    if kind:
+        net.node.run(f"ip address delete {net.prefix}31/{net.length} dev eth0")
+        net.node.run(f"ip link add mac0 link eth0 up type {kind}; ip link show mac0")
+        net.give(net.node, f"{net.prefix}31", "mac0")
+    net.node.run(f"ip route add default via {net.gateway}")
+    net.node.run(f"bash -c 'echo >/dev/udp/{net.prefix}32/9'")
+    assert net.probe() is (Obstacle.NO_GATEWAY if kind else Obstacle.NONE)
+
+
 def test_only_a_node_with_a_rival_needs_a_carrier(net):
     net.other.run("ip link set eth0 down; ip link show eth0")
     net.node.run("ip link show eth0")

@@ -95,6 +95,28 @@ def test_living_host_is_found_among_many_dead_ones_and_then_always_asked(net, mo
     assert all(net.hear().others for _ in range(3))
 
 
+def test_host_that_answered_last_is_heard_as_soon_as_an_outage_ends(net, monkeypatch):
+    monkeypatch.setattr(neighbors, "WAITS_S", (0.1, 0.2))
+    net.meet(net.host)
+    assert net.hear().others
+    net.node.run(f"ip neighbor delete {net.host} dev eth0")
+    for number in range(40, 50):
+        dead = f"{net.gateway[:-1]}{number} dev eth0 lladdr 02:00:00:00:00:{number}"
+        net.node.run(f"ip neighbor add {dead} nud stale")
+    net.take(net.outside, net.host)
+    assert not net.hear().others
+    net.give(net.outside, net.host)
+    assert net.hear().others
+
+
+def test_hosts_count_on_a_macvlan_interface(net):
+    net.take(net.node, net.own)
+    net.node.run("ip link add mac0 link eth0 up type macvlan; ip link show mac0")
+    net.give(net.node, net.own, "mac0")
+    net.meet(net.host)
+    assert net.hear() == Hearing(others=True, address=True)
+
+
 def test_holder_neither_waits_for_its_address_nor_asks_in_its_name(net, monkeypatch):
     monkeypatch.setattr(neighbors, "WAITS_S", (3600,))
     net.take(net.outside, net.service)

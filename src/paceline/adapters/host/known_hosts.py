@@ -5,7 +5,7 @@ the answers here. The daemon has its own instances, so that it needs no other pr
 """
 
 import threading
-from collections.abc import Mapping, Set
+from collections.abc import Mapping, Sequence, Set
 
 from paceline.adapters.host import network_tables as tables
 from paceline.adapters.host.network_tables import Address
@@ -22,8 +22,13 @@ class KnownHosts:
     Only a few are asked at a time, so they take turns. All methods raise OSError.
     """
 
-    def __init__(self) -> None:
-        """Know none yet."""
+    def __init__(self, *, trusts_macvlan: bool = False) -> None:
+        """Know none yet.
+
+        On macvlan and ipvlan, guests on the same interface cannot be told from other hosts. Only a
+        caller that compares its result with another node's may count them, by `trusts_macvlan`.
+        """
+        self._trusts_macvlan = trusts_macvlan
         self.gateways = Gateways()
         self._uplinks = Uplinks()
         self._routed: list[Address] = []
@@ -42,11 +47,21 @@ class KnownHosts:
         self._routed = list(find_gateways(place, virtual)) or self._routed
         return self._routed
 
-    def choose(self, place: Place, unfit: Set[Address], unfit_mac: bytes = b"") -> list[Address]:
-        """Return the hosts to ask now. Those that the kernel has heard lately have two places."""
+    def choose(
+        self,
+        place: Place,
+        unfit: Set[Address],
+        unfit_mac: bytes = b"",
+        *,
+        kept: Sequence[Address] = (),
+    ) -> list[Address]:
+        """Return the hosts to ask now. Those that the kernel has heard lately have two places.
+
+        `kept` come first, and do not have to wait for their turn.
+        """
         device = place.device
-        if device.kind in ("macvlan", "ipvlan") and device.lower:
-            return []  # Guests on the same interface cannot be told from other hosts.
+        if device.kind in ("macvlan", "ipvlan") and device.lower and not self._trusts_macvlan:
+            return []
         self._uplinks.learn(device)
         neighbors = tables.read_neighbors(place.network.version, device.index)
         met = {host: mac for host, mac in neighbors.items() if mac}
@@ -55,7 +70,7 @@ class KnownHosts:
         likely = [each for each in met if each not in skipped][: KNOWN_MAX // 2]
         with self._lock:
             queue = list(dict.fromkeys((*self._queue, *met)))
-            fit = dict.fromkeys((*likely, *(each for each in queue if each not in skipped)))
+            fit = dict.fromkeys(each for each in (*kept, *likely, *queue) if each not in skipped)
             chosen = list(fit)[:KNOWN_MAX]
             self._queue = [*(each for each in queue if each not in chosen), *chosen][:HOSTS_MAX]
         return chosen

@@ -47,7 +47,7 @@ class _Segment:
     """The questions and answers in one network, which all of its addresses share."""
 
     def __init__(self) -> None:
-        self._known = KnownHosts()
+        self._known = KnownHosts(trusts_macvlan=True)
         self._gateways: list[Address] = []
         self._hosts: list[Address] = []
         self._answered_s: dict[Address, float] = {}
@@ -56,12 +56,13 @@ class _Segment:
         self._due_s = 0.0
 
     def learn(self, place: Place, virtual: set[Address]) -> None:
-        """Choose whom to ask. The host that has answered last comes first."""
+        """Choose whom to ask. The host that has answered last stays first, also in an outage."""
         if time.monotonic() < self._due_s:
             return
         self._gateways = self._known.last_gateways(place, virtual)
-        hosts = self._known.choose(place, {*virtual, *self._gateways})
-        self._hosts = sorted(hosts, key=lambda each: -self._answered_s.get(each, 0))
+        heard = [each for each in self._answered_s if each in self._hosts]
+        last = sorted(heard, key=self._answered_s.__getitem__)[-1:]
+        self._hosts = self._known.choose(place, {*virtual, *self._gateways}, kept=last)
         known = {*self._gateways, *self._hosts}
         self._answered_s = {x: at_s for x, at_s in self._answered_s.items() if x in known}
         self._guests &= known
