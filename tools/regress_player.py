@@ -33,6 +33,7 @@ def _earlier_situation(status: "ClusterStatus") -> object:
 ADDED_FIELDS = (
     ("paceline.replica.effects", "ProbeNetwork", "is_for_clients", True),
     ("paceline.api.readiness_watch", "ReadinessWatch", "situation_in", _earlier_situation),
+    ("paceline.api.readiness_watch", "ReadinessWatch", "VERIFY", ("service", "verify", "--local")),
 )
 """Fields that the world reads and 0.6.0 lacks, with the value that says what it did."""
 ADDED_PARTS = (("paceline.replica.member.engine_crashes", "paceline.sim.pair.restarter"),)

@@ -50,6 +50,8 @@ def start_readiness_watch(environment: Mapping[str, str]) -> None:
 class ReadinessWatch:
     """Decides when to examine, and withdraws results that could not be renewed."""
 
+    VERIFY = ("service", "verify", "--local", "--routine")
+
     def __init__(self, daemon: Daemon, run: Run) -> None:
         """`run` runs a command as root."""
         self._daemon, self._run = daemon, run
@@ -126,7 +128,7 @@ class ReadinessWatch:
             self._verify()
 
     def _verify(self) -> list[Readiness]:
-        said = self._run(("service", "verify", "--local", AS_JSON))
+        said = self._run((*self.VERIFY, AS_JSON))
         if said.is_declined:  # The next service examines the node.
             return []
         try:

@@ -9,6 +9,7 @@ from tests.services.test_warm_server import NOT_FOUND, watch
 from paceline.api.readiness_watch import ReadinessWatch
 from paceline.commands.request.snapshots import cluster_of
 from paceline.model.service.observation import OBSERVATION_PREFIX, Outcome
+from paceline.runtime.overview_client import Said
 
 VERIFY = "paceline service verify"
 PASSING = dict.fromkeys(NODES, Outcome.SERVED)
@@ -44,8 +45,9 @@ def answer(pair, **problems):
 @pytest.mark.parametrize(
     ("line", "seen", "is_asked"),
     [
-        ("--local", Outcome.SERVED, False),
-        ("--local", Outcome.REFUSED, True),
+        ("--local --routine", Outcome.SERVED, False),
+        ("--local --routine", Outcome.REFUSED, True),
+        ("--local", Outcome.SERVED, True),
         ("vip --local", Outcome.SERVED, True),
         ("", Outcome.SERVED, True),
     ],
@@ -74,6 +76,16 @@ def test_standby_is_not_ready_only_if_it_is_silent_and_the_active_node_answers_i
     answer(pair, node1=active, node2=standby)
     assert ("on node2 does not answer" in pair.run(VERIFY, status)) == bool(status)
     pair.run("paceline service move vip node2", status)
+
+
+def test_api_service_examines_by_the_record(pair):
+    def run(words):
+        return Said(is_ok=True, out=(pair.run(f"paceline {' '.join(words)}"),))
+
+    publish_watched(pair, "vip", PASSING)
+    asked = answer(pair)
+    ReadinessWatch(pair, run).examine()
+    assert not asked
 
 
 def test_change_of_the_record_calls_for_an_examination_within_20_seconds(pair):

@@ -243,5 +243,5 @@ def test_periodic_examination_repeats_the_check_only_if_the_watch_has_seen_it_fa
     fail(cluster, "node1", "ask")
     for outcome, status in ((Outcome.SERVED, 0), (Outcome.ERROR, 1)):
         publish_watched(cluster, "vip", {"node1": outcome, "node2": Outcome.SERVED})
-        cluster.run("paceline service verify --local", status)
+        cluster.run("paceline service verify --local --routine", status)
         cluster.run("paceline service verify", 1)

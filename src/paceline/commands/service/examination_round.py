@@ -34,7 +34,7 @@ from paceline.ports.host_calls import (
     RunProgram,
 )
 from paceline.services.checks.configured import find_lacking_failover
-from paceline.services.own_answers import read_own_answers
+from paceline.services.own_answers import OwnAnswers, read_own_answers
 from paceline.services.readiness import find_result, with_seen
 
 
@@ -48,8 +48,7 @@ def examine_services(services: Sequence[tuple[Service, Job]]) -> list[Readiness]
     by_main = {service.resources[0]: service for service, _ in services}
     hosts = _RememberedHosts(first, _units_of(before, [service for service, _ in services]))
     fixed = replace(ports, cib=_FixedCib(read))
-    nodes = ports.daemon.state("status", with_private=True, with_history=False).nodes
-    answers = read_own_answers(convert(nodes, list[NodeStatus]))
+    answers = _read_record(first)
     online = {each.name for each in before.status.nodes if each.has_joined}
     results = [
         examine(replace(job, hosts=hosts, ports=fixed, own_answers=answers), service, node, view)
@@ -78,6 +77,14 @@ def examine_services(services: Sequence[tuple[Service, Job]]) -> list[Readiness]
     ]
     _publish(first, results, earlier, now.status.readiness)
     return results
+
+
+def _read_record(job: Job) -> OwnAnswers:
+    """The record can be seconds old, and a user may have just changed the server."""
+    if not job.request.has("routine"):
+        return {}
+    nodes = job.ports.daemon.state("status", with_private=True, with_history=False).nodes
+    return read_own_answers(convert(nodes, list[NodeStatus]))
 
 
 def _publish(

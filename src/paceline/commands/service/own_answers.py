@@ -35,8 +35,7 @@ def examine_answers(job: Job, plan: Plan, node: str, *, clone: str = "") -> Setu
 
 def find_routine_pass(job: Job, node: str, key: str) -> Sighting | None:
     """Return the watch's record of a check that passes; None if the node has to be asked now."""
-    is_routine = job.request.has("local") and not job.request.arguments
-    seen = job.own_answers.get((node, key)) if is_routine else None
+    seen = job.own_answers.get((node, key))
     # A failure in the record may be from before a start or a repair.
     return seen if seen and points_of(seen) else None
 

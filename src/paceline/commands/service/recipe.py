@@ -144,7 +144,7 @@ class Job:
     interfaces: Mapping[str, tuple[str, int]] = field(default_factory=dict)
     """For each new address, the interface and prefix length that all nodes have in common."""
     own_answers: OwnAnswers = field(default_factory=dict)
-    """In an examination, what the nodes' watches have last got from their own servers."""
+    """In a routine examination, what the nodes' watches have last got from their own servers."""
 
     def on(self, *nodes: str) -> "Job":
         """Return the same job for only these nodes."""

@@ -278,13 +278,13 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
         arguments="[<name>]",
-        options=("local", JSON),
+        options=("local", "routine", JSON),
         help="Examine now whether each online node could run a service.",
         details="It tests the server's configuration, and looks at its program, content, network, "
         "disk and certificates. The nodes try each other's ports. Each node does all that by "
         "itself every 30 seconds. "
-        "--local examines only this node; without a name, it does not repeat a check that "
-        "passes for the API service. The exit status is 1 unless all are ready.",
+        "--local examines only this node. --routine is for that periodic run: it does not repeat "
+        "a check that passes for the API service. The exit status is 1 unless all are ready.",
     ),
     Command(
         words="service repair",

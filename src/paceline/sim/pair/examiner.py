@@ -51,7 +51,7 @@ class Examiner:
 
     def _examine(self) -> None:
         self._examined, self._has_site_changed = self._situation, False
-        line = "paceline service verify --local --json"
+        line = " ".join(("paceline", *ReadinessWatch.VERIFY, "--json"))
         self._command = self._console.run(self._life.machine, line, lambda _: None)
 
     def _read_situation(self, snapshot: Snapshot) -> object:
