@@ -26,6 +26,8 @@ from paceline.sim.pair.history import History
 from paceline.sim.pair.judge import FORBIDDEN, Harm, Harms
 
 FRESH_SEEDS = 100
+UNCOMPARED_PERCENT_MAX = 10
+"""A bug of the control may end a few histories. If more end, it does not fit today's world."""
 _T = TypeVar("_T")
 
 
@@ -94,9 +96,7 @@ def _compare(both: Comparison, histories: Mapping[int, History], *, is_shrunk: b
     """Print the report, and say whether the new release passes."""
     harms = _map_seeds(both, "Played", both.play_both, histories)
     _print_totals(both, list(harms.values()))
-    for seed, history in histories.items():
-        if error := both.old.harms_of(history).error:
-            print(f"Seed {seed} is not compared. {both.old.name}: {error.splitlines()[-1]}")
+    _check_control(both.old, histories)
     forbidden = [seed for seed, (new, _) in harms.items() if any(new[x] for x in FORBIDDEN)]
     for seed in forbidden:
         print(f"\nSeed {seed}: {', '.join(x for x in FORBIDDEN if harms[seed][0][x])}")
@@ -111,6 +111,15 @@ def _compare(both: Comparison, histories: Mapping[int, History], *, is_shrunk: b
     print(f"Of these, {len(worse) - len(regressions)} are not worse with other timings.")
     _print_regressions(both, regressions)
     return not forbidden and not regressions
+
+
+def _check_control(old: Release, histories: Mapping[int, History]) -> None:
+    """Name the seeds that the control could not play. Raises CannotRunError if they are many."""
+    errors = {seed: x for seed, each in histories.items() if (x := old.harms_of(each).error)}
+    for seed, error in errors.items():
+        print(f"Seed {seed} is not compared. {old.name}: {error.splitlines()[-1]}")
+    if len(errors) * 100 > len(histories) * UNCOMPARED_PERCENT_MAX:
+        raise CannotRunError(f"{old.name} could not play {len(errors)} of {len(histories)} seeds")
 
 
 def _map_seeds(

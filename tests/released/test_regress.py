@@ -6,11 +6,12 @@ from pathlib import Path
 import pytest
 from old_release import old_release
 from regress import main
-from regress_releases import CHECKOUT, Release
+from regress_releases import CHECKOUT, Played, Release
 
 from paceline.lab.upgrade.history import RELEASES
 from paceline.sim.pair.comparing import find_regression
 from paceline.sim.pair.drawing import draw_history
+from paceline.sim.pair.judge import Harm
 
 pytestmark = [
     pytest.mark.seeds,
@@ -100,6 +101,17 @@ def test_release_that_lacks_a_part_is_refused_with_its_name(tmp_path, capsys):
     old_release("8f639dd6")
     assert regress(tmp_path, "--of", "8f639dd6", "--seeds", "1") == 2
     assert "8f639dd6 lacks a part that today's world needs: " in capsys.readouterr().err
+
+
+def test_control_that_plays_no_history_is_no_pass(tmp_path, capsys, monkeypatch):
+    def play(release, _history):
+        is_control = release.name != "this checkout"
+        return Played(error="a bug") if is_control else Played(harms=dict.fromkeys(Harm, 0))
+
+    monkeypatch.setattr(Release, "_start", lambda _: None)
+    monkeypatch.setattr(Release, "play", play)
+    assert regress(tmp_path, "--against", str(CHECKOUT), "--seeds", "1..2") == 2
+    assert "could not play 2 of 2 seeds" in capsys.readouterr().err
 
 
 @pytest.mark.long
