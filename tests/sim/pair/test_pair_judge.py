@@ -68,6 +68,10 @@ def test_only_a_stateless_address_may_be_on_two_nodes():
     assert harms({10: Scene(serving="node1", writing=BOTH)}) == {Harm.SECOND_COPIES: 1}
 
 
+def test_second_copy_counts_also_when_a_node_is_started_in_the_end():
+    assert harms({}, last_scenes=(Scene(writing=BOTH), ONE)) == {Harm.SECOND_COPIES: 1}
+
+
 def test_last_hook_must_match_the_address():
     stale = {10: Scene(serving="node1", hooked=BOTH, connected=BOTH), 15: ONE}
     assert harms(stale, setup={"has_commands": True}) == {Harm.WRONG_HOOK_S: 5}

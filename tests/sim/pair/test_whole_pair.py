@@ -59,6 +59,7 @@ def test_last_node_serves_its_data_again_soon_after_its_corosync_has_crashed():
     played = play(History(setup=setup, faults=(crash, kill)))
     assert served_by(played) == ["node1", "", "node2", "", "node2"]
     assert played.harms[Harm.DOWN_S] < 30
+    assert all(x.writing == {x.serving} for _, x in played.record.scenes if x.serving)
 
 
 def test_clients_stand_in_for_a_gateway_that_is_lost_with_the_holder():

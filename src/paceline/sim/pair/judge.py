@@ -72,8 +72,9 @@ def judge(history: History, record: Record) -> Harms:
         return setup.has_commands and bool((scene.holding ^ scene.hooked) & scene.connected)
 
     outages_ms, (_, last) = spans_ms(is_down), record.scenes[-1]
+    has_late_copy = any(runs_twice(record.end_ms, each) for each in record.last_scenes)
     return {
-        Harm.SECOND_COPIES: len(spans_ms(runs_twice)),
+        Harm.SECOND_COPIES: len(spans_ms(runs_twice)) or int(has_late_copy),
         Harm.LOST_CHANGES: len(record.acknowledged - record.kept),
         Harm.EXCEPTIONS: len(record.exceptions),
         Harm.RESETS: sum(not _has(history, x, _UNHEALTHY, at_ms) for at_ms, x in record.resets),

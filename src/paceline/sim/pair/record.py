@@ -24,6 +24,8 @@ class Record(Struct, frozen=True, kw_only=True):
     scenes: tuple[tuple[int, Scene], ...]
     """Each lasts from its time until the next one, and the last until `end_ms`."""
     end_ms: int
+    last_scenes: tuple[Scene, ...] = ()
+    """Those after `end_ms`, when an administrator starts the nodes that are left out."""
     resets: tuple[tuple[int, str], ...] = ()
     """When a fence device, a watchdog or a node itself cut the power of a running node."""
     left_out: frozenset[str] = frozenset()

@@ -110,7 +110,7 @@ class _World:
         check(is_done, f"'{line}' has failed: {ends or self._site.exceptions}")
 
     def _finish(self, zero_ms: int) -> Record:
-        """What an administrator's start of a node changes counts only for the lost changes."""
+        """What an administrator's start of a node changes counts only for the forbidden harms."""
         site, end_ms = self._site, self._clock.now_ms - zero_ms
         scenes = tuple((at_ms - zero_ms, scene) for at_ms, scene in self._scenes)
         resets = tuple((at_ms - zero_ms, node) for at_ms, node in site.resets)
@@ -119,6 +119,7 @@ class _World:
         return Record(
             scenes=scenes,
             end_ms=end_ms,
+            last_scenes=tuple(scene for _, scene in self._scenes[len(scenes) :]),
             resets=resets,
             left_out=left_out,
             acknowledged=self.console.acknowledged(),
