@@ -79,6 +79,11 @@ def test_wait_begins_again_after_each_fault(still, text):
     assert moves(still.wait(8))
 
 
+def test_site_that_exists_only_at_the_virtual_ip_fails_back(still):
+    still.answer = lambda _node, x: Outcome.REFUSED if x.place else Outcome.SERVED
+    assert moves(still.wait(13))
+
+
 def test_address_returns_to_a_node_that_lacks_the_page_only_while_it_is_a_standby(tmp_path):
     pair = Pair(tmp_path)
     pair.run(f"{ADDRESS} --check http://192.168.222.30/")

@@ -85,6 +85,16 @@ def test_answer_from_before_a_restart_does_not_count_for_the_new_server(snapshot
     assert not any(moves(still.wait(0.25)) for _ in range(8))
 
 
+def test_restarted_server_is_asked_at_once(snapshot):
+    still = watch(snapshot, dict.fromkeys(NODES, Outcome.SERVED))
+    active, standby = snapshot.status.nodes
+    for step in (100, 200):
+        history = tuple(replace(row, call_id=row.call_id + step) for row in standby.history)
+        status = replace(snapshot.status, nodes=(active, replace(standby, history=history)))
+        still.snapshot = replace(snapshot, status=status)
+        assert moves(still.wait(1))
+
+
 def test_one_failed_run_of_a_check_command_does_not_lower_the_answer(tmp_path):
     cluster = Cluster(tmp_path)
     for node in NODES:
