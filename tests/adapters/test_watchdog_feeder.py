@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from paceline.adapters.watchdog.feeder import WatchdogFeeder
+from paceline.adapters.watchdog.worker import Feeder
 
 WAIT_SECONDS_MAX = 60
 
@@ -95,3 +96,10 @@ def test_watchdog_stays_armed_when_the_daemon_is_gone(tmp_path: Path) -> None:
 def test_feeder_does_not_start_when_there_is_no_such_device(tmp_path: Path) -> None:
     with pytest.raises(OSError, match="the watchdog device is missing or not writable"):
         run(tmp_path / "watchdog", lambda feeder, armed: asyncio.sleep(0))
+
+
+@pytest.mark.parametrize(("at_ms", "pause_ms"), [(0, 500), (6502, 448), (6950, 500), (9000, 500)])
+def test_last_feeding_comes_just_before_the_deadline(at_ms: int, pause_ms: int) -> None:
+    feeder = Feeder(Path("unused"), 7)
+    feeder.take([b"7000"])
+    assert feeder.pause_ms(at_ms) == pause_ms

@@ -15,7 +15,7 @@ from paceline.sim.clock import MS, Act, Clock, Moment
 from paceline.sim.quorum_device import SYNC_TIMEOUT_MS
 
 RESET_MS = 5_000
-FEED_EVERY_MS = 500
+FEED_EVERY_MS, LAST_FEED_MS = 500, 50
 
 
 def watchdog_times(token_ms: int, *, has_quorum_device: bool) -> WatchdogArmed:
@@ -80,4 +80,6 @@ class Watchdog:
             if self._moment is not None:
                 self._moment.cancel()
             self._moment = self._clock.after_ms(self.times.reset_ms, self._reset)
-        self._after(FEED_EVERY_MS * MS, lambda: self._go_on(feeder))
+        left_ms = self._until_ms - LAST_FEED_MS - self._now_ms()
+        pause_ms = left_ms if 0 < left_ms < FEED_EVERY_MS else FEED_EVERY_MS
+        self._after(pause_ms * MS, lambda: self._go_on(feeder))

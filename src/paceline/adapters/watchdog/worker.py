@@ -17,7 +17,9 @@ from pathlib import Path
 
 from paceline.adapters.watchdog.device import WatchdogDevice
 
-FEED_SECONDS = 0.5
+FEED_MS = 500
+LAST_FEED_MS = 50
+"""How long before its deadline the device is fed for the last time."""
 DISARM = b"V"
 
 
@@ -42,9 +44,14 @@ class Feeder:
             self._until_ms = int(line)
         return True
 
+    def pause_ms(self, now_ms: int) -> int:
+        """Return the time until the next feeding. All of the allowed time is used."""
+        left_ms = self._until_ms - LAST_FEED_MS - now_ms
+        return left_ms if 0 < left_ms < FEED_MS else FEED_MS
+
     def feed(self) -> None:
         """Feed, if that is still allowed."""
-        if time.clock_gettime_ns(time.CLOCK_BOOTTIME) // 1_000_000 > self._until_ms:
+        if _now_ms() > self._until_ms:
             return
         try:
             if self._device is None:
@@ -60,6 +67,10 @@ class Feeder:
         os.write(1, f"{line}\n".encode())
 
 
+def _now_ms() -> int:
+    return time.clock_gettime_ns(time.CLOCK_BOOTTIME) // 1_000_000
+
+
 def main(words: list[str]) -> int:
     """Feed until the input ends."""
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
@@ -69,7 +80,7 @@ def main(words: list[str]) -> int:
     feeder = Feeder(Path(words[0]), int(words[1]))
     rest = b""
     while True:
-        if select.select([0], [], [], FEED_SECONDS)[0]:
+        if select.select([0], [], [], feeder.pause_ms(_now_ms()) / 1000)[0]:
             part = os.read(0, 4096)
             *lines, rest = (rest + part).split(b"\n")
             if not feeder.take(lines) or not part:
