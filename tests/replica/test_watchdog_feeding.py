@@ -176,6 +176,12 @@ def test_only_the_member_that_is_to_be_switched_off_stops_feeding(planned, is_fe
     )
 
 
+def test_member_that_is_to_be_switched_off_gives_up_the_rest_of_its_time():
+    bus = Guard()
+    bus.plan(fence(1, "worker2"))
+    assert bus.fed_for_ms("worker2") < 0
+
+
 def test_fencing_by_watchdog_fails_when_the_node_is_still_there():
     bus = Guard()
     bus.plan(fence(1, "worker2"))

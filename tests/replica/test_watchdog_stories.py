@@ -1,5 +1,7 @@
 """A lost node's own watchdog fences it: stories on two and three nodes without a fence device."""
 
+import pytest
+from msgspec.structs import replace
 from replica_bus import Bus, as_planned, no_plan
 from replica_plans import cluster, keep_running
 from replica_stories import configure, options
@@ -246,3 +248,22 @@ def test_watchdog_does_not_count_for_a_node_that_left_a_resource_running() -> No
     assert [each.resource for each in bus.replica("worker2").status().nodes[0].activations] == [
         "IP"
     ]
+
+
+@pytest.mark.parametrize(("had_quorum", "wait_ms"), [(True, 16_000), (False, 28_000)])
+def test_wait_covers_the_time_in_which_the_lost_node_may_count_the_devices_vote_too(
+    had_quorum: bool, wait_ms: int
+) -> None:
+    bus = guarded("worker1", "worker2", device_votes=1)
+    bus.feed("worker2", replace(bus.configured(), device_timeout_ms=10_000))
+    bus.device_votes = int(had_quorum)
+    bus.crash("worker1")
+    bus.settle()
+    if not had_quorum:
+        bus.device_votes = 1
+        bus.regroup(["worker2"])
+        bus.settle()
+    bus.tick(wait_ms - 100)
+    assert starts(bus, "worker2") == 0
+    bus.tick(200)
+    assert starts(bus, "worker2") == 1

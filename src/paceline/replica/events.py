@@ -93,6 +93,8 @@ class NodesConfigured(Struct, frozen=True, gc=False, kw_only=True):
     nodes: tuple[tuple[NodeId, NodeName], ...]
     token_ms: int = 0
     """Corosync's token timeout; 0 if it is not known."""
+    device_timeout_ms: int = 0
+    """The `timeout` of the quorum device; 0 without one."""
 
 
 class Submitted(Struct, frozen=True, gc=False, kw_only=True):

@@ -5,14 +5,14 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Protocol
 
-from paceline.model.corosync.watchdog_times import device_wait_ms, ring_ms
+from paceline.model.corosync.watchdog_times import device_timeout_ms, device_wait_ms, ring_ms
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.events import NodesConfigured
 
 NODE_PREFIX = "nodelist.node."
 RELOAD_KEY = "config.totemconfig_reload_in_progress"
 NOTICE_KEYS = ("runtime.config.totem.token", "runtime.config.totem.consensus")
-DEVICE_KEYS = ("quorum.device.model", "quorum.device.sync_timeout")
+DEVICE_KEYS = ("quorum.device.model", "quorum.device.timeout", "quorum.device.sync_timeout")
 LINKS_MAX = 8
 """Source: corosync.conf(5)."""
 _NODE_FIELDS = ("nodeid", "name", "ring0_addr", "quorum_votes")
@@ -64,12 +64,13 @@ def read_node_list(cmap: Keys, local: NodeId, host_name: str) -> NodeList:
         nodes[node_id] = _name(entry, host_name if node_id == local else "")
         votes[node_id] = _whole(entry, "quorum_votes", 1)
     token_ms, consensus_ms = (_number(cmap.find(key)) for key in NOTICE_KEYS)
-    model, sync_timeout = (str(cmap.find(key) or "") for key in DEVICE_KEYS)
+    model, timeout, sync_timeout = (str(cmap.find(key) or "") for key in DEVICE_KEYS)
     return NodeList(
         configured=NodesConfigured(
             cluster_name=str(cmap.find("totem.cluster_name") or ""),
             nodes=tuple(sorted(nodes.items())),
             token_ms=token_ms,
+            device_timeout_ms=device_timeout_ms(model, timeout),
         ),
         votes=tuple(sorted(votes.items())),
         device_votes=_number(cmap.find("quorum.device.votes")),

@@ -9,6 +9,8 @@ from paceline.model.corosync.ring_timers import read_timers
 
 SYNC_TIMEOUT_MS_DEFAULT = 30_000
 """How long Corosync waits for a quorum device's vote. Source: corosync-qdevice(8)."""
+DEVICE_TIMEOUT_MS_DEFAULT = 10_000
+"""How long Corosync keeps a quorum device's vote that is not renewed."""
 HELLOS_MS = 1000
 
 
@@ -24,10 +26,26 @@ def ring_ms(token_ms: int, *, notice_ms: int = 0, device_ms: int = 0) -> int:
 
 def device_wait_ms(model: str | None, sync_timeout: str | None) -> int:
     """Return how long Corosync may wait for a quorum device with these options; 0 without one."""
-    if not model:
-        return 0
-    is_set = sync_timeout is not None and sync_timeout.isdecimal()
-    return int(sync_timeout or 0) if is_set else SYNC_TIMEOUT_MS_DEFAULT
+    return _number(sync_timeout, SYNC_TIMEOUT_MS_DEFAULT) if model else 0
+
+
+def device_timeout_ms(model: str | None, timeout: str | None) -> int:
+    """Return the `timeout` of a quorum device with these options; 0 without one."""
+    return _number(timeout, DEVICE_TIMEOUT_MS_DEFAULT) if model else 0
+
+
+def _number(text: str | None, default: int) -> int:
+    return int(text) if text is not None and text.isdecimal() else default
+
+
+def shared_vote_ms(timeout_ms: int, *, may_have_restarted: bool = False) -> int:
+    """Return how long a node may still count a quorum device's vote that another one has got.
+
+    corosync-qdevice sends a heartbeat every 0.8 timeouts, and qnetd gives the vote away 1.5
+    heartbeats after the last one, or at once after its own restart. The node gives it up after two
+    heartbeats. If its corosync-qdevice hangs after one, Corosync does that a timeout later.
+    """
+    return timeout_ms * (18 if may_have_restarted else 6) // 10
 
 
 def configured_ring_ms(conf: Section) -> int:

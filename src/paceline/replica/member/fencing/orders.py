@@ -121,7 +121,7 @@ class FenceOrders:
             is_urgent=dict(flight.action.meta).get("client", TEST_CLIENT) == TEST_CLIENT,
             incident=self._incident_of(flight.action, life),
             is_for_loss=is_lost and not is_by_hand(flight.action),
-            reset_ms=0 if why_no_reset else settings.watchdog_timeout_ms,
+            reset_ms=0 if why_no_reset else self._timing.reset_ms(target),
             why_no_reset=why_no_reset if is_explained else "",
             delay_of=lambda device: self._timing.device_delay_ms(flight.action, device),
             now_ms=lambda: self._outlet.now_ms,
@@ -158,8 +158,9 @@ class FenceOrders:
             self._incidents = {key: x for key, x in self._incidents.items() if key in wanted}
 
     def nodes_configured(self, event: NodesConfigured) -> None:
-        """Note Corosync's token timeout."""
+        """Note the timeouts of Corosync's token and of the quorum device."""
         self._timing.token_ms = event.token_ms
+        self._timing.device_timeout_ms = event.device_timeout_ms
 
     def stalled(self, event: LoopStalled) -> None:
         """Note that this member has stood still."""

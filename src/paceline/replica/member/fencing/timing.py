@@ -3,6 +3,7 @@
 from paceline.cib.fencing.agents import Levels
 from paceline.cib.fencing.devices import CONNECT_MS_MAX, FenceDevice, levels_for
 from paceline.model.client_network import VirtualAddress, find_virtual_address
+from paceline.model.corosync.watchdog_times import shared_vote_ms
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import PlannedAction
 from paceline.replica.effects import Effect
@@ -22,7 +23,11 @@ from paceline.replica.member.fencing.delays import (
     rejoin_ms,
 )
 from paceline.replica.member.fencing.run import FenceRun
-from paceline.replica.member.fencing.watchdog_fencing import excludes_others
+from paceline.replica.member.fencing.watchdog_fencing import (
+    TIMES_MIN,
+    excludes_others,
+    find_watchdog,
+)
 from paceline.replica.member.outlet import Outlet
 from paceline.replica.member.settings import SettingsReader
 
@@ -41,6 +46,7 @@ class FenceTiming:
         self._outlet, self._settings = outlet, settings
         self.token_ms = 0
         """Corosync's token timeout; 0 if it is not known."""
+        self.device_timeout_ms = 0
         self._had_no_quorum = False
         self._stall_counts_until_ms = 0
         self._awaited_until_ms: dict[NodeName, int] = {}
@@ -67,6 +73,17 @@ class FenceTiming:
     def has_just_stalled(self) -> bool:
         """Whether such a stall can explain a loss that is noticed now."""
         return self._outlet.now_ms < self._stall_counts_until_ms
+
+    def reset_ms(self, target: NodeName) -> int:
+        """Return how long to wait for a node's watchdog, which counts as its fencing.
+
+        The node is fed while it has quorum, and a quorum device's vote may still give it that.
+        """
+        watchdog = find_watchdog(self._state, target)
+        is_quorum_new = target in self._awaited_until_ms
+        least_ms = shared_vote_ms(self.device_timeout_ms, may_have_restarted=is_quorum_new)
+        least_ms += TIMES_MIN * watchdog.reset_ms if watchdog is not None else 0
+        return max(self._settings.read().watchdog_timeout_ms, least_ms)
 
     def await_reboot(self, run: FenceRun) -> None:
         """Give a target that has booted during its fencing the same time to boot again.

@@ -36,7 +36,7 @@ TICK_MS = 1000
 TICKS = 10
 """How often within its own time it is looked whether it may be fed."""
 ONCE_MS = 400
-"""So short that the feeder, which feeds twice a second, feeds once."""
+"""Shorter than a tick: the feeding of a free watchdog ends with the handling of events."""
 SURE = 2
 """So many ticks, at most tokens, after a proof or a new view none needs another member's answer.
 
@@ -133,8 +133,11 @@ class OwnWatchdog:
         state = self._log.state
         self._fencings = {ref for ref in self._fencings if ref in state.flights}
         promise = state.watchdogs.get(self._identity.node)
-        if self._fencings and promise is not None and promise.boot_id == self._identity.boot_id:
+        has_promised = promise is not None and promise.boot_id == self._identity.boot_id
+        if self._fencings and has_promised and not self._is_condemned:
             self._is_condemned = True
+            # The others must also miss this node before their wait ends, so it gives up at once.
+            self._outlet.emit(FeedWatchdog(until_ms=0))
 
     # Looking
 
