@@ -10,10 +10,15 @@ nodes agree, so a node that died without closing its connection delays the vote 
 A tie goes to the partition that has the vote, then to the one with the lowest node id. A node that
 cannot reach the device does not count its votes. Heuristics are not simulated.
 
-Source: corosync-qdevice(8).
+If a node's packets are lost without notice, the two ends find that out at different times:
+
+    last heartbeat --1.5 heartbeats--> the device drops it --0.5 more--> it gives up the votes
+
+Source: corosync-qdevice(8), corosync-qnetd(8), and their sources in release 3.0.
 """
 
 from collections.abc import Callable
+from functools import partial
 
 from paceline.model.identifiers import NodeId
 from paceline.sim.chance import Chance
@@ -21,9 +26,7 @@ from paceline.sim.clock import Act, Clock, Moment
 from paceline.sim.faults import Fault
 
 CHOICES = ("any", "none", "ffsplit", "lms")
-SYNC_TIMEOUT_MS = 30_000
-SILENCE_MS = (4_000, 12_000)
-"""How long a dead node stays connected: 1.5 heartbeats of 8 s, counted from its last one."""
+TIMEOUT_MS, SYNC_TIMEOUT_MS = 10_000, 30_000
 ANSWER_MS = (2, 60)
 
 Members = frozenset[NodeId]
@@ -38,6 +41,7 @@ class QuorumDevice:
         self._clock = clock
         self._chance = chance
         self.node_count = 0
+        self.timeout_ms, self.sync_timeout_ms = TIMEOUT_MS, SYNC_TIMEOUT_MS
         self._delay_ms = 0
         """How much longer than usual the device takes to answer."""
         self.holders: Members = frozenset()
@@ -48,11 +52,20 @@ class QuorumDevice:
         self._unreachable: set[NodeId] = set()
         self._timeouts: dict[NodeId, Moment] = {}
         self._waiting: dict[Members, Act] = {}
+        self._silent: Members = frozenset()
+        """The nodes whose packets are lost."""
+        self._undropped: dict[NodeId, Moment] = {}
+        self._unaware: dict[NodeId, Moment] = {}
+        """The nodes that take their lost connection for working, until that moment."""
 
     @property
     def votes(self) -> int:
         """The number of votes that it gives."""
         return 1 if self.algorithm == "ffsplit" else self.node_count - 1
+
+    @property
+    def _heartbeat_ms(self) -> int:
+        return self.timeout_ms * 8 // 10
 
     def report(self, members: Members, answered: Act) -> None:
         """Take the report of a new ring; `answered` is called when Corosync may go on."""
@@ -67,15 +80,18 @@ class QuorumDevice:
             if self._waiting.get(members) is answered:
                 self._waiting.pop(members)()
 
-        self._clock.after_ms(SYNC_TIMEOUT_MS, give_up)
-        self._decide_soon()
+        self._clock.after_ms(self.sync_timeout_ms, give_up)
+        if members <= self._silent:  # Without a connection, Corosync hears at the next poll.
+            self._clock.after_ms(self._chance.between(0, self.timeout_ms // 2), self._decide)
+        else:
+            self._decide_soon()
 
     def lose(self, node: NodeId, *, is_silent: bool) -> None:
         """Drop a node: at once if its connection was closed, else after a timeout."""
         if not is_silent:
             self._drop(node)
         elif node not in self._timeouts:
-            wait_ms = self._chance.between(*SILENCE_MS)
+            wait_ms = self._chance.between(self._heartbeat_ms // 2, self._heartbeat_ms * 3 // 2)
             self._timeouts[node] = self._clock.after_ms(wait_ms, lambda: self._drop(node))
 
     def hear(self, node: NodeId, members: Members | None = None) -> None:
@@ -100,10 +116,45 @@ class QuorumDevice:
         self.cut_off(frozenset())
 
     def cut_off(self, nodes: Members) -> None:
-        """Make the device unreachable for these nodes, and reachable for all others."""
+        """Close the connections of these nodes and refuse new ones; let all others connect."""
         self._unreachable = set(nodes)
         self._give(self.holders - nodes)
         self._decide_soon()
+
+    def silence(self, nodes: Members) -> None:
+        """Lose the packets of these nodes without notice, and pass those of all others."""
+        before, self._silent, heartbeat_ms = self._silent, nodes, self._heartbeat_ms
+        for node in sorted(nodes - before - self._unreachable):
+            drop_ms = heartbeat_ms * 3 // 2 - self._chance.between(0, heartbeat_ms)
+            notice_ms = drop_ms + heartbeat_ms // 2
+            self._undropped[node] = self._clock.after_ms(drop_ms, partial(self._give_up, node))
+            self._unaware[node] = self._clock.after_ms(notice_ms, partial(self._notice, node))
+        for node in sorted(before - nodes):
+            if node in self._undropped:
+                self._undropped.pop(node).cancel()
+                self._unaware.pop(node).cancel()
+                self._decide_soon()
+            elif node not in self._unaware:
+                self._connect_soon(node)
+
+    def _give_up(self, node: NodeId) -> None:
+        del self._undropped[node]
+        self._unreachable.add(node)
+        self._decide_soon()
+
+    def _notice(self, node: NodeId) -> None:
+        del self._unaware[node]
+        self._give(self.holders - {node})
+        self._decide_soon()
+        self._connect_soon(node)
+
+    def _connect_soon(self, node: NodeId) -> None:
+        def connect() -> None:
+            if node not in self._silent and node not in self._unaware:
+                self._unreachable.discard(node)
+                self._decide_soon()
+
+        self._clock.after_ms(self._chance.between(0, self._heartbeat_ms), connect)
 
     def _drop(self, node: NodeId) -> None:
         self.hear(node)
@@ -118,10 +169,12 @@ class QuorumDevice:
         reports = {n: ring for n, ring in self._rings.items() if n not in self._unreachable}
         rings = sorted(set(reports.values()), key=sorted)
         is_stable = all(reports.get(node, ring) == ring for ring in rings for node in ring)
+        is_stable &= reports.keys().isdisjoint(self._undropped)
         if is_stable:
-            self._give(self._choose(rings) & frozenset(reports))
+            stale = self.holders.intersection(self._unaware)
+            self._give(self._choose(rings) & frozenset(reports) | stale)
         for members in list(self._waiting):
-            if is_stable or members <= self._unreachable:
+            if (is_stable or members <= self._unreachable) and members.isdisjoint(self._unaware):
                 self._waiting.pop(members)()
 
     def _choose(self, rings: list[Members]) -> Members:

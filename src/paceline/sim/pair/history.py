@@ -48,6 +48,8 @@ class Setup(Struct, frozen=True, kw_only=True):
     """The service has a check command and both hooks."""
     preferred: str = ""
     boot_ms: int = 20_000
+    slower_stop_ms: int = 0
+    """How much longer than usual the server takes to stop."""
 
     def __str__(self) -> str:
         """Describe it in one line."""
@@ -57,6 +59,7 @@ class Setup(Struct, frozen=True, kw_only=True):
             "a direct link" if self.has_direct_link else "",
             "a check command and hooks" if self.has_commands else "",
             f"prefers {self.preferred}" if self.preferred else "",
+            f"stops {self.slower_stop_ms / 1000:g} s slower" if self.slower_stop_ms else "",
             f"boots in {self.boot_ms / 1000:g} s",
         )
         return "; ".join(filter(None, parts))

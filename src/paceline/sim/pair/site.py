@@ -3,6 +3,8 @@
 from collections.abc import Callable
 from functools import partial
 
+from msgspec.structs import replace
+
 from paceline.model.corosync.corosync_conf import parse_corosync_conf
 from paceline.model.corosync.ring_timers import read_timers
 from paceline.model.corosync.watchdog_times import configured_ring_ms
@@ -21,7 +23,7 @@ from paceline.sim.machine import Look, Machine
 from paceline.sim.pair.clusters import Cluster
 from paceline.sim.pair.history import NETWORK_FAULTS, NODES, POWER_FAULTS, Fault, History, Kind
 from paceline.sim.planner import Planner
-from paceline.sim.quorum_device import make_device
+from paceline.sim.quorum_device import SYNC_TIMEOUT_MS, TIMEOUT_MS, make_device
 from paceline.sim.services import Services
 from paceline.sim.trace import Trace
 from paceline.sim.wiring import KEEPS_ALL
@@ -55,7 +57,8 @@ class Site:
         self.services.on_change = self.network.on_learned = self.notify
 
     def _make_engine(self) -> SimulatedEngine:
-        algorithm = self.conf.whole("quorum").whole("device").whole("net").find_option("algorithm")
+        device = self.conf.whole("quorum").whole("device")
+        algorithm = device.whole("net").find_option("algorithm")
         engine = SimulatedEngine(
             tuple(self._nodes),
             self.clock,
@@ -63,6 +66,9 @@ class Site:
             device=make_device(algorithm or "none", len(NODES), self.clock, self.chances("votes")),
             tell=lambda _, text: self.trace.tell("", text),
         )
+        if witness := engine.device:
+            witness.timeout_ms = int(device.find_option("timeout") or TIMEOUT_MS)
+            witness.sync_timeout_ms = int(device.find_option("sync_timeout") or SYNC_TIMEOUT_MS)
         timers = read_timers(self.conf)
         engine.loss_us = timers.noticed_ms * MS
         engine.join_us = (timers.ping_ms * timers.pong_count + MERGE_MS) * MS
@@ -70,10 +76,13 @@ class Site:
 
     def _make_machine(self, node_id: NodeId, look: Look) -> Machine:
         token_ms, nodes = read_timers(self.conf).token_ms, tuple(self._nodes.items())
+        configured = NodesConfigured(cluster_name="pair", nodes=nodes, token_ms=token_ms)
+        if self.engine.device and hasattr(configured, "device_timeout_ms"):  # Not in 0.6.0.
+            configured = replace(configured, device_timeout_ms=self.engine.device.timeout_ms)
         machine = Machine(
             self._nodes[node_id],
             node_id,
-            NodesConfigured(cluster_name="pair", nodes=nodes, token_ms=token_ms),
+            configured,
             clock=self.clock,
             chances=self.chances,
             engine=self.engine,
@@ -171,7 +180,7 @@ class Site:
         self._devices.cut_off = {each.name for each in offline}
         self._devices.unplugged = {each.name for each in having(Kind.UNPLUG, Kind.RACK, Kind.BMC)}
         if witness := self.engine.device:
-            witness.cut_off(frozenset(x.node_id for x in offline + having(Kind.WITNESS)))
+            witness.silence(frozenset(x.node_id for x in offline + having(Kind.WITNESS)))
         for machine in self.machines:
             machine.unplugged = int(self.has(machine.name, *POWER_FAULTS))
 

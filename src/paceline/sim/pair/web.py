@@ -43,7 +43,7 @@ class Web:
         site.services.on_start = self._announce
         site.followers.append(self._break_servers)
         for machine in site.machines:
-            machine.agents.duration_ms = _agent_ms
+            machine.agents.duration_ms = partial(_agent_ms, site.setup.slower_stop_ms)
         self._renew_arp_cache()
 
     def nodes_of(self, resource: str) -> frozenset[NodeName]:
@@ -115,7 +115,8 @@ class Web:
                 self._site.services.stop(SERVER, machine.name, what="died")
 
 
-def _agent_ms(action: PlannedAction) -> tuple[int, int]:
+def _agent_ms(slower_stop_ms: int, action: PlannedAction) -> tuple[int, int]:
     """The ranges are narrow, because chance would blur the comparison of two releases."""
     is_slow = action.resource in (SERVER, DISK) and action.task != "monitor"
-    return (400, 600) if is_slow else (40, 80)
+    more_ms = slower_stop_ms if (action.resource, action.task) == (SERVER, "stop") else 0
+    return (400 + more_ms, 600 + more_ms) if is_slow else (40, 80)
