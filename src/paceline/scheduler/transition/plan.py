@@ -204,6 +204,8 @@ def _lets_others_go(rsc: Resource) -> bool:
     """Say whether it is stopped for good, and its stickiness held others where they are."""
     if rsc.assigned is not None or not rsc.running_on or not rsc.stickiness:
         return False
+    if rsc.is_stateless and not any(node.is_online for node in rsc.running_on):
+        return False  # Without a fencing, the next plan would find it there again.
     has_company = rsc.parent is not None or rsc.this_with or rsc.with_this
     return bool(has_company) and _is_stopped(rsc)
 
