@@ -4,7 +4,7 @@ import pytest
 
 from paceline.model.identifiers import ResourceId
 from paceline.model.status import HistoryEntry, OperationOutcome
-from paceline.replica.member.fencing.watchdog import runs_nothing
+from paceline.replica.member.fencing.emptiness import runs_nothing
 
 
 def row(

@@ -57,6 +57,7 @@ from paceline.replica.member.cib_root import EMPTY_CIB
 from paceline.replica.member.coordinator import Coordinator
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.execution import Execution
+from paceline.replica.member.fencing.emptiness import Emptiness
 from paceline.replica.member.fencing.orders import FenceOrders
 from paceline.replica.member.fencing.self_fencing import SelfFencing
 from paceline.replica.member.fencing.timing import find_active_addresses
@@ -136,9 +137,8 @@ class Replica:
         self._answering = Answering(identity, log, outlet, settings, disk)
         self._waits = waits = NodeWaits(identity, log, outlet, settings)
         self._coordinator = Coordinator(identity, log, outlet, settings, waits, self.status)
-        self._watchdog = watchdog = OwnWatchdog(
-            identity, log, outlet, settings, disk, self._is_at_rest
-        )
+        emptiness = Emptiness(identity.node, log, settings, self._execution)
+        self._watchdog = watchdog = OwnWatchdog(identity, log, outlet, settings, disk, emptiness)
         self._leaving = Leaving(
             identity, log, outlet, settings, self._execution, self._fencing, disk, waits, watchdog
         )
@@ -418,6 +418,7 @@ class Replica:
             self._announcer.go_on(is_quorate=is_quorate)
         self._execution.guard.unheard.tell(self._execution.activations)
         self._lifetimes.go_on()
+        self._watchdog.go_on()
 
     # Entries, and what they meant
 

@@ -425,6 +425,9 @@ class Judge:
             for copy in self._services.running()
             if copy.node == entry.target and copy.life.rpartition("/")[0] == entry.boot_id
         ]
+        if len(machine.node_list.nodes) == 2:
+            rulebook = self.ledger.of_node(entry.target)
+            left = [each for each in left if not rulebook.may_be_stateless_part(each)]
         if left:
             what = f"{entry.target} is considered reset, but {' '.join(left)} runs there"
             self.accuse("S3", machine.name, what)

@@ -155,17 +155,15 @@ def test_one_of_three_nodes_starts_nothing():
         assert (holders(cluster), cluster.nodes_of("w")) == ([], [])
 
 
-@pytest.mark.parametrize(("has_watchdogs", "expected"), [(False, ["node2"]), (True, [])])
-def test_without_its_quorum_device_it_serves_unless_its_watchdog_would_reset_it(
-    has_watchdogs, expected
-):
+@pytest.mark.parametrize("has_watchdogs", [False, True])
+def test_without_its_quorum_device_it_serves_and_is_not_reset(has_watchdogs):
     with calm_cluster(
         nodes=2, is_stateless=True, quorum_device="ffsplit", has_watchdogs=has_watchdogs
     ) as cluster:
         cluster.world.engine.device.suffer(Fault(0, "qdevice-down", (), 600_000), frozenset({1, 2}))
         boot_node2_alone(cluster)
         cluster.wait(120)
-        assert (serving(cluster), cluster.machine("node2").boots) == (expected, 2)
+        assert (serving(cluster), cluster.machine("node2").boots) == (["node2"], 2)
 
 
 def test_it_goes_on_if_only_the_corosyncs_have_met_and_still_takes_a_confirmation():

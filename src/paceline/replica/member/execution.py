@@ -479,6 +479,11 @@ class Execution:
         """Say whether no one-time operation runs or waits and every result was delivered."""
         return not self._waiting and not len(self._batches) and not self._running()
 
+    def under_way(self) -> list[PlannedAction]:
+        """Return the one-time operations that run or wait."""
+        flights = (*self._waiting.values(), *(each.flight for each in self._running()))
+        return [each.action for each in flights]
+
     def _running(self) -> list[Begun]:
         """Return what was begun and has not ended, without recurring operations that reported."""
         return [begun for begun in self._begun.values() if not begun.is_reported]

@@ -3,32 +3,28 @@
 free  --stonith-watchdog-timeout is set, the own disk has it--> bound
 free   fed as long as events are handled: nobody counts on its reset
 bound  fed for the watchdog's own time after each proof: an own Ping came back in a quorate view
-       fed, too, where nothing runs here and nothing can start
+       fed, too, without quorum where nothing that needs fencing runs here (`emptiness`)
 bound --this life is to be fenced, and has promised its reset--> condemned: never fed again
 
 A daemon that starts where the option is set is bound from the beginning: others may count on what
 the one before it said.
 """
 
-from collections.abc import Callable
-
 from paceline.model.corosync.watchdog_times import ring_ms, why_too_short
 from paceline.model.plan import ActionKind, PlannedAction
-from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.replica.effects import FeedWatchdog
 from paceline.replica.events import WatchdogArmed
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.entries import Guarded, Ping
 from paceline.replica.log.happenings import FlightBegan, PingHeard, PongHeard, ViewEstablished
-from paceline.replica.log.history_rows import MONITORS
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence, Watchdog
 from paceline.replica.log.views import View
 from paceline.replica.member.disk import Disk
+from paceline.replica.member.fencing.emptiness import Emptiness
 from paceline.replica.member.fencing.watchdog_fencing import is_long_enough
 from paceline.replica.member.outlet import Outlet, Timer
-from paceline.replica.member.results import RC_NOT_RUNNING, RC_OK
 from paceline.replica.member.settings import SettingsReader
 
 TICK_MS = 1000
@@ -56,14 +52,14 @@ class OwnWatchdog:
         outlet: Outlet,
         settings: SettingsReader,
         disk: Disk,
-        is_at_rest: Callable[[], bool],
+        emptiness: Emptiness,
     ) -> None:
         """Begin free, and with nothing proved."""
         self._identity = identity
         self._log = log
         self._outlet = outlet
         self._settings = settings
-        self._is_at_rest = is_at_rest
+        self._emptiness = emptiness
         self._disk = disk
         self._is_bound = False
         self._is_condemned = False
@@ -153,15 +149,24 @@ class OwnWatchdog:
             self._tell("error", f"{self._identity.node} must be fenced: its watchdog will reset it")
         elif view is not None and view.is_quorate:
             self._ask(view)
-        elif view is not None and self._is_empty():
-            self._disk.count_on_no_more()
-            self._feed(now_ms)
+        elif self._emptiness.is_proved():
+            self._feed_empty()
         elif now_ms > max(self._began_ms, self._proved_ms) + (self._reset_ms or TICK_MS):
             text = (
                 "quorum is not confirmed and resources may be running here: the watchdog is no "
                 "longer fed and will reset this node"
             )
             self._tell("error", text)
+
+    def go_on(self) -> None:
+        """The inbox is empty. The last stop may just have ended, with little time to spare."""
+        is_overdue = self._outlet.now_ms > self._proved_ms + self._tick_ms
+        if is_overdue and self._is_bound and not self._is_condemned and self._emptiness.is_proved():
+            self._feed_empty()
+
+    def _feed_empty(self) -> None:
+        self._disk.count_on_no_more()
+        self._feed(self._outlet.now_ms)
 
     def _ask(self, view: View) -> None:
         """Send a word that must come back; its number is one that nobody else's has."""
@@ -270,27 +275,3 @@ class OwnWatchdog:
         if text not in self._told:
             self._told.append(text)
             self._outlet.note(level, "watchdog", text)
-
-    # Without quorum
-
-    def _is_empty(self) -> bool:
-        """Say whether it is proved that nothing runs here, and nothing can start without quorum."""
-        if self._settings.read().no_quorum_policy == "ignore" or not self._is_at_rest():
-            return False
-        return runs_nothing(self._log.state.history_of(self._identity.node).values())
-
-
-def runs_nothing(rows: tuple[HistoryEntry, ...]) -> bool:
-    """Say whether a node's history ends with "stopped" for every resource; fence devices aside."""
-    last = {row.resource: row.call_id for row in rows if row.entry_id.endswith("_last_0")}
-    for row in rows:
-        if row.agent_class == "stonith":
-            continue
-        if row.interval_ms == 0 and row.call_id < last.get(row.resource, 0):
-            continue  # A failure or a migration, and something was done since.
-        is_done = row.outcome is OperationOutcome.DONE and row.interval_ms == 0
-        is_stop = row.task == "stop" and row.rc == RC_OK
-        is_probe = row.task in MONITORS and row.rc == RC_NOT_RUNNING
-        if not is_done or not (is_stop or is_probe):
-            return False
-    return True

@@ -63,5 +63,7 @@ def has_watchdog_fencing(state: State, view: View | None, settings: Settings) ->
         return False
     if view is not None and any(hello.is_two_node for hello in view.proposal.hellos):
         return False
+    if view is not None and not view.is_quorate and settings.no_quorum_policy != "ignore":
+        return True  # A node that has booted can announce its watchdog only with quorum.
     found = (find_watchdog(state, name) for name, _ in state.watchdogs.items())
     return any(watchdog is not None and is_long_enough(watchdog, settings) for watchdog in found)

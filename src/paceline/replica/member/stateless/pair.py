@@ -32,7 +32,7 @@ def is_pair(view: View | None, settings: Settings) -> bool:
 def _may_do_without_quorum(voters: Sized, settings: Settings, *, is_two_node: bool) -> bool:
     """Not where a lack of quorum resets the node. With `two_node`, quorum is never lost."""
     resets_itself = settings.no_quorum_policy == "fence" and not is_two_node
-    return len(voters) == 2 and not (settings.watchdog_timeout_ms or resets_itself)
+    return len(voters) == 2 and not resets_itself
 
 
 class LoneNode:
@@ -59,11 +59,12 @@ class LoneNode:
 
     def may_start(self, resource: str) -> bool:
         """Say whether a resource may start now although there is no quorum."""
-        return (
-            is_pair(self._log.view, self._settings.read())
-            and not self._outlet.has_timer(self._partner_wait)
-            and base_name(resource) in self._read_parts()
-        )
+        return self.needs_no_quorum(resource) and not self._outlet.has_timer(self._partner_wait)
+
+    def needs_no_quorum(self, resource: str) -> bool:
+        """Say whether a resource belongs to a stateless service of a pair."""
+        is_one_of_two = is_pair(self._log.view, self._settings.read())
+        return is_one_of_two and base_name(resource) in self._read_parts()
 
     def may_waive_quorum(self, word: Word, running: Iterable[Activation]) -> bool:
         """Say whether a view without quorum is better than none while the partner is awaited.

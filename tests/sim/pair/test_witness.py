@@ -1,0 +1,35 @@
+"""A pair with a quorum device and watchdogs: who is reset, and how long its clients wait."""
+
+from paceline.sim.pair.history import Fault, Fencing, History, Kind, Service, Setup
+from paceline.sim.pair.judge import FORBIDDEN, Harm
+from paceline.sim.pair.world import play
+
+
+def fault(kind, node="", *, at_s=0, lasts_s):
+    return Fault(kind=kind, node=node, at_ms=int(at_s * 1000), lasts_ms=int(lasts_s * 1000))
+
+
+def run(*faults, fencing=Fencing.WATCHDOG, service=Service.DATA, **setup):
+    played = play(History(setup=Setup(fencing=fencing, service=service, **setup), faults=faults))
+    assert not any(played.harms[each] for each in FORBIDDEN)
+    return played
+
+
+def test_empty_node_that_awaits_its_dead_partners_configuration_is_not_reset():
+    played = run(fault(Kind.SWITCH, lasts_s=30), fault(Kind.CRASH, "node2", at_s=25, lasts_s=90))
+    assert played.record.resets == ()
+
+
+def test_stateless_site_outlasts_the_loss_of_both_other_votes():
+    played = run(
+        fault(Kind.WITNESS, lasts_s=90),
+        fault(Kind.CRASH, "node2", at_s=20, lasts_s=60),
+        service=Service.STATELESS,
+    )
+    assert (played.record.resets, played.harms[Harm.DOWN_S]) == ((), 0)
+
+
+def test_stateless_site_that_would_never_stop_is_no_reason_for_a_reset():
+    played = run(fault(Kind.SWITCH, lasts_s=70), service=Service.STATELESS, slower_stop_ms=600_000)
+    assert played.record.resets == ()
+    assert not any("planning-often" in text for _, _, text in played.lines)
