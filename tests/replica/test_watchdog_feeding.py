@@ -6,6 +6,7 @@ from replica_ledger import Ledger
 from replica_plans import action, fence
 from replica_script import NAMES, Script
 from replica_stories import configure, options
+from test_fence_device_stories import device, reply
 
 from paceline.replica.events import Departure, WatchdogArmed
 from paceline.replica.log.entries import Guarded, Ping, Pong
@@ -226,6 +227,42 @@ def test_wait_for_a_watchdog_ends_early(then, state, reason):
     bus.plan(fence(1, "worker3"))
     then(bus)
     assert [(each.state, each.exit_reason) for each in bus.status().fencing] == [(state, reason)]
+
+
+def behind_a_device():
+    """Return a bus that fences the lost worker3 with a device that answers only when told to."""
+    bus = Guard(resources=device(), bus={"fence_agent": lambda _: None})
+    bus.lose("worker3")
+    bus.plan(fence(1, "worker3"))
+    return bus
+
+
+def fail_until_none_is_left(bus):
+    for index in range(100):
+        if index == len(bus["worker1"].fences):
+            return
+        reply(bus, 1, index=index)
+
+
+def test_watchdogs_time_runs_while_a_device_is_tried_but_a_command_is_awaited():
+    bus = behind_a_device()
+    bus.tick(11_000)
+    assert bus.status().fencing[-1].state == "pending"
+    fail_until_none_is_left(bus)
+    assert [(each.state, each.device) for each in bus.status().fencing] == [("done", "watchdog")]
+
+
+def test_time_beside_a_device_does_not_count_once_a_member_may_have_seen_the_node():
+    bus = behind_a_device()
+    bus.tick(8000)
+    bus.lose("worker2")
+    bus.join("worker2")
+    bus.tick(3000)
+    fail_until_none_is_left(bus)
+    bus.tick(9900)
+    assert bus.status().fencing[-1].state == "pending"
+    bus.tick(200)
+    assert bus.status().fencing[-1].state == "done"
 
 
 def test_wait_that_ends_between_two_views_counts_in_the_next():

@@ -33,3 +33,9 @@ def test_stateless_site_that_would_never_stop_is_no_reason_for_a_reset():
     played = run(fault(Kind.SWITCH, lasts_s=70), service=Service.STATELESS, slower_stop_ms=600_000)
     assert played.record.resets == ()
     assert not any("planning-often" in text for _, _, text in played.lines)
+
+
+def test_dead_bmc_adds_nothing_to_the_watchdogs_time():
+    plug = fault(Kind.UNPLUG, "node1", lasts_s=110)
+    alone, behind = (run(plug, fencing=each) for each in (Fencing.WATCHDOG, Fencing.FALLBACK))
+    assert behind.harms[Harm.DOWN_S] <= alone.harms[Harm.DOWN_S] + 1

@@ -1,4 +1,4 @@
-"""Whether, and when, a node is confirmed off: level by level, then by its watchdog."""
+"""Whether, and when, a node is confirmed off: level by level, or by its watchdog."""
 
 from msgspec import Struct
 
@@ -49,7 +49,7 @@ def fence(
     return Fencing(
         target=target,
         is_done=is_reset,
-        wait_ms=wait_ms + reset_ms,
+        wait_ms=reset_ms if is_reset else wait_ms + reset_ms,
         is_by_watchdog=is_reset,
         tried=tuple(tried),
     )

@@ -135,6 +135,8 @@ class FenceOrders:
             position=self._state.core.value.position,
         )
         self._outlet.emit(began, *self._timing.begin(run, self._levels(run)))
+        if run.is_for_loss and run.reset_ms:
+            self._outlet.emit(*run.count_reset())
 
     def _incident_of(self, action: PlannedAction, life: Life) -> Incident:
         """Return the incident that an attempt belongs to. A request by hand is one of its own."""
@@ -273,10 +275,12 @@ class FenceOrders:
         heard, self._heard = self._heard, []
         self._outlet.emit(*self._look_at_devices())
         for event in heard:
-            self._outlet.emit(*self._go_on_with(event, view, may_go))
+            self._outlet.emit(*self._go_on_with(event, may_go))
         for run in self._runs.values():
             run.is_for_loss &= not is_termination_requested(self._state, run.target)
-            if not may_go:
+            if view is not None and run.may_end_by_reset:
+                self._reset_is_over(run, view)
+            elif not may_go:
                 run.hold()
             elif run.outcome is None and self._is_at_rest(run):
                 self._outlet.emit(*self._begin_or_abandon(run))
@@ -310,22 +314,20 @@ class FenceOrders:
         position = self._state.core.value.position
         return (Note(level="notice", code="fencing-needless", message=text, position=position),)
 
-    def _go_on_with(self, event: FenceEvent, view: View | None, may_go: bool) -> tuple[Effect, ...]:
+    def _go_on_with(self, event: FenceEvent, may_go: bool) -> tuple[Effect, ...]:
         """Go on with the fencing that the event belongs to; late answers are passed over."""
         name = event.result.operation_id if isinstance(event, FenceFinished) else event.operation_id
         for run in self._runs.values():
+            if run.take_reset_timer(name):
+                return ()
             if (effects := run.take_for_gate(event)) is not None:
                 return effects
             if run.is_waiting_for(name):
-                return self._take(run, event, view, may_go)
+                return self._take(run, event, may_go)
         return ()
 
-    def _take(
-        self, run: FenceRun, event: FenceEvent, view: View | None, may_go: bool
-    ) -> tuple[Effect, ...]:
-        if run.is_resetting:
-            self._reset_is_over(run, view)
-        elif isinstance(event, FenceFinished) and run.learning:
+    def _take(self, run: FenceRun, event: FenceEvent, may_go: bool) -> tuple[Effect, ...]:
+        if isinstance(event, FenceFinished) and run.learning:
             run.learn(event.result)
             return run.begin(self._levels(run), delay_ms=0)
         elif isinstance(event, FenceFinished):
@@ -339,11 +341,9 @@ class FenceOrders:
             run.is_paused = True
         return ()
 
-    def _reset_is_over(self, run: FenceRun, view: View | None) -> None:
+    def _reset_is_over(self, run: FenceRun, view: View) -> None:
         """The watchdog had its time: the target is off, unless it is still to be seen."""
-        if view is None:
-            run.is_paused = True
-        elif run.target in view.nodes and not self._has_booted(run):
+        if run.target in view.nodes and not self._has_booted(run):
             run.abandon(f"{run.target} is still there: its watchdog did not reset it")
         else:
             run.was_reset()
@@ -358,7 +358,11 @@ class FenceOrders:
         direct = [each for each in view.proposal.hellos if each.last_view == self._last_view]
         is_direct = len(direct) == len(view.proposal.hellos)
         informed = {each.node for each in direct if each.position >= run.flight.position}
-        if self._has_booted(run):
+        run.reset_ms = max(run.reset_ms, self._timing.reset_ms(run.target))
+        if not run.is_resetting:
+            if not is_direct or run.target in view.nodes or not excludes_others(view):
+                run.cancel_reset()
+        elif self._has_booted(run):
             run.was_reset()
         elif run.target in view.nodes and (run.is_for_loss or run.target not in informed):
             is_needless = run.is_for_loss and not run.is_committed
@@ -366,9 +370,7 @@ class FenceOrders:
         elif not excludes_others(view):
             run.abandon("quorum was lost while its watchdog had its time")
         elif not is_direct:
-            return run.await_reset()
-        elif run.is_paused:
-            self._reset_is_over(run, view)
+            return run.count_reset()
         return ()
 
     def _has_booted(self, run: FenceRun) -> bool:
@@ -404,7 +406,7 @@ class FenceOrders:
         for ref, run in list(self._runs.items()):
             if ref not in self._state.flights and (run.is_delayed or not run.is_committed):
                 del self._runs[ref]
-            elif run.outcome is None and run.is_resetting:
+            elif run.outcome is None and run.reset_ms:
                 self._outlet.emit(*self._look_at_reset(run, view))
         self._last_view = view.id
         self._outlet.want(Turn.FENCINGS)

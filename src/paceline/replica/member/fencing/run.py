@@ -11,6 +11,7 @@ asking, acting --a device with a delay of its own is next--> delayed
 asking, acting --failed, and no view or the target's life is over by then--> failed
 last step ok--> done;  no level left--> failed, or, where the target's own watchdog counts:
 no level left--> resetting --the watchdog's time is over, the target not seen meanwhile--> done
+for a lost node, that time runs from the start: over before any command was sent--> done
 
 A request that was sent to a device is never taken back: only its result ends it.
 """
@@ -99,6 +100,9 @@ class FenceRun:
         """A later device waits for its own delay; none is being asked."""
         self.is_paused = False
         self.is_resetting = False
+        """No device is left: only the watchdog's time is awaited."""
+        self.is_reset_due = False
+        self.reset_ms = reset_ms
         self.outcome: FenceOutcome | None = None
         self.owed: tuple[Owed, ...] = ()
         """What is left to switch on, once it is done."""
@@ -119,7 +123,7 @@ class FenceRun:
         self._now_ms = now_ms
         self._number = number
         self._timeout_ms = timeout_ms
-        self._reset_ms = reset_ms
+        self._reset_timer = OperationId("")
         self._why_no_reset = why_no_reset and f"nor does its watchdog count: {why_no_reset}"
         self._delay_of = delay_of
         self._has_waited: set[str] = set()
@@ -181,15 +185,30 @@ class FenceRun:
         self.is_waiting = self.is_delayed = self.is_paused = False
         return self._act(self._steps[0]) if self._steps else self._next_level()
 
-    def await_reset(self) -> tuple[Effect, ...]:
-        """Let the target's watchdog do it: wait for its time, from now on."""
-        self.is_resetting, self.is_paused = True, False
-        self._current = self._next_id()
-        text = f"{self.target} is assumed to be reset by its own watchdog in {self._reset_ms} ms"
+    def count_reset(self) -> tuple[Effect, ...]:
+        """Let the time of the target's watchdog run, from now on."""
+        self._reset_timer, self.is_reset_due = self._next_id(), False
+        text = f"{self.target} is assumed to be reset by its own watchdog in {self.reset_ms} ms"
         return (
             Note(level="notice", code="watchdog-awaited", message=text),
-            WaitFenceDelay(operation_id=self._current, delay_ms=self._reset_ms),
+            WaitFenceDelay(operation_id=self._reset_timer, delay_ms=self.reset_ms),
         )
+
+    def cancel_reset(self) -> None:
+        """The watchdog's time so far does not count. It begins again when no device is left."""
+        self._reset_timer, self.is_reset_due = OperationId(""), False
+
+    def take_reset_timer(self, operation_id: str) -> bool:
+        """Note the end of the watchdog's time; False if this is another event."""
+        is_own = bool(self._reset_timer) and operation_id == self._reset_timer
+        self.is_reset_due |= is_own
+        return is_own
+
+    @property
+    def may_end_by_reset(self) -> bool:
+        """Whether the watchdog's time is over, and no device is in the middle of a command."""
+        is_free = self.is_resetting or not self.is_committed
+        return self.outcome is None and self.is_reset_due and is_free
 
     def was_reset(self) -> None:
         """The watchdog's time is over, or the target was seen with a new boot."""
@@ -252,8 +271,9 @@ class FenceRun:
     def _next_level(self) -> tuple[Effect, ...]:
         self._steps, self._used = [], []
         self._tries = self._spent_ms = 0
-        if not self._levels and self._reset_ms:
-            return self.await_reset()
+        if not self._levels and self.reset_ms:
+            self.is_resetting, self.is_paused, self._current = True, False, OperationId("")
+            return () if self._reset_timer else self.count_reset()
         if not self._levels:
             verb = "unfence" if self._task == "on" else "fence"
             nobody = "" if self._said else f"no fence device can {verb} {self.target}"
