@@ -156,7 +156,7 @@ def test_watchdogs_with_a_quorum_device_pass_the_fencing_test(hosts: Lab) -> Non
         run(arbiter, "pcs qdevice setup model net --enable")
         assert "cannot connect to worker3 on port 5403/tcp" in init(hosts, options, status=1)
         run(arbiter, "pcs qdevice start net")
-        assert "stonith-watchdog-timeout=62s" in init(hosts, options)
+        assert "stonith-watchdog-timeout=23s" in init(hosts, options)
         assert "+ " not in init(hosts, options)
         words = shlex.split(f"paceline init worker1 worker2 {options} --test-fencing")
         with first.start(words) as testing:

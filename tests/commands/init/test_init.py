@@ -311,8 +311,9 @@ def test_watchdogs_of_two_nodes_need_a_quorum_device_and_outlast_its_vote(bare):
     assert "--qdevice VALUE" in bare(f"{INIT} --fencing watchdog", 1)
     bare.hosts["arbiter"].set_up_arbiter()
     done = steps(bare(f"{INIT} --fencing watchdog --qdevice arbiter --dry-run"))
-    assert "pcs quorum device add model net host=arbiter algorithm=ffsplit" in done
-    assert done[-1] == "pcs property set stonith-watchdog-timeout=62s"
+    options = "timeout=3500 sync_timeout=7000"
+    assert f"pcs quorum device add {options} model net host=arbiter algorithm=ffsplit" in done
+    assert done[-1] == "pcs property set stonith-watchdog-timeout=23s"
 
 
 class Typist(TerminalInMemory):

@@ -10,6 +10,7 @@ from tests.commands.init.test_init import pytestmark as needs_agents
 from tests.sim.admins.calm_cluster import calm_cluster
 
 from paceline.commands.dispatch.run import Session, run_words
+from paceline.model.corosync import watchdog_times
 from paceline.ports.node_calls import FileName
 
 pytestmark = needs_agents
@@ -43,7 +44,9 @@ class Guarded(Bare):
         answer = super().ask(request, timeout_ms=timeout_ms)
         if "internals" in answer and self.guarded:
             counted = ", ".join(self.guarded)
-            answer["internals"] |= {"watchdog-ms": "21000", "watchdogs-that-count": counted}
+            settings = self.hosts[self.guarded[0]].files[FileName.DAEMON_SETTINGS].decode()
+            (seconds,) = re.findall(r"PACELINE_WATCHDOG_TIMEOUT=(\d+)", settings)
+            answer["internals"] |= {"watchdog-ms": f"{seconds}000", "watchdogs-that-count": counted}
         return answer
 
 
@@ -140,12 +143,19 @@ def test_configuration_of_init_recovers_when_a_node_and_its_bmc_lose_power(
     devices = [f"{x} --force" for x in steps(planned) if x.startswith("pcs stonith create")]
     (timeout,) = (each for each in steps(planned) if each.startswith("pcs property set"))
     with calm_cluster(nodes=nodes, is_empty=True, has_watchdogs=True, quorum_device=device) as sim:
-        sim.change(*devices, timeout)
+        sim.change(*devices, "pcs property set stonith-watchdog-timeout=0")
         sim.do("pcs cluster stop --all")
+        ring_ms = 0
+        if witness := sim.world.engine.device:
+            options = re.search(r"add timeout=(\d+) sync_timeout=(\d+)", planned)
+            witness.timeout_ms, witness.sync_timeout_ms = map(int, options.groups())
+            ring_ms = watchdog_times.ring_ms(1000, device_ms=witness.sync_timeout_ms)
         for number in range(1, nodes + 1):
             watchdog = sim.machine(f"node{number}")._watchdog
-            watchdog.times = replace(watchdog.times, reset_ms=int(reset_s) * 1000)
+            watchdog.times = replace(watchdog.times, reset_ms=int(reset_s) * 1000, ring_ms=ring_ms)
         sim.do("pcs cluster start --all --wait")
+        sim.change(timeout)
+        sim.wait(5)
         sim.change("pcs resource create x ocf:heartbeat:Dummy", "pcs resource move x node2")
         sim.unplug("node2")
         wait_s = int(re.findall(r"\d+", timeout)[0])

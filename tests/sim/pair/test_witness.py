@@ -1,8 +1,12 @@
 """A pair with a quorum device and watchdogs: who is reset, and how long its clients wait."""
 
+import pytest
+
 from paceline.sim.pair.history import Fault, Fencing, History, Kind, Service, Setup
 from paceline.sim.pair.judge import FORBIDDEN, Harm
 from paceline.sim.pair.world import play
+
+pytestmark = pytest.mark.long
 
 
 def fault(kind, node="", *, at_s=0, lasts_s):
@@ -33,6 +37,24 @@ def test_stateless_site_that_would_never_stop_is_no_reason_for_a_reset():
     played = run(fault(Kind.SWITCH, lasts_s=70), service=Service.STATELESS, slower_stop_ms=600_000)
     assert played.record.resets == ()
     assert not any("planning-often" in text for _, _, text in played.lines)
+
+
+@pytest.mark.parametrize(("is_virtual", "limit_s"), [(False, 20), (True, 35)])
+def test_data_is_served_again_in_time_after_a_pulled_plug(is_virtual, limit_s):
+    played = run(fault(Kind.UNPLUG, "node1", lasts_s=60), is_virtual=is_virtual)
+    assert 0 < played.harms[Harm.DOWN_S] <= limit_s
+
+
+@pytest.mark.parametrize("is_virtual", [False, True])
+@pytest.mark.parametrize("lasts_s", [3, 5, 9, 12, 13, 15, 19, 60])
+def test_switch_outage_resets_no_node_whose_services_stop_within_ten_seconds(is_virtual, lasts_s):
+    played = run(fault(Kind.SWITCH, lasts_s=lasts_s), is_virtual=is_virtual, slower_stop_ms=8700)
+    assert played.record.resets == ()
+
+
+def test_node_that_cannot_stop_is_reset_before_the_other_one_writes():
+    played = run(fault(Kind.CABLE, "node1", lasts_s=40), slower_stop_ms=30_000)
+    assert [node for _, node in played.record.resets] == ["node1"]
 
 
 def test_dead_bmc_adds_nothing_to_the_watchdogs_time():

@@ -9,6 +9,7 @@ out from the machines what is already done.
     membership     refuse machines of another cluster; recognize an earlier run
     network        the firewall, `doctor`, and Corosync's ports
     quorum_device  the third vote
+    timers         the corosync.conf from which the timeouts of device and watchdogs follow
     fencing        choose, check, configure and test fencing
     summary        the web UI's address, and the remaining risks
     join           `cluster node join`: `init --add` in the API service, with a password

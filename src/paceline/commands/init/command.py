@@ -20,6 +20,7 @@ from paceline.commands.init.fencing.testing import never_fenced, offer_test
 from paceline.commands.init.membership import Stage, stage_of_added, stage_of_new
 from paceline.commands.init.nodes import Machine, NamedNode, check_addresses, parse_nodes
 from paceline.commands.init.summary import summary
+from paceline.commands.init.timers import device_options
 from paceline.commands.peers.members import cluster_names, read_cluster_conf
 from paceline.commands.quorum.device_on_nodes import device_of
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
@@ -114,7 +115,7 @@ def _create(site: Site, nodes: Sequence[NamedNode]) -> str:
     elif plan.before_start:
         steps.run("cluster", "stop", "--all")
     if host is not None:
-        quorum_device.add_device(steps, host, len(nodes))
+        quorum_device.add_device(steps, host, len(nodes), device_options(site))
     if plan.before_start:
         plan.before_start()
     if is_new or plan.before_start:

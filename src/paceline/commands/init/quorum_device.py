@@ -76,7 +76,8 @@ def _check_port(access: Access, host: str, names: Sequence[str]) -> None:
             )
 
 
-def add_device(steps: Steps, host: str, node_count: int) -> None:
+def add_device(steps: Steps, host: str, node_count: int, options: Sequence[str]) -> None:
     """Add the device: ffsplit needs an even number of nodes."""
     algorithm = "lms" if node_count % 2 else "ffsplit"
-    steps.run("quorum", "device", "add", "model", "net", f"host={host}", f"algorithm={algorithm}")
+    words = (*options, "model", "net", f"host={host}", f"algorithm={algorithm}")
+    steps.run("quorum", "device", "add", *words)

@@ -6,16 +6,10 @@ from functools import partial
 
 from paceline.commands.init.fencing.plan import FencingPlan, Site
 from paceline.commands.init.quorum_device import host_problem
-from paceline.commands.peers.members import read_cluster_conf
+from paceline.commands.init.timers import planned_conf
 from paceline.commands.request.questions import ask_value
 from paceline.commands.request.watchdog import own_watchdog_ms, watched_nodes
-from paceline.model.corosync.corosync_conf import (
-    ClusterConf,
-    ConfNode,
-    build_corosync_conf,
-    parse_corosync_conf,
-)
-from paceline.model.corosync.watchdog_times import SYNC_TIMEOUT_MS_DEFAULT, configured_ring_ms
+from paceline.model.corosync.watchdog_times import WatchdogTimes, fit_watchdog
 from paceline.model.errors import refusal
 from paceline.ports.node_calls import (
     Done,
@@ -28,10 +22,6 @@ from paceline.ports.node_calls import (
     SbdRead,
 )
 
-SPARE_S = 2
-"""Each further node lengthens Corosync's stall. This leaves room to add two."""
-NOTICED_S_MAX = 20
-"""A quorum device that works votes long before Corosync stops waiting for it."""
 COUNTS_MS_MAX = 60_000
 POLL_MS = 500
 
@@ -60,11 +50,13 @@ def plan_watchdog(site: Site) -> FencingPlan:
         question = "Host of the quorum device, which two nodes need for this"
         find_problem = partial(host_problem, nodes=site.nodes)
         host = ask_value(site.request, "qdevice", question, find_problem=find_problem)
-    stall_s = partial(_stall_s, site, has_device=bool(host) or site.has_quorum_device)
+
+    def fit() -> WatchdogTimes:
+        return fit_watchdog(planned_conf(site, has_device=bool(host) or site.has_quorum_device))
 
     def timeout_s() -> int:
         if not site.watchdog_fencing_ms:
-            return -(-stall_s() // 2) + SPARE_S
+            return fit().watchdog_s
         own_ms = site.machines[site.access.local].facts.watchdog_ms
         return min(own_ms or site.watchdog_fencing_ms, site.watchdog_fencing_ms // 2) // 1000
 
@@ -78,25 +70,10 @@ def plan_watchdog(site: Site) -> FencingPlan:
         ports = site.ports
         if not site.watchdog_fencing_ms:  # A copy of the CIB would refuse it.
             _wait_for(site, lambda: [] if own_watchdog_ms(ports) else [site.access.local])
-            # A healthy node that is fenced resets after twice its timeout, and must then be missed.
-            wait_s = 2 * timeout_s() + min(stall_s(), NOTICED_S_MAX)
-            site.steps.run("property", "set", f"stonith-watchdog-timeout={wait_s}s")
+            site.steps.run("property", "set", f"stonith-watchdog-timeout={fit().wait_s}s")
         _wait_for(site, lambda: sorted(set(site.targets) - set(watched_nodes(ports.daemon))))
 
     return FencingPlan(quorum_host=host, before_start=write_settings, after_start=switch_on)
-
-
-def _stall_s(site: Site, *, has_device: bool) -> int:
-    """Return how long Corosync may deliver nothing after the loss of a node."""
-    if site.steps.is_dry_run:  # corosync.conf may not exist yet, so its defaults are assumed.
-        nodes = tuple(
-            ConfNode(name=n, nodeid=i, addresses=(n,)) for i, n in enumerate(site.nodes, 1)
-        )
-        conf = parse_corosync_conf(build_corosync_conf(ClusterConf(name="dry-run", nodes=nodes)))
-        stall_ms = configured_ring_ms(conf) + SYNC_TIMEOUT_MS_DEFAULT * has_device
-    else:
-        stall_ms = configured_ring_ms(read_cluster_conf(site.ports))
-    return -(-stall_ms // 1000)
 
 
 def _write(site: Site, node: str, lines: tuple[str, ...]) -> None:

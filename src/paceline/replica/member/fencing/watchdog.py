@@ -10,7 +10,7 @@ A daemon that starts where the option is set is bound from the beginning: others
 the one before it said.
 """
 
-from paceline.model.corosync.watchdog_times import ring_ms, why_too_short
+from paceline.model.corosync.watchdog_times import TICK_MS, ring_ms, tick_ms, why_too_short
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.replica.effects import FeedWatchdog
 from paceline.replica.events import WatchdogArmed
@@ -27,10 +27,6 @@ from paceline.replica.member.fencing.watchdog_fencing import is_long_enough
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.settings import SettingsReader
 
-TICK_MS = 1000
-"""How often a watchdog is fed at least: its own limit is some seconds and more."""
-TICKS = 10
-"""How often within its own time it is looked whether it may be fed."""
 ONCE_MS = 400
 """Shorter than a tick: the feeding of a free watchdog ends with the handling of events."""
 SURE = 2
@@ -91,7 +87,7 @@ class OwnWatchdog:
 
     @property
     def _tick_ms(self) -> int:
-        return min(TICK_MS, self._reset_ms // TICKS) or TICK_MS
+        return tick_ms(self._reset_ms)
 
     def begin(self) -> None:
         """The first event came."""
