@@ -267,3 +267,16 @@ def test_wait_covers_the_time_in_which_the_lost_node_may_count_the_devices_vote_
     assert starts(bus, "worker2") == 0
     bus.tick(200)
     assert starts(bus, "worker2") == 1
+
+
+@pytest.mark.parametrize(("lasts_ms", "is_current"), [(2000, True), (3000, False)])
+def test_empty_node_stays_up_to_date_only_until_it_is_fed_without_quorum(
+    lasts_ms: int, is_current: bool
+) -> None:
+    bus = guarded(*NAMES)
+    fed_until_ms = bus["worker3"].fed_until_ms
+    bus.regroup(["worker1", "worker2"], ["worker3"])
+    bus.settle()
+    bus.tick(lasts_ms)
+    assert bool(bus["worker3"].standing) is is_current
+    assert (bus["worker3"].fed_until_ms == fed_until_ms) is is_current

@@ -69,6 +69,7 @@ class OwnWatchdog:
         self._asked: dict[int, int] = {}
         self._began_ms = 0
         self._proved_ms = 0
+        self._needs_feeding_ms = 0
         self._view_ms = 0
         self._has_promised = False
         self._said: tuple[str, int] = ("", 0)
@@ -161,8 +162,10 @@ class OwnWatchdog:
             self._feed_empty()
 
     def _feed_empty(self) -> None:
-        self._disk.count_on_no_more()
-        self._feed(self._outlet.now_ms)
+        """Feeding costs the record of being up to date. A short loss of quorum needs neither."""
+        if self._outlet.now_ms >= self._needs_feeding_ms:
+            self._disk.count_on_no_more()
+            self._feed(self._outlet.now_ms)
 
     def _ask(self, view: View) -> None:
         """Send a word that must come back; its number is one that nobody else's has."""
@@ -193,6 +196,7 @@ class OwnWatchdog:
         last_ms = max(self._proved_ms, self._view_ms)
         sure_ms = last_ms + SURE * min(self._tick_ms, self._token_ms or TICK_MS)
         if is_answered or self._outlet.now_ms <= sure_ms or len(view.nodes) == 1:
+            self._needs_feeding_ms = asked_ms + self._reset_ms // 2
             self._feed(asked_ms)
 
     def _feed(self, proved_ms: int) -> None:
