@@ -96,6 +96,8 @@ class ServiceAction(StrEnum):
     ENABLE = "enable"
     DISABLE = "disable"
     KILL = "kill"
+    RELOAD = "reload"
+    """Release 0.6.0 refuses this one."""
 
 
 class ServiceState(Struct, frozen=True, kw_only=True):

@@ -278,7 +278,8 @@ class Replica:
 
     def internals(self) -> dict[str, str]:
         """Return figures for people."""
-        journal = self._disk.journal
+        journal, said = self._disk.journal, self._state.watchdogs.items()
+        counted = {name: x.reset_ms for name, x in said if find_watchdog(self._state, name)}
         return read_internals(self._state, self._log.view, self._log.plans.run) | {
             "format": str(self.format),
             "on-disk": "writing" if journal.is_writing else "yes",
@@ -292,11 +293,8 @@ class Replica:
             "awaited-copies": ", ".join(self._log.awaited),
             "watchdog-ms": str(self._watchdog.reset_ms or ""),
             "watchdog-bound": "yes" if self._watchdog.is_bound else "",
-            "watchdogs-that-count": ", ".join(
-                name
-                for name, _ in self._state.watchdogs.items()
-                if find_watchdog(self._state, name)
-            ),
+            "watchdogs-that-count": ", ".join(counted),
+            "watchdog-timeouts-ms": " ".join(f"{name}={ms}" for name, ms in counted.items()),
         }
 
     # Events

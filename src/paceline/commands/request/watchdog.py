@@ -19,3 +19,12 @@ def own_watchdog_ms(ports: Ports) -> int:
 def watched_nodes(daemon: Daemon) -> list[str]:
     """Return the nodes whose watchdogs the running cluster counts as fencing."""
     return daemon.internals().values.get("watchdogs-that-count", "").split(", ")
+
+
+def announced_watchdogs_ms(daemon: Daemon) -> dict[str, int]:
+    """Return the timeouts of those watchdogs; none while this node's daemon is restarting."""
+    try:
+        words = daemon.internals().values.get("watchdog-timeouts-ms", "").split()
+    except UnreachableError:
+        return {}
+    return {node: int(ms) for node, _, ms in (each.rpartition("=") for each in words)}

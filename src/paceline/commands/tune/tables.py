@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 
+from paceline.commands.tune.watchdog_choices import Row
 from paceline.foresight.false_alarms import Verdict, loss_of
 from paceline.model.corosync.corosync_conf import ConfNode
 from paceline.model.corosync.ring_record import PAUSE_MS_MIN, Seen
@@ -94,6 +95,27 @@ def verdict_lines(verdicts: Sequence[Verdict], now: Timers, advised: Timers | No
         "",
     )
     return _table(head, *rows)
+
+
+def watchdog_lines(choices: Sequence[Row]) -> list[str]:
+    """Return the choices of a cluster with a quorum device and watchdogs, and what they cost."""
+    rows = [
+        (
+            f"{row.stop_ms // 1000} s",
+            f"{row.watchdog_s} s",
+            f"{row.wait_s} s",
+            f"{row.takeover_ms / 1000:.1f} s",
+            ", ".join(["current"] * row.is_current + ["recommended"] * row.is_recommended),
+        )
+        for row in choices
+    ]
+    return [
+        *_table(("Time to stop", "watchdog timeout", "wait", "failover begins after", ""), *rows),
+        "",
+        "Choose with --stop-time SECONDS. A quicker failover has two costs: an outage of the",
+        "switch resets each node whose services do not stop in time, and a daemon that restarts",
+        "must be back within the watchdog timeout.",
+    ]
 
 
 def _time(time_ms: int) -> str:

@@ -1,6 +1,7 @@
 """`paceline tune [--apply]`: judge each step of timers, advise one, and set it."""
 
 from collections.abc import Mapping
+from dataclasses import replace
 
 from msgspec import to_builtins
 
@@ -13,8 +14,11 @@ from paceline.commands.tune.tables import (
     link_timers_text,
     seen_lines,
     verdict_lines,
+    watchdog_lines,
 )
 from paceline.commands.tune.trial import change_timers, find_disorder, read_rings
+from paceline.commands.tune.watchdog_choices import STOP_S_MAX, Fit, Guard, find_guard, row_of
+from paceline.commands.tune.watchdogs import change_times
 from paceline.foresight.false_alarms import judge
 from paceline.model.corosync.corosync_conf import Section, read_nodes
 from paceline.model.corosync.platforms import token_floor_ms, why_not_quick
@@ -30,10 +34,11 @@ from paceline.model.corosync.ring_timers import (
     with_totem,
     without_timers,
 )
+from paceline.model.corosync.watchdog_times import fit_watchdog, with_device_times
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.ports.node_calls import Service
-from paceline.replica.member.settings import Settings, read_settings
+from paceline.replica.member.settings import read_settings
 
 MINUTE_MS = 60_000
 WATCHED_MS_MIN = 10 * MINUTE_MS
@@ -42,7 +47,7 @@ WATCH_SECONDS_DEFAULT, WATCH_SECONDS_MAX = 60, 1800
 
 
 def tune(request: Request, ports: Ports) -> Outcome:
-    """`tune [--days N] [--without-fencing] [--apply [--watch SECONDS]]`."""
+    """`tune [--days N] [--without-fencing] [--stop-time S] [--apply [--watch SECONDS]]`."""
     if request.arguments:
         raise UsageError
     if not request.has("apply") and (request.has("watch") or request.has("dry-run")):
@@ -72,10 +77,15 @@ def tune(request: Request, ports: Ports) -> Outcome:
     advised = next(allowed, None)
     if cloud_ms and (not why or now.token_ms < cloud_ms or advised != now):
         why = why_not_quick(platforms)
+    new = conf if advised is None or advised == now else confs[advised]
+    wait_ms = settings.watchdog_timeout_ms
+    fit = _fit(request, find_guard(conf, facts, wait_ms), new)
     if wants_json(request):
         told = {"nodes": seen, "verdicts": verdicts, "now": now, "advised": advised}
-        return as_json(to_builtins(told, str_keys=True))
+        return as_json(to_builtins(told | ({"watchdogs": fit.rows} if fit else {}), str_keys=True))
     lines = [*seen_lines(seen, read_nodes(conf)), "", *verdict_lines(verdicts, now, advised), ""]
+    if fit and advised is not None:
+        lines += [*watchdog_lines(fit.rows), ""]
     if advised is not None and advised != safe[0]:
         lines.append(f"Shorter timers are not recommended, because {why}.")
     request.progress("\n".join(lines))
@@ -85,18 +95,40 @@ def tune(request: Request, ports: Ports) -> Outcome:
             "none of these timers tolerates the measured stalls and packet loss",
             advice="  fix the cause, then use only the days since the fix:  paceline tune --days N",
         )
-    if advised == now:
+    if advised == now and (fit is None or fit.is_in_effect):
         return Outcome(text="The current timers are the recommended ones.")
     if not request.has("apply"):
-        return Outcome(text=f"Add --apply to set {_in_words(advised, now)}.")
+        return Outcome(text=f"Add --apply to set {_in_words(advised, now, fit)}.")
     if disorder := find_disorder(conf, rings):
         raise refusal("ring-not-whole", disorder, advice="  to find out why:  paceline doctor")
+
+    def change_token(old: Section, new: Section) -> None:
+        if advised != now:
+            change_timers(request, ports, old, new, watch_ms=watch_ms, days=days)
+
     if advised.noticed_ms > now.noticed_ms:
-        _check_watchdogs(request, ports, settings, advised)
-    change_timers(request, ports, conf, confs[advised], watch_ms=watch_ms, days=days)
-    return Outcome(
-        text="" if request.has("dry-run") else f"All nodes now use {_in_words(advised, now)}."
-    )
+        _check_watchdogs(request, ports, advised, has_unfitted=bool(wait_ms) and fit is None)
+    if fit is None or fit.is_in_effect:
+        change_token(conf, new)
+    else:
+        fit = replace(fit, times=change_times(request, ports, fit, change_token))
+    done = f"All nodes now use {_in_words(advised, now, fit)}."
+    return Outcome(text="" if request.has("dry-run") else done)
+
+
+def _fit(request: Request, guard: Guard | None, conf: Section) -> Fit | None:
+    """Return the timeouts that go with this token, if there are watchdogs and a quorum device."""
+    if guard is None and request.has("stop-time"):
+        raise refusal(
+            "no-watchdog-fencing",
+            "--stop-time applies only to a cluster with a quorum device and watchdog fencing",
+            advice="  to set those up:  paceline init --help",
+        )
+    if guard is None:
+        return None
+    stop_s = _number(request, "stop-time", guard.chosen_stop_ms // 1000, STOP_S_MAX)
+    conf = with_device_times(conf)
+    return Fit(guard=guard, conf=conf, times=fit_watchdog(conf, 1000 * stop_s))
 
 
 def _number(request: Request, option: str, default: int, most: int) -> int:
@@ -127,9 +159,9 @@ def _check_tunable(conf: Section) -> None:
         )
 
 
-def _check_watchdogs(request: Request, ports: Ports, settings: Settings, slower: Timers) -> None:
+def _check_watchdogs(request: Request, ports: Ports, slower: Timers, *, has_unfitted: bool) -> None:
     (sbd,) = ports.open_node().services.states((Service.SBD,))
-    if settings.watchdog_timeout_ms > 0 or sbd.active == "active":
+    if has_unfitted or sbd.active == "active":
         request.findings.error(
             "watchdogs-too-quick",
             f"with these timers Corosync needs up to {slower.noticed_ms / 1000:.1f} s to form a "
@@ -170,7 +202,19 @@ def _floor(
     return 0, ""
 
 
-def _in_words(timers: Timers, now: Timers) -> str:
+def _in_words(timers: Timers, now: Timers, fit: Fit | None) -> str:
+    if fit is None:
+        return _token_in_words(timers, now)
+    token = "" if timers == now else f"{_token_in_words(timers, now)}; "
+    row = row_of(fit.conf, fit.times)
+    return (
+        f"{token}a watchdog timeout of {row.watchdog_s} s and a wait of {row.wait_s} s: a failover "
+        f"begins after {row.takeover_ms / 1000:.1f} s, and a node without quorum is reset if its "
+        f"services need more than {row.stop_ms // 1000} s to stop"
+    )
+
+
+def _token_in_words(timers: Timers, now: Timers) -> str:
     if has_same_totals(timers, now):
         return (
             f"other link timers ({link_timers_text(timers)}), with token {timers.token_ms} ms and "
@@ -188,12 +232,14 @@ COMMANDS = (
         handler=tune,
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
-        arguments="[--days <n>] [--without-fencing] [--apply [--watch <seconds>]]",
+        arguments="[--days <n>] [--without-fencing] [--stop-time <seconds>] "
+        "[--apply [--watch <seconds>]]",
         options=(
             "apply",
             "days=<n>",
             "watch=<seconds>",
             "without-fencing",
+            "stop-time=<seconds>",
             "force",
             "dry-run",
             JSON,
@@ -206,6 +252,9 @@ COMMANDS = (
         "unstable. --force skips the requirement of ten minutes of measurements, including some "
         "under load. Without fencing, timers shorter than Corosync's defaults require "
         "--without-fencing. In a cloud, the token timeout is never shorter than the vendor "
-        "recommends.",
+        "recommends. With a quorum device and watchdog fencing, their timeouts are fitted too, "
+        "which restarts the daemons in place. --stop-time is how long the services of a node "
+        "without quorum may take to stop before it is reset: 10 seconds, or what you chose last. "
+        "A shorter time makes every failover quicker.",
     ),
 )
