@@ -8,7 +8,7 @@ once, and no constraint connects it to anything else. A clone that the address m
 not: it may be a cluster file system.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from ipaddress import ip_address
 from typing import NamedTuple
 
@@ -32,12 +32,14 @@ from paceline.model.resource_tree import own_meta, primitives_in, with_inner
 from paceline.model.service.services import OTHER_RESOURCES
 from paceline.model.serving import serving_in
 from paceline.model.snapshot import Snapshot
-from paceline.model.status import ClusterStatus, NodeKind
+from paceline.model.status import ClusterStatus, FencingRecord, NodeKind
 from paceline.model.values.booleans import is_true
 
 STATELESS = "paceline-stateless"
 """The meta attribute, on an address or on a group of addresses."""
 ADDRESS_AGENT = Agent(agent_class="ocf", provider="heartbeat", agent_type="IPaddr2")
+DLM_AGENT = "controld"
+"""DLM blocks all locks until a member that it has lost is fenced, even if that member returns."""
 _REPLACED_META = ("requires", "multiple-active", "ordered")
 _UNPROBED_PARAMETERS = ("network_namespace", "lvs_support", "lvs_ipv6_addrlabel")
 """With these, the address is not on an interface that the daemon can ask on, or does not answer."""
@@ -153,6 +155,20 @@ def may_leave_unfenced(
     if is_pair and has_startup_fencing:
         return bool(find_stateless(configuration))
     return is_all_stateless(configuration)
+
+
+def may_give_up_fencing(
+    configuration: Configuration, records: Sequence[FencingRecord], partner: str
+) -> bool:
+    """Say whether the last node of a pair shuts down although it has failed to fence its partner.
+
+    As in `may_leave_unfenced`, that relies on `startup-fencing`. With DLM it has to wait, because
+    a cluster file system cannot be unmounted before the fencing.
+    """
+    ended = [each.state for each in records if each.target == partner and each.state != "pending"]
+    return ended[-1:] == ["failed"] and all(
+        each.agent.agent_type != DLM_AGENT for each in primitives_in(configuration.resources)
+    )
 
 
 def why_not_stateless(configuration: Configuration, resource: ConfiguredResource) -> str:

@@ -244,9 +244,9 @@ def test_lone_node_starts_no_data_even_if_a_plan_says_so():
 
 
 @pytest.mark.parametrize("lost", ["node1", "node2"])
-def test_survivor_serves_while_its_shutdown_waits_for_the_fencing(lost):
+def test_survivor_with_dlm_serves_while_its_shutdown_waits_for_the_fencing(lost):
     survivor = "node2" if lost == "node1" else "node1"
-    with web(2, "pcs resource create other ocf:heartbeat:Dummy clone") as cluster:
+    with web(2, "pcs resource create other ocf:pacemaker:controld clone --force") as cluster:
         cluster.unplug(lost)
         cluster.wait(40)
         assert cluster.run("pcs cluster stop --force", survivor) is None
@@ -255,6 +255,21 @@ def test_survivor_serves_while_its_shutdown_waits_for_the_fencing(lost):
         cluster.do(f"pcs stonith confirm {lost} --force", on=survivor)
         cluster.wait(20)
         assert (holders(cluster), cluster.machine(survivor).daemon) == ([], None)
+
+
+@pytest.mark.parametrize("is_stateless", [False, True])
+def test_survivor_with_a_clone_shuts_down_once_the_fencing_has_failed(is_stateless):
+    with calm_cluster(
+        nodes=2, is_empty=not is_stateless, is_stateless=is_stateless, quorum_device="ffsplit"
+    ) as cluster:
+        cluster.change("pcs resource create other ocf:heartbeat:Dummy clone")
+        cluster.unplug("node2")
+        cluster.wait(90)
+        cluster.do("pcs cluster stop --force")
+        assert (cluster.nodes_of("other"), cluster.machine("node1").daemon) == ([], None)
+        cluster.machine("node1").start_stack()
+        cluster.wait(60)
+        assert (cluster.nodes_of("other"), cluster.violations()) == ([], [])
 
 
 def begin_restart(cluster, what, on):

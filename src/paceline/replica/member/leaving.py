@@ -9,7 +9,7 @@ any --fenced, and alive--> gone, and said so
 """
 
 from paceline.model.identifiers import NodeId, NodeName, RequestId
-from paceline.model.stateless import may_leave_unfenced
+from paceline.model.stateless import may_give_up_fencing, may_leave_unfenced
 from paceline.replica.effects import EXIT_STAYS_DOWN, KeepVolatile, Leave, Reply
 from paceline.replica.events import Submitted
 from paceline.replica.identity import Identity
@@ -162,19 +162,32 @@ class Leaving:
         """Say whether other members still need this one's vote, and log what for."""
         need = ""
         if not self._has_waited_enough:
-            configuration, settings = self._settings.whole(), self._settings.read()
-            may_leave = configuration is not None and may_leave_unfenced(
-                configuration,
-                is_pair=is_pair(self._log.view, settings),
-                has_startup_fencing=settings.has_startup_fencing,
-            )
-            need = find_need_for_vote(self._log, self._let_go, ignores_lost=may_leave)
+            need = find_need_for_vote(self._log, self._let_go, ignores_lost=self._ignores_lost())
         if need and need != self._waited_for:
             self._limit_vote_wait()
             text = f"this node stays in the cluster to keep its quorum: {need}"
             self._outlet.note("notice", "shutdown-waits", text)
         self._waited_for = need
         return bool(need)
+
+    def _ignores_lost(self) -> bool:
+        """Say whether this member may leave before a lost node is fenced."""
+        configuration, settings, state = (
+            self._settings.whole(),
+            self._settings.read(),
+            self._log.state,
+        )
+        if configuration is None:
+            return False
+        is_one_of_two, is_repeated = is_pair(self._log.view, settings), settings.has_startup_fencing
+        if may_leave_unfenced(
+            configuration, is_pair=is_one_of_two, has_startup_fencing=is_repeated
+        ):
+            return True
+        others = (row.name for row in state.nodes.values() if row.name != self._identity.node)
+        return (is_one_of_two and is_repeated) and all(
+            may_give_up_fencing(configuration, state.fencing.value, name) for name in others
+        )
 
     def _limit_vote_wait(self) -> None:
         wait_ms = min(self._settings.read().shutdown_escalation_ms, VOTE_MS_MAX)

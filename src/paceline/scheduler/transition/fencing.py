@@ -8,7 +8,7 @@ coordinator's own node comes last.
 import itertools
 
 from paceline.cib.options.node_attributes import TERMINATE_BY
-from paceline.model.stateless import may_leave_unfenced
+from paceline.model.stateless import may_give_up_fencing, may_leave_unfenced
 from paceline.model.status import Reach
 from paceline.scheduler.actions import cluster_action, pseudo, tie
 from paceline.scheduler.state.discovery import is_known_sibling, is_unknown
@@ -25,11 +25,25 @@ def can_fence(work: Work, node: Node) -> bool:
     if node.is_guest:
         return _can_stop_container(work, node)
     options = work.options
-    if not options.fencing_enabled or not work.has_fence_device:
+    if not options.fencing_enabled or not work.has_fence_device or _is_given_up(work, node):
         return False
     if work.has_quorum or options.no_quorum_policy == "ignore":
         return True
     return node.is_online
+
+
+def _is_given_up(work: Work, node: Node) -> bool:
+    """Say whether the node's partner shuts down, and leaves its fencing to the next daemon."""
+    now = work.snapshot
+    if (
+        node.is_online
+        or node.is_remote
+        or not (now.status.is_pair and work.options.startup_fencing)
+    ):
+        return False
+    online = [each for each in work.nodes if each.is_online and not each.is_remote]
+    is_leaving = len(online) == 1 and online[0].is_shutting_down
+    return is_leaving and may_give_up_fencing(now.configuration, now.status.fencing, node.name)
 
 
 def _can_stop_container(work: Work, node: Node) -> bool:

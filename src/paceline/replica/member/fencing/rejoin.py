@@ -8,13 +8,11 @@ to protect. If there is another reason, such as a failed stop, the next plan fen
 from paceline.cib.parse.attributes import number_or
 from paceline.model.activation import ActiveRole
 from paceline.model.identifiers import NodeName, base_name
+from paceline.model.stateless import DLM_AGENT
 from paceline.model.values.booleans import parse_flag
 from paceline.replica.log.apply_activations import activations_on
 from paceline.replica.log.interlock import Limits
 from paceline.replica.log.tables import State
-
-DLM_AGENT = "controld"
-"""DLM blocks all locks until a member that it has lost is fenced, even if that member returns."""
 
 
 def may_stay(state: State, node: NodeName, limits: Limits) -> bool:
