@@ -17,6 +17,7 @@ from paceline.model.identifiers import base_name
 from paceline.model.secrecy.remote_key_attribute import NO_REMOTE_KEY
 from paceline.model.status import EngineOutage
 from paceline.model.values.booleans import is_true
+from paceline.problems.fencing import needs_confirmation
 from paceline.problems.known import Known
 from paceline.problems.services import services
 
@@ -53,6 +54,10 @@ def quorum_problems(known: Known) -> Iterator[Problem]:
             cause=f"The cluster started without {names}, which may have a newer configuration."
             " Resources run by this node's copy, and changes are refused meanwhile.",
             remedies=_end_the_wait(view.awaited),
+            # The confirmation ends this wait too.
+            caused_by=tuple(
+                problem_id("node-lost", x) for x in view.awaited if needs_confirmation(known, x)
+            ),
         )
     elif names:
         yield Problem(
@@ -150,6 +155,12 @@ def _no_quorum(known: Known) -> Problem:
     elif known.view.awaited and known.view.without_quorum:
         cause = "There is no quorum until the Paceline daemons of both nodes have met."
         command = "pcs quorum unblock"
+    elif known.view.awaited:
+        cause = (
+            f"This node has the votes, but {names_text(known.view.awaited)} may have gone on"
+            " without it, and may have a newer configuration or newer data."
+        )
+        command = " && ".join(join(("pcs", "stonith", "confirm", x)) for x in known.view.awaited)
     elif corosync.present_votes < corosync.needed_votes:
         cause = (
             f"There is no quorum: this partition has {present} of the {corosync.needed_votes} votes"

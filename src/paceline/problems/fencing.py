@@ -182,6 +182,12 @@ def _at_risk(known: Known, name: str) -> Iterator[Impact]:
             yield Impact(service=top.id, state=ServiceState.AT_RISK)
 
 
+def needs_confirmation(known: Known, name: str) -> bool:
+    """Say whether only watchdogs fence, and a node's does not count because it was never seen."""
+    reasons = known.situation.node_reasons.get(name) if known.situation else None
+    return reasons is not None and any(each.code == "watchdog-unknown" for each in reasons.causes)
+
+
 def cannot_be_fenced(known: Known, target: NodeState) -> FencingObstacle | None:
     """Return what keeps the other members from fencing a node; None if nothing is known to."""
     snapshot, view = known.snapshot, known.view

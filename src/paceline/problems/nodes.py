@@ -17,7 +17,7 @@ from paceline.model.state import NodeState
 from paceline.model.stateless import is_all_stateless
 from paceline.model.status import FencingRecord
 from paceline.model.values.scores import MINUS_INFINITY
-from paceline.problems.fencing import cannot_be_fenced
+from paceline.problems.fencing import cannot_be_fenced, needs_confirmation
 from paceline.problems.known import Known
 from paceline.problems.stateless import exception_text
 
@@ -300,6 +300,13 @@ def _unclean(known: Known, state: NodeState) -> Problem:
     found = _about(state, code, what, Severity.ERROR, cause)
     if not known.view.is_quorate and not (reasons and reasons.task):
         return replace(found, caused_by=("no-quorum",))
+    if needs_confirmation(known, name):
+        wait = Remedy(text=f"Or power {name} on: the cluster goes on when it has joined")
+        return replace(
+            found,
+            title=f"{found.title}, and cannot be fenced",
+            remedies=(confirm_remedy(name, is_first=True), wait),
+        )
     last = _last_fencing(known, name)
     if last is not None and last.state == "failed":
         diagnosis = diagnose_fencing(

@@ -24,6 +24,7 @@ from paceline.model.resource_tree import own_meta, with_inner
 from paceline.model.state import ResourceState
 from paceline.model.temporary_change import Purpose, temporary_changes
 from paceline.problems.beginnings import down_since_ms, faults_behind
+from paceline.problems.fencing import needs_confirmation
 from paceline.problems.known import Known
 from paceline.problems.nodes import ABSENT, ids_of
 from paceline.problems.placement import Blame, blame_for_no_node, blame_for_no_promotion, waits_for
@@ -248,11 +249,12 @@ def _changing(known: Known, top: ResourceState, part: Part, *, is_down: bool = F
     since_ms = down_since_ms(known, top) if is_down else 0
     # A node that has booted alone cannot know whether its partner serves.
     state = ServiceState.UNKNOWN if top.id in known.view.without_quorum else ServiceState.DOWN
+    unfenced = [x.name for x in known.view.nodes if faults and needs_confirmation(known, x.name)]
     return Problem(
         code="service-down" if faults else "resource-changing",
         severity=Severity.OUTAGE if faults else Severity.BUSY,
         subject=resource(top.id),
-        title=f"{part.name} is {_doing(part)}",
+        title=f"{part.name} is {f'waiting for {unfenced[0]}' if unfenced else _doing(part)}",
         cause=_reasons(part),
         affected=(Impact(service=top.id, state=state, since_ms=since_ms),) if is_down else (),
         since_ms=since_ms,

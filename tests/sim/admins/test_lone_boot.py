@@ -1,5 +1,7 @@
 """A node of a pair that boots alone serves its stateless services, and does nothing else."""
 
+import re
+
 import pytest
 from calm_cluster import calm_cluster
 from test_stateless import clients_at, holders, most_holders, notes, web
@@ -270,6 +272,44 @@ def test_survivor_with_a_clone_shuts_down_once_the_fencing_has_failed(is_statele
         cluster.machine("node1").start_stack()
         cluster.wait(60)
         assert (cluster.nodes_of("other"), cluster.violations()) == ([], [])
+
+
+def guarded_pair():
+    return calm_cluster(nodes=2, is_empty=True, has_watchdogs=True, quorum_device="ffsplit")
+
+
+def overview_of(cluster):
+    return " ".join(cluster.run("paceline overview", "node2").out.split())
+
+
+def test_after_a_power_cut_the_overview_says_that_the_watchdog_does_not_count():
+    with guarded_pair() as cluster:
+        cluster.change("pcs resource create db ocf:heartbeat:Dummy")
+        boot_node2_alone(cluster)
+        for seconds in (0, 60):
+            cluster.wait(seconds)
+            shown = overview_of(cluster)
+            assert "db is DOWN: node1 has not been seen" in shown and "cannot be fenced" in shown
+            assert re.findall(r"# (pcs \w+ \w+)", shown) == ["pcs stonith confirm"]
+            assert not re.search("considered fenced|is being fenced|is starting|by itself", shown)
+        cluster.world.judge.saw_confirmed_off("node1")
+        cluster.do("pcs stonith confirm node1 --force", on="node2")
+        cluster.wait(10)
+        assert cluster.nodes_of("db") == ["node2"]
+
+
+def test_node_that_regains_the_vote_alone_names_the_command_that_ends_its_wait():
+    with guarded_pair() as cluster:
+        cluster.change("pcs resource create db ocf:heartbeat:Dummy")
+        cluster.world.engine.device.suffer(Fault(0, "qdevice-down", (), 30_000), frozenset({1, 2}))
+        cluster.unplug("node1")
+        cluster.wait(80)
+        shown = overview_of(cluster)
+        assert "may have gone on without it" in shown and "# pcs stonith confirm node1" in shown
+        cluster.world.judge.saw_confirmed_off("node1")
+        cluster.do("pcs stonith confirm node1 --force", on="node2")
+        cluster.wait(10)
+        assert (cluster.nodes_of("db"), cluster.machine("node2").boots) == (["node2"], 1)
 
 
 def begin_restart(cluster, what, on):

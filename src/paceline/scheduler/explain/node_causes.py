@@ -50,7 +50,10 @@ def _of_unclean(work: Work, node: Node) -> NodeExplanation:
     is_by_watchdog = not any(rsc.is_fence_device for rsc in work.primitives())
     if fence is not None and is_by_watchdog and not node.is_guest:
         timeout = work.options.values.get("fencing-watchdog-timeout", "the configured timeout")
-        causes.append(cause("by-watchdog", timeout=timeout))
+        is_unknown = node.is_unseen and work.is_live
+        causes.append(
+            cause("watchdog-unknown") if is_unknown else cause("by-watchdog", timeout=timeout)
+        )
     if fence is not None and fence.fence_delay_ms:
         causes.append(cause("delayed", delay_ms=str(fence.fence_delay_ms)))
     if not task:
