@@ -9,7 +9,6 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from lab_watchdogs import DEVICE, LabWatchdogs
 from real_things import need_programs, run, status
 from tests import fence_stand_ins
 from tests.fence_stand_ins import PASSWORD, USER, certificate_command
@@ -55,7 +54,7 @@ WEB_LOGIN = f"--fence-address worker3:8443 --fence-user {USER} --fence-password-
 @pytest.fixture
 def hosts() -> Iterator[Lab]:
     need_programs("/usr/sbin/fence_pve", "/usr/sbin/sshd", "/usr/bin/corosync-qnetd")
-    with CheckedLab("ways", nodes=3) as lab:
+    with CheckedLab("ways", nodes=3, watchdogs=True) as lab:
         allow_ssh(lab.nodes[0], lab.nodes[1:])
         lab.nodes[0].write_text("/root/fence", PASSWORD)
         lab.nodes[0].write_text("/root/bad", "wrong")
@@ -147,23 +146,19 @@ def test_setup_that_was_killed_halfway_is_repeated(hosts: Lab) -> None:
     assert "Online: [ worker1 worker2 ]" in run(second, "pcs status")
 
 
+@pytest.mark.expects("node loss")
 def test_watchdogs_with_a_quorum_device_pass_the_fencing_test(hosts: Lab) -> None:
-    first, second, arbiter = hosts.nodes
-    with LabWatchdogs(hosts, 21) as watchdogs:
-        for node in (first, second):
-            run(node, f"echo PACELINE_WATCHDOG={DEVICE} >>/etc/paceline/paceline.conf")
-        options = "--fencing watchdog --qdevice worker3"
-        run(arbiter, "pcs qdevice setup model net --enable")
-        assert "cannot connect to worker3 on port 5403/tcp" in init(hosts, options, status=1)
-        run(arbiter, "pcs qdevice start net")
-        assert "stonith-watchdog-timeout=23s" in init(hosts, options)
-        assert "+ " not in init(hosts, options)
-        words = shlex.split(f"paceline init worker1 worker2 {options} --test-fencing")
-        with first.start(words) as testing:
-            wait_until(lambda: hosts.state.power("worker2") == "off", lambda: status(hosts))
-            wait_until(lambda: "reboot node worker2" in run(first, HISTORY), lambda: status(hosts))
-            hosts.boot("worker2")
-            assert (
-                "fencing works" in testing.communicate("", timeout_s=WAIT_SECONDS_MAX).check().out
-            )
-        assert watchdogs.resets == ["worker2"]
+    first, _, arbiter = hosts.nodes
+    options = "--fencing watchdog --qdevice worker3"
+    run(arbiter, "pcs qdevice setup model net --enable")
+    assert "cannot connect to worker3 on port 5403/tcp" in init(hosts, options, status=1)
+    run(arbiter, "pcs qdevice start net")
+    assert "stonith-watchdog-timeout=23s" in init(hosts, options)
+    assert "+ " not in init(hosts, options)
+    words = shlex.split(f"paceline init worker1 worker2 {options} --test-fencing")
+    with first.start(words) as testing:
+        wait_until(hosts.watchdog_resets, lambda: status(hosts))
+        wait_until(lambda: "reboot node worker2" in run(first, HISTORY), lambda: status(hosts))
+        hosts.boot("worker2")
+        assert "fencing works" in testing.communicate("", timeout_s=WAIT_SECONDS_MAX).check().out
+    assert hosts.watchdog_resets() == ["worker2"]

@@ -7,7 +7,6 @@ own quorum, `quorum unblock`, the commands' output, and the files in /run and on
 import time
 
 import pytest
-from lab_watchdogs import DEVICE, LabWatchdogs
 from real_things import run, status
 from tests.harness.labs import CheckedLab
 from tests.harness.waiting import wait_until
@@ -56,8 +55,8 @@ def is_active(lab, name, node):
 
 
 def test_no_watchdog_resets_a_node_during_a_slow_stop():
-    settings = f"PACELINE_WATCHDOG={DEVICE}\nPACELINE_WATCHDOG_TIMEOUT={RESET_SECONDS}\n"
-    with CheckedLab("slowstop", nodes=3) as lab, LabWatchdogs(lab, RESET_SECONDS) as dogs:
+    settings = f"PACELINE_WATCHDOG=/dev/watchdog\nPACELINE_WATCHDOG_TIMEOUT={RESET_SECONDS}\n"
+    with CheckedLab("slowstop", nodes=3, watchdogs=True) as lab:
         for node in lab.nodes:
             node.run(["tee", "-a", "/etc/paceline/paceline.conf"], text=settings).check()
         install_agent(lab)
@@ -72,7 +71,7 @@ def test_no_watchdog_resets_a_node_during_a_slow_stop():
         create(lab, "R", "worker1", f"seconds={STOP_SECONDS} op stop timeout=120s")
         done = lab.node("worker2").shell("pcs cluster stop --all", timeout_s=180).check()
         print(done.out, done.err)
-        assert dogs.resets == []
+        assert lab.watchdog_resets() == []
         assert not is_active(lab, "R", "worker1")
         assert "R: its stop on worker1 is in progress" in done.err
         assert "worker3 stays until the other nodes have finished" in done.err
@@ -83,7 +82,7 @@ def test_no_watchdog_resets_a_node_during_a_slow_stop():
             lab.node(name).shell("systemctl stop paceline", timeout_s=180).check()
         assert not is_active(lab, "R", "worker1")
         time.sleep(2 * RESET_SECONDS + 2)  # An empty node without quorum must not be reset.
-        assert dogs.resets == []
+        assert lab.watchdog_resets() == []
 
 
 def test_neighbour_of_an_edited_resource_fails_over_after_a_restart_of_the_cluster():

@@ -1,7 +1,6 @@
 """A pair gets a third vote and watchdogs behind its BMCs, and then survives a pulled plug."""
 
 import pytest
-from lab_watchdogs import DEVICE, LabWatchdogs
 from real_things import need_programs, run, status
 from tests.harness.labs import CheckedLab
 from tests.harness.waiting import WAIT_SECONDS_MAX, wait_until
@@ -22,8 +21,8 @@ CONF = "/etc/corosync/corosync.conf"
 
 def test_resource_is_recovered_although_the_bmc_has_lost_power_too():
     need_programs("/usr/bin/corosync-qnetd", "/usr/sbin/corosync-qdevice")
-    with CheckedLab("fallback", nodes=3, controllers=True) as lab, LabWatchdogs(lab, 21) as dogs:
-        first, second, arbiter = lab.nodes
+    with CheckedLab("fallback", nodes=3, controllers=True, watchdogs=True) as lab:
+        first, _, arbiter = lab.nodes
         set_password(lab)
         first.write_text("/root/password", PASSWORD)
         first.write_text("/root/bmc", controller.PASSWORD)
@@ -31,8 +30,6 @@ def test_resource_is_recovered_although_the_bmc_has_lost_power_too():
         assert "--qdevice" in said.out + said.err
         assert "consensus: 2200" in first.read_text(CONF)
 
-        for node in (first, second):
-            run(node, f"echo PACELINE_WATCHDOG={DEVICE} >>/etc/paceline/paceline.conf")
         run(arbiter, "pcs qdevice setup model net --enable --start")
         again = f"{INIT} --qdevice worker3 --watchdog-fallback"
         print(first.shell(again, timeout_s=3 * WAIT_SECONDS_MAX).check())
@@ -47,4 +44,4 @@ def test_resource_is_recovered_although_the_bmc_has_lost_power_too():
             return "worker1" in run(first, "crm_resource --locate -r data")
 
         wait_until(is_recovered, lambda: status(lab))
-        assert dogs.resets in ([], ["worker2"])
+        assert lab.watchdog_resets() == []

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Iterator
 
 import pytest
-from lab_watchdogs import DEVICE, LabWatchdogs
 from tests.harness.labs import CheckedLab
 from tests.harness.waiting import wait_until
 
@@ -14,13 +13,13 @@ pytestmark = [pytest.mark.lab, pytest.mark.long]
 
 RESET_SECONDS = 10
 """Long enough for a machine that has much else to do."""
-SETTINGS = f"PACELINE_WATCHDOG={DEVICE}\nPACELINE_WATCHDOG_TIMEOUT={RESET_SECONDS}\n"
+SETTINGS = f"PACELINE_WATCHDOG=/dev/watchdog\nPACELINE_WATCHDOG_TIMEOUT={RESET_SECONDS}\n"
 
 
 @pytest.fixture(scope="module")
-def guarded() -> Iterator[tuple[Lab, LabWatchdogs]]:
+def lab() -> Iterator[Lab]:
     """Three nodes with a watchdog each, and a service that runs on one of them."""
-    with CheckedLab("dogs", nodes=3) as lab, LabWatchdogs(lab, RESET_SECONDS) as dogs:
+    with CheckedLab("dogs", nodes=3, watchdogs=True) as lab:
         for node in lab.nodes:
             node.run(["tee", "-a", "/etc/paceline/paceline.conf"], text=SETTINGS).check()
         set_up(lab, lambda line: None)
@@ -31,7 +30,7 @@ def guarded() -> Iterator[tuple[Lab, LabWatchdogs]]:
         first.shell("pcs resource create service ocf:lab:Witness").check()
         wait_for(lab, lambda: bool(place(lab, "worker1")))
         wait_for(lab, lambda: "count: worker1, worker2, worker3" in internals(lab))
-        yield lab, dogs
+        yield lab
 
 
 def wait_for(lab: Lab, is_so: Callable[[], bool]) -> None:
@@ -58,16 +57,15 @@ def place(lab: Lab, asked: str) -> str:
 
 
 def test_frozen_node_is_reset_and_only_then_its_service_starts_elsewhere(
-    guarded: tuple[Lab, LabWatchdogs],
+    lab: Lab,
 ) -> None:
-    lab, dogs = guarded
     owner = place(lab, "worker1")
     other = next(node.name for node in lab.nodes if node.name != owner)
     assert "No stonith devices" not in said(lab, other)
-    before = len(dogs.resets)
+    before = len(lab.watchdog_resets())
     lab.freeze(owner)
     wait_for(lab, lambda: place(lab, other) not in ("", owner))
-    assert dogs.resets[before:] == [owner], "it was reset before"
+    assert lab.watchdog_resets()[before:] == [owner], "it was reset before"
     history = lab.node(other).shell("pcs stonith history show").out
     assert owner in history and "watchdog" in history
     lab.boot(owner)
@@ -75,19 +73,18 @@ def test_frozen_node_is_reset_and_only_then_its_service_starts_elsewhere(
 
 
 def test_node_that_is_cut_off_stops_its_service_and_is_not_reset_for_nothing(
-    guarded: tuple[Lab, LabWatchdogs],
+    lab: Lab,
 ) -> None:
-    lab, dogs = guarded
     owner = place(lab, "worker1")
     other = next(node.name for node in lab.nodes if node.name != owner)
-    before = len(dogs.resets)
+    before = len(lab.watchdog_resets())
     lab.cut(owner)
     try:
         wait_for(lab, lambda: place(lab, other) not in ("", owner))
     finally:
         lab.heal()
     wait_for(lab, lambda: all_online(lab, other))
-    assert dogs.resets[before:] == []
+    assert lab.watchdog_resets()[before:] == []
 
 
 def all_online(lab: Lab, asked: str) -> bool:

@@ -1,7 +1,6 @@
 """Watchdogs that would not outlast a quorum device's vote are refused, by every way in."""
 
 import pytest
-from lab_watchdogs import DEVICE, LabWatchdogs
 from real_things import need_programs, run, status
 from tests.harness.labs import CheckedLab
 from tests.harness.waiting import wait_until
@@ -10,13 +9,13 @@ from paceline.lab.cluster import Shape, set_up
 
 pytestmark = [pytest.mark.lab, pytest.mark.large]
 
-SETTINGS = f"PACELINE_WATCHDOG={DEVICE}\nPACELINE_WATCHDOG_TIMEOUT=10\n"
+SETTINGS = "PACELINE_WATCHDOG=/dev/watchdog\nPACELINE_WATCHDOG_TIMEOUT=10\n"
 ADD = "pcs quorum device add model net host=worker4 algorithm=lms"
 
 
 def test_device_and_short_watchdog_times_never_come_together() -> None:
     need_programs("/usr/bin/corosync-qnetd", "/usr/sbin/corosync-qdevice")
-    with CheckedLab("qdogs", nodes=4) as lab, LabWatchdogs(lab, 10):
+    with CheckedLab("qdogs", nodes=4, watchdogs=True) as lab:
         first, members = lab.node("worker1"), lab.nodes[:3]
         for node in members:
             node.run(["tee", "-a", "/etc/paceline/paceline.conf"], text=SETTINGS).check()

@@ -12,7 +12,14 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from paceline.adapters.host.path_access import folders_to
-from paceline.lab.layout import MACHINE_PARTS, NODE_RUN, OCF_AGENTS, SYSTEM_FOLDERS, LabPaths
+from paceline.lab.layout import (
+    MACHINE_PARTS,
+    NODE_RUN,
+    NODE_WATCHDOG,
+    OCF_AGENTS,
+    SYSTEM_FOLDERS,
+    LabPaths,
+)
 
 _FROM_DISK = ("etc", "var", "root", "mnt", "media", "srv")
 _EMPTY = ("run", "tmp")
@@ -113,6 +120,8 @@ class Enclosure:
             # Init mounts its own over it; in a user namespace only where one is in sight.
             "--ro-bind", "/sys", "/sys",
         ]  # fmt: skip
+        if (watchdog := self.paths.watchdog(self.member)).exists():
+            words += ["--bind", str(watchdog), str(NODE_WATCHDOG)]
         if _SYSRQ.exists():
             # A daemon that panics is known to write there: it would reboot the machine.
             words += _read_only_at(Path("/dev/null"), _SYSRQ)

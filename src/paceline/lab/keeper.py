@@ -29,6 +29,7 @@ from paceline.lab.network import Cut, Faults, Spoil
 from paceline.lab.power_switch import PowerSwitch
 from paceline.lab.private_files import mount_readable_copies
 from paceline.lab.spawning import spawn
+from paceline.lab.watchdogs import Watchdog
 from paceline.lab.wire import Answer, Request, WireError
 from paceline.model.errors import InvariantError
 
@@ -58,6 +59,7 @@ class Keeper:
         self._shared_device = ""
         self._shared_file = -1
         self._disks: dict[str, Disk] = {}
+        self._watchdogs: dict[str, Watchdog] = {}
         self._full: set[str] = set()
         self._tasks: set[asyncio.Task[None]] = set()
         self._over = asyncio.Event()
@@ -86,6 +88,10 @@ class Keeper:
                     name, self._paths, disk, self._shared_device, processors
                 )
             self._paths.run(name).mkdir(parents=True, exist_ok=True)
+        for name in self._spec.node_names if self._spec.has_watchdogs else ():
+            settings = self._paths.disk(name) / "etc/paceline/paceline.conf"
+            reset = partial(self._power.reset_by_watchdog, name)
+            self._watchdogs[name] = Watchdog(self._paths.watchdog(name), settings, reset)
         for name in self._spec.controller_names or self._spec.node_names:
             await self._serve(
                 self._paths.run(name) / "power.sock", partial(self._power.answer, name)
@@ -173,6 +179,8 @@ class Keeper:
     def _member_gone(self, member: Chassis, code: int) -> None:
         was = member.state
         member.has_gone()
+        if watchdog := self._watchdogs.get(member.name):
+            watchdog.power_off()
         print(f"{member.name} is off (was {was}, exit {code})", flush=True)
         if code in _REBOOT_CODES:
             self._later(self._boot_again(member, member.power_losses))

@@ -26,6 +26,7 @@ from paceline.lab.layout import (
     LAB_NAME_DEFAULT,
     TOKEN_MS_DEFAULT,
     TOKEN_MS_OF_MACHINES,
+    WATCHDOG,
     BmcSpec,
     LabPaths,
     LabSpec,
@@ -80,12 +81,14 @@ class Lab:
         controllers: bool = False,
         is_installed: bool = True,
         bmcs: BmcSpec | None = None,
+        watchdogs: bool = False,
     ) -> None:
         """Describe the lab; one that is up already is what it was made as.
 
         With `machines` each node has a kernel of its own. Without `is_installed` the nodes have
         nothing of Paceline, and a package can be installed in them. With `controllers` plain nodes
         are switched by IPMI, as machines are. `bmcs` says how the BMCs of either kind behave.
+        With `watchdogs` each plain node has a /dev/watchdog.
         """
         if token_ms is None:
             token_ms = TOKEN_MS_OF_MACHINES if machines else TOKEN_MS_DEFAULT
@@ -97,6 +100,7 @@ class Lab:
             disk_folder=disk_folder and str(Path(disk_folder).absolute()),
             has_machines=machines,
             has_controllers=controllers,
+            has_watchdogs=watchdogs,
             has_own_system=not (is_installed or machines),
             bmcs=bmcs or BmcSpec(),
         )
@@ -352,6 +356,10 @@ class Lab:
         except FileNotFoundError:
             return ()
         return tuple(LedgerEntry(**json.loads(line)) for line in lines)
+
+    def watchdog_resets(self) -> list[str]:
+        """Return the plain nodes that their watchdogs have reset, oldest first."""
+        return [entry.plug for entry in self.ledger() if entry.asker == WATCHDOG]
 
     def _ask(self, verb: str, *words: str) -> Answer:
         request = Request(verb=verb, words=words)

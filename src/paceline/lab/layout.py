@@ -44,6 +44,9 @@ SYSTEM_FOLDERS = (Path("/usr"), Path("/opt"), Path("/var/lib/dpkg"))
 SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/sbin:/usr/local/bin"
 # The disk that all nodes share.
 NODE_SHARED_DISK = "/dev/vdb"
+NODE_WATCHDOG = Path("/dev/watchdog")
+# Who asks the power switch for a reset, in its ledger.
+WATCHDOG = "watchdog"
 LOGIN_ENVIRONMENT = {
     "HOME": "/root", "USER": "root", "LOGNAME": "root", "SHELL": "/bin/bash", "LANG": "C.UTF-8",
 }  # fmt: skip
@@ -90,6 +93,7 @@ class LabSpec:
     image in that folder of the host, which loses unflushed writes in a power cut (root only).
     `has_machines`: each node has a kernel of its own, and disks of fixed sizes (`machines`).
     `has_controllers`: plain nodes have baseboard controllers too, in place of `fence_lab`.
+    `has_watchdogs`: plain nodes have a watchdog too, as machines always do.
     `has_own_system`: plain nodes start without Paceline, and can install packages (root only).
     """
 
@@ -100,6 +104,7 @@ class LabSpec:
     disk_folder: str = ""
     has_machines: bool = False
     has_controllers: bool = False
+    has_watchdogs: bool = False
     has_own_system: bool = False
     bmcs: BmcSpec = BmcSpec()
 
@@ -126,6 +131,8 @@ class LabSpec:
             )
         if self.bmcs != BmcSpec() and not (self.has_machines or self.has_controllers):
             found.append("this lab would have no BMCs to configure: add --bmcs or --machines")
+        if self.has_watchdogs and self.has_machines:
+            found.append("machines have their kernel's watchdogs: leave out --watchdogs")
         if self.disk_folder and self.has_own_system:
             found.append("plain nodes that install packages cannot have disk images")
         return tuple(found)
@@ -303,6 +310,10 @@ class LabPaths:
     def init_socket(self, member: str) -> Path:
         """Return the socket of a member's init."""
         return self.run(member) / "init.sock"
+
+    def watchdog(self, member: str) -> Path:
+        """Return the FIFO that a node sees as NODE_WATCHDOG, if it has one."""
+        return self.run(member) / "watchdog.fifo"
 
     def disk(self, member: str) -> Path:
         """Return the mount point of a member's disk; mounted in the keeper's namespace only."""

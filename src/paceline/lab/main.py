@@ -75,6 +75,10 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
             )  # fmt: skip
             _add_bmc_arguments(one)
             one.add_argument(
+                "--watchdogs", action="store_true",
+                help="give each plain node a /dev/watchdog, which resets it when it is not fed",
+            )  # fmt: skip
+            one.add_argument(
                 "--token",
                 type=int,
                 metavar="MS",
@@ -194,6 +198,7 @@ def _up(words: Words) -> int:
         disk_folder=words.disks,
         machines=words.machines,
         controllers=words.bmcs,
+        watchdogs=words.watchdogs,
         bmcs=BmcSpec(
             delay_ms=words.bmc_delay,
             shares_network=words.bmc_shares_network,

@@ -57,6 +57,7 @@ class Record:
             "name": self.spec.name, "nodes": self.spec.nodes, "token_ms": self.spec.token_ms,
             "disk_mib": self.spec.disk_mib, "disk_folder": self.spec.disk_folder,
             "has_machines": self.spec.has_machines, "has_controllers": self.spec.has_controllers,
+            "has_watchdogs": self.spec.has_watchdogs,
             "has_own_system": self.spec.has_own_system, "bmcs": asdict(self.spec.bmcs),
             "pid": self.pid, "started": self.started, "boot": self.boot,
         }  # fmt: skip
@@ -74,6 +75,7 @@ def read_record(paths: LabPaths) -> Record | None:
             disk_mib=told["disk_mib"], disk_folder=told.get("disk_folder", ""),
             has_machines=told.get("has_machines", False),
             has_controllers=told.get("has_controllers", False),
+            has_watchdogs=told.get("has_watchdogs", False),
             has_own_system=told.get("has_own_system", False), bmcs=BmcSpec(**told.get("bmcs", {})),
         )  # fmt: skip
         return Record(spec=spec, pid=told["pid"], started=told["started"], boot=told["boot"])

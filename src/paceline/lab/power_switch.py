@@ -50,6 +50,15 @@ class PowerSwitch:
             return Answer()
         return await self._act(asker, request.verb, plug, _now_ms())
 
+    def reset_by_watchdog(self, plug: str) -> None:
+        """Reboot a node at once, also if its plug is broken, and record that."""
+
+        async def reset(begun_ms: int) -> None:
+            await self._cycle(self._members[plug])
+            self._record(layout.WATCHDOG, "reboot", plug, begun_ms, Answer())
+
+        self._later(reset(_now_ms()))
+
     async def _act_later(self, asker: str, verb: str, plug: str, begun_ms: int) -> None:
         await asyncio.sleep(self._delay_ms / 1000)
         await self._act(asker, verb, plug, begun_ms)

@@ -31,9 +31,9 @@ class SbdProgram:
         return shutil.which(PROGRAM, path=self._path) is not None
 
     def is_watchdog(self, path: str) -> bool:
-        """Say whether there is a character device."""
+        """Say whether there is a character device, or the FIFO that a lab has for one."""
         mode = _mode(path)
-        return mode is not None and stat.S_ISCHR(mode)
+        return mode is not None and (stat.S_ISCHR(mode) or stat.S_ISFIFO(mode))
 
     def is_block_device(self, path: str) -> bool:
         """Say whether there is a block device."""

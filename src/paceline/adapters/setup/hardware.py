@@ -37,7 +37,8 @@ def read_bmc_address(programs: Programs) -> str:
 
 def find_watchdog(root: Path) -> str:
     """Return the first watchdog device. It is not opened, because that would arm it."""
-    return "/dev/watchdog" if (root / "dev/watchdog").is_char_device() else ""
+    device = root / "dev/watchdog"  # In a lab it is a FIFO.
+    return "/dev/watchdog" if device.is_char_device() or device.is_fifo() else ""
 
 
 def find_disks(root: Path) -> list[str]:
