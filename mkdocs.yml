@@ -80,6 +80,7 @@ nav:
       - Setting up a cluster:
           - guide/install.md
           - guide/init.md
+          - guide/witness.md
           - guide/ansible.md
           - guide/fencing.md
           - guide/two-nodes-and-quorum.md

@@ -22,7 +22,7 @@ from paceline.ports.setup_calls import (
 )
 
 FENCE_PASSWORD = "bmc secret"
-PROGRAMS = ("ipmitool", "sbd", "fence_sbd", "corosync-qdevice", *PowerAgent)
+PROGRAMS = ("ipmitool", "sbd", "fence_sbd", "corosync-qdevice", "corosync-qnetd", *PowerAgent)
 
 
 @dataclass(slots=True, kw_only=True)

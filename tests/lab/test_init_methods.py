@@ -148,11 +148,11 @@ def test_setup_that_was_killed_halfway_is_repeated(hosts: Lab) -> None:
 
 @pytest.mark.expects("node loss")
 def test_watchdogs_with_a_quorum_device_pass_the_fencing_test(hosts: Lab) -> None:
-    first, _, arbiter = hosts.nodes
+    first = hosts.nodes[0]
     options = "--fencing watchdog --qdevice worker3"
-    run(arbiter, "pcs qdevice setup model net --enable")
-    assert "cannot connect to worker3 on port 5403/tcp" in init(hosts, options, status=1)
-    run(arbiter, "pcs qdevice start net")
+    hosts.cut("worker2", "worker3", device="ens33")
+    assert "worker2 cannot connect to worker3 on port 5403/tcp" in init(hosts, options, status=1)
+    hosts.heal()
     assert "stonith-watchdog-timeout=23s" in init(hosts, options)
     assert "+ " not in init(hosts, options)
     words = shlex.split(f"paceline init worker1 worker2 {options} --test-fencing")

@@ -22,7 +22,7 @@ CONF = "/etc/corosync/corosync.conf"
 def test_resource_is_recovered_although_the_bmc_has_lost_power_too():
     need_programs("/usr/bin/corosync-qnetd", "/usr/sbin/corosync-qdevice")
     with CheckedLab("fallback", nodes=3, controllers=True, watchdogs=True) as lab:
-        first, _, arbiter = lab.nodes
+        first = lab.nodes[0]
         set_password(lab)
         first.write_text("/root/password", PASSWORD)
         first.write_text("/root/bmc", controller.PASSWORD)
@@ -30,7 +30,6 @@ def test_resource_is_recovered_although_the_bmc_has_lost_power_too():
         assert "--qdevice" in said.out + said.err
         assert "consensus: 2200" in first.read_text(CONF)
 
-        run(arbiter, "pcs qdevice setup model net --enable --start")
         again = f"{INIT} --qdevice worker3 --watchdog-fallback"
         print(first.shell(again, timeout_s=3 * WAIT_SECONDS_MAX).check())
         assert "consensus: 2200" not in first.read_text(CONF), "only for a pair without a device"

@@ -389,6 +389,10 @@ class DeviceStep(StrEnum):
     """At the node, with the certificate: keep it."""
     FORGET = "forget"
     """At the node: remove key and certificates."""
+    SET_UP = "set-up"
+    """At the arbiter: make the authority, unless there is one. 0.6.0 refuses this and the next."""
+    CLIENTS = "clients"
+    """At the arbiter: give the list of the clusters that are connected."""
 
 
 class HandleDeviceKeys(Struct, frozen=True, kw_only=True):

@@ -324,6 +324,11 @@ def _handle_device_keys(request: HandleDeviceKeys, tools: QuorumDeviceTools) -> 
                 tools.accept(content, cluster)
             case DeviceStep.FORGET:
                 tools.forget()
+            case DeviceStep.SET_UP:
+                if not tools.is_arbiter_set_up():
+                    tools.set_up_arbiter()
+            case DeviceStep.CLIENTS:
+                return DeviceKeysHandled(content=tools.arbiter_text(is_full=False).encode())
             case _:
                 assert_never(request.step)
     except (OSError, ValueError, UnreachableError) as error:

@@ -9,12 +9,14 @@ from msgspec.structs import replace
 from tests.commands.command_line import TerminalInMemory
 from tests.commands.examples.example_cluster import ExampleCluster
 from tests.commands.nodes_in_memory import PASSWORD
-from tests.commands.quorum_reports import report
+from tests.commands.quorum_reports import SILENT, VOTING, report
 from tests.commands.setup_in_memory import FENCE_PASSWORD
 
 from paceline.commands.dispatch.run import Session, run_words
 from paceline.commands.init import command
 from paceline.commands.init.fencing.kinds import POWER_KINDS
+from paceline.commands.quorum.device_on_nodes import arbiter_of
+from paceline.model.corosync.corosync_conf import parse_corosync_conf
 from paceline.ports.node_calls import FileName, Service
 from paceline.ports.setup_calls import Disk, Plug
 
@@ -38,9 +40,7 @@ class Bare(ExampleCluster):
     def __init__(self, folder):
         super().__init__(folder, NODES, ())
         self.forget_cluster()
-        self.corosync.quorum_text = lambda: report(
-            {1: 1, 2: 1}, expected=2, needed=1, flags="2Node Quorate WaitForAll"
-        )
+        self.members, self.corosync.quorum_text = NODES, self._quorum_text
         self.files.texts |= {"pw": PASSWORD, "bmc": f"{FENCE_PASSWORD}\n", "bad": "wrong"}
         self.hosts = self.network.nodes
 
@@ -52,6 +52,30 @@ class Bare(ExampleCluster):
         assert ended == status, terminal.screen
         assert FENCE_PASSWORD not in terminal.screen
         return terminal.screen
+
+    def _witness_of(self, name):
+        conf = self.hosts[name].files.get(FileName.COROSYNC_CONF, b"")
+        return self.hosts.get(arbiter_of(parse_corosync_conf(conf.decode())))
+
+    def voted_for(self):
+        """Return the members whose client runs, and is trusted by a witness that runs."""
+        return [
+            name
+            for name in self.members
+            if (witness := self._witness_of(name))
+            and witness.name not in self.network.silent
+            and witness.active.get(Service.QNETD)
+            and self.hosts[name].active.get(Service.QDEVICE)
+            and self.hosts[name].device_keys.startswith(f"{witness.arbiter};")
+        ]
+
+    def _quorum_text(self):
+        ids, voted = {NODES.index(name) + 1: name for name in self.members}, self.voted_for()
+        votes = dict.fromkeys(ids, 1)
+        if not self._witness_of(self.host.name):
+            return report(votes, expected=2, needed=1, flags="2Node Quorate WaitForAll")
+        device = {number: VOTING if name in voted else SILENT for number, name in ids.items()}
+        return report(votes, expected=3, needed=2, flags="Quorate Qdevice", device=device)
 
     def give(self, *names, **has):
         for name in names or self.hosts:
@@ -184,7 +208,7 @@ def test_early_mistake_changes_nothing(bare, line, error):
         (INIT, "--fencing ipmi|redfish"),
         (f"{INIT} --fencing watchdog", "there is no watchdog device /dev/watchdog on node1, node2"),
         (f"{INIT} --fencing watchdog", "systemctl enable --now paceline-watchdog@DRIVER"),
-        (f"{IPMI} --qdevice arbiter", "the quorum device is not set up on this host"),
+        (f"{IPMI} --qdevice node2", "the quorum device must be outside the cluster"),
     ],
 )
 def test_wrong_fencing_answer_leaves_no_cluster(bare, line, error):
@@ -204,6 +228,12 @@ def test_missing_program_names_the_node_and_its_package(bare, family, installer)
     assert f"on node2:  {installer} install fence-agents-ipmilan ipmitool\n" in bare(IPMI, 1)
     said = bare(f"{INIT} --fencing none --qdevice arbiter", 1)
     assert f"on node2:  {installer} install corosync-qdevice\n" in said
+    bare.give("node2", programs=("corosync-qdevice",))
+    bare.give("arbiter", programs=())
+    bare.hosts["arbiter"].system.family = family
+    said = bare(f"{INIT} --fencing none --qdevice arbiter", 1)
+    assert f"on arbiter:  {installer} install corosync-qnetd\n" in said
+    assert not bare.has_cluster
 
 
 def test_device_avoids_a_node_that_cannot_reach_its_own_bmc(bare):
@@ -309,7 +339,6 @@ def test_sbd_is_suggested_and_enabled_before_the_cluster_starts(bare):
 def test_watchdogs_of_two_nodes_need_a_quorum_device_and_outlast_its_vote(bare):
     bare.give(watchdog="/dev/watchdog")
     assert "--qdevice VALUE" in bare(f"{INIT} --fencing watchdog", 1)
-    bare.hosts["arbiter"].set_up_arbiter()
     done = steps(bare(f"{INIT} --fencing watchdog --qdevice arbiter --dry-run"))
     options = "timeout=3500 sync_timeout=7000"
     assert f"pcs quorum device add {options} model net host=arbiter algorithm=ffsplit" in done

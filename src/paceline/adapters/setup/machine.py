@@ -30,7 +30,7 @@ from paceline.ports.setup_calls import (
 )
 
 _PORT_MAX = 65_535
-_PROGRAMS = ("ipmitool", "sbd", "corosync-qdevice")
+_PROGRAMS = ("ipmitool", "sbd", "corosync-qdevice", "corosync-qnetd")
 _VENDOR_FIELDS = ("sys_vendor", "product_name", "bios_vendor")
 _PACEMAKER_CIB = "var/lib/pacemaker/cib/cib.xml"
 

@@ -257,7 +257,7 @@ def _equip(
     send_secrets(request, ports, name)
     if newcomer.sbd_settings:
         stonith_sbd.bring_to_node(request, ports, name, newcomer.sbd_settings)
-    if device_of(newcomer.before) is not None:
+    if device_of(newcomer.before) is not None and not request.has("skip-qdevice"):
         add_to_node(request, ports, newcomer.before, name)
 
 

@@ -400,10 +400,12 @@ COMMANDS = (
             "request-timeout",
             "dry-run",
             "no-watchdog-validation",
+            "skip-qdevice",
         ),
         help="Add a node to the cluster. Authenticate it first with 'host auth'.",
         details="If sbd is enabled, it is also configured on the new node, with the given watchdog "
-        "and devices or else with those of this node.",
+        "and devices or else with those of this node. With --skip-qdevice it gets no "
+        "certificate for the quorum device, and cannot start until 'init' has given it one.",
     ),
     Command(
         words="cluster node remove",

@@ -10,7 +10,7 @@ from paceline.commands.cluster.joining import sign_certificate
 from paceline.commands.peers.asking import ask_all
 from paceline.commands.peers.files import send_secrets
 from paceline.commands.peers.web_certificate import share_web_certificate
-from paceline.commands.quorum.device_on_nodes import add_to_node
+from paceline.commands.quorum.device_on_nodes import AskArbiter, add_to_node
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.stonith import sbd
 from paceline.model.corosync.corosync_conf import Section, read_cluster_name
@@ -30,7 +30,13 @@ from paceline.ports.node_calls import (
 ANSWER_MS_MAX = 10_000
 
 
-def refit_members(request: Request, ports: Ports, conf: Section, names: Sequence[str]) -> None:
+def refit_members(
+    request: Request,
+    ports: Ports,
+    conf: Section,
+    names: Sequence[str],
+    ask_arbiter: AskArbiter | None = None,
+) -> None:
     """Send each node that answers what it lacks and this one has. Raises InvalidRequestError."""
     peers = ports.open_peers()
     others = [name for name in names if not peers.is_local(name)]
@@ -41,7 +47,7 @@ def refit_members(request: Request, ports: Ports, conf: Section, names: Sequence
         if facts.cluster_name != read_cluster_name(conf):
             send_secrets(request, ports, name)
             _bring_sbd(request, ports, name)
-            add_to_node(request, ports, conf, name)
+            add_to_node(request, ports, conf, name, ask_arbiter)
             share_web_certificate(request, ports, (name,))
         if files := _missing_files(ports, name, facts):
             request.progress(f"Sending {quoted(file.name.value for file in files)} to '{name}'")

@@ -199,12 +199,13 @@ def _restore_device(request: Request, ports: Ports, backup: Backup, names: Seque
     attempt, peers = replace(request, findings=Findings(is_forced=False)), ports.open_peers()
     request.progress("Setting up qdevice certificates on nodes...")
     try:
-        give_certificates(attempt, peers, names, arbiter=arbiter, conf=conf)
+        give_certificates(attempt, peers, names, conf)
         control_device(attempt, peers, names, ServiceAction.ENABLE)
     except InvalidRequestError as problem:
         why = "; ".join(each.message for each in attempt.findings.reports or problem.reports)
         request.findings.warn(
             "not-restored",
             f"The quorum device is not set up: {why}. A reinstalled node cannot use its vote. "
-            f"Run 'pcs host auth {arbiter}' and restore again before you start the cluster",
+            f"Run 'pcs host auth {arbiter}' and restore again before you start the cluster, or "
+            f"start it with 'paceline init {' '.join(names)} --qdevice {arbiter}'",
         )

@@ -8,7 +8,8 @@ out from the machines what is already done.
     call           the other end of a call through ssh
     membership     refuse machines of another cluster; recognize an earlier run
     network        the firewall, `doctor`, and Corosync's ports
-    quorum_device  the third vote
+    quorum_device  the third vote: add, repair or replace it
+    witness        its host, with Paceline or with only ssh
     timers         the corosync.conf from which the timeouts of device and watchdogs follow
     fencing        choose, check, configure and test fencing
     summary        the web UI's address, and the remaining risks

@@ -42,6 +42,7 @@ from paceline.ports.node_calls import (
     TokensIssued,
 )
 from paceline.ports.peers import AnswerT, Greeting, PeerProblem, Place, Trouble
+from paceline.ports.setup import SshResult
 from paceline.ports.setup_calls import MachineRead, ReadMachine
 
 CALL_MS_MAX = 180_000
@@ -56,6 +57,8 @@ _FIND_PACELINE = (
     "sh", "-c", f"command -v paceline || {{ cat /etc/os-release; exit {_NOT_INSTALLED}; }}",
 )  # fmt: skip
 _HOLDER_BYTES = 4
+_OUTPUT_BEGINS = "-- output --"
+"""A login script may print something before it."""
 
 
 class Access:
@@ -75,6 +78,8 @@ class Access:
         self._places: dict[str, Place] = {}
         self._by_ssh: dict[str, str] = {}
         """For each machine, the local user whose keys open it; "" for root."""
+        self._without_paceline: dict[str, str] = {}
+        """The same for machines that take only shell commands."""
         self._borrowed: dict[str, KnownHost] = {}
         # A holder of its own, so that revoking it can never hit the token of a real node.
         self._holder = f"init-{ports.open_node().random_bytes(_HOLDER_BYTES).hex()}"
@@ -100,10 +105,12 @@ class Access:
             )
         self.local = found[0].name
 
-    def connect(self, places: Sequence[Place], *, reinstalled: str = "") -> None:
+    def connect(
+        self, places: Sequence[Place], *, reinstalled: str = "", may_ask: bool = True
+    ) -> None:
         """Find a way to each machine; only `reinstalled` may have a new key.
 
-        Raises InvalidRequestError.
+        Without `may_ask`, no password is asked for. Raises InvalidRequestError.
         """
         self._places |= {place.name: place for place in places}
         missing = self._without_token([at for at in places if at.name != self.local], reinstalled)
@@ -114,8 +121,33 @@ class Access:
                     "To use your own ssh login and sudo instead of a password, run this command "
                     f"with --ssh-user {shlex.quote(self._sudo_user)}"
                 )
+        if missing and not (may_ask or self._password or self._request.has("password-file")):
+            raise refusal("no-access", f"{', '.join(at.name for at in missing)} cannot be reached")
         if missing:
             self._log_in(missing)
+
+    def connect_without_paceline(self, name: str) -> bool:
+        """Say whether ssh reaches the machine, and it has no Paceline. `run_script` then works."""
+        place = Place(name=name)
+        if not self._tries_ssh or not self._without_token([place], ""):
+            return False
+        done, local_user = self._look_for_paceline(place)
+        if done.status == _NOT_INSTALLED:
+            self._without_paceline[name] = local_user
+            self._say_reached(name, local_user)
+        return name in self._without_paceline
+
+    def run_script(
+        self, name: str, purpose: str, script: str, words: Sequence[str], stdin: bytes
+    ) -> str:
+        """Return the output of a script for `sh`, run as root. Raises InvalidRequestError."""
+        argv = ("sh", "-c", f"echo {_OUTPUT_BEGINS}\n{script}", "sh", *words)
+        local_user = self._without_paceline[name]
+        done = self._ports.open_ssh().run(self._ssh_user, name, argv, stdin, local_user)
+        if done.status != 0:
+            said = one_line(done.err.strip()) or f"exit status {done.status}"
+            raise refusal("ssh-failed", f"{name}: cannot {purpose} through ssh: {said}")
+        return done.out.partition(f"{_OUTPUT_BEGINS}\n")[2]
 
     def examine(self, names: Sequence[str], ports: tuple[str, ...]) -> dict[str, Machine]:
         """Return what the machines say about themselves. `ports` are looked up in the firewall."""
@@ -185,17 +217,25 @@ class Access:
                 missing.append(place)
         return missing
 
-    def _try_ssh(self, place: Place) -> bool:
+    def _look_for_paceline(self, place: Place) -> tuple[SshResult, str]:
+        """Return the result, and the local user whose keys were tried last."""
         host, ssh, local_user = place.address or place.name, self._ports.open_ssh(), ""
         done = ssh.run(self._ssh_user, host, _FIND_PACELINE)
         if done.status == _SSH_FAILED and self._sudo_user and self._request.has("ssh-user"):
             # Under sudo, ssh has root's keys and known hosts, and not those of who typed this.
             local_user = self._sudo_user
             done = ssh.run(self._ssh_user, host, _FIND_PACELINE, b"", local_user)
+        return done, local_user
+
+    def _say_reached(self, name: str, local_user: str) -> None:
+        keys = f", with the keys of {local_user}" if local_user else ""
+        self._request.progress(f"{name}: reached with ssh as {self._ssh_user}{keys}")
+
+    def _try_ssh(self, place: Place) -> bool:
+        host, (done, local_user) = place.address or place.name, self._look_for_paceline(place)
         if done.status == 0:
             self._by_ssh[place.name] = local_user
-            keys = f", with the keys of {local_user}" if local_user else ""
-            self._request.progress(f"{place.name}: reached with ssh as {self._ssh_user}{keys}")
+            self._say_reached(place.name, local_user)
             return True
         if done.status == _NOT_INSTALLED:
             install = install_advice(parse_os_release(done.out), (OWN_PACKAGE,))

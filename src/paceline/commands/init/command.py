@@ -20,9 +20,8 @@ from paceline.commands.init.fencing.testing import never_fenced, offer_test
 from paceline.commands.init.membership import Stage, stage_of_added, stage_of_new
 from paceline.commands.init.nodes import Machine, NamedNode, check_addresses, parse_nodes
 from paceline.commands.init.summary import summary
-from paceline.commands.init.timers import device_options
 from paceline.commands.peers.members import cluster_names, read_cluster_conf
-from paceline.commands.quorum.device_on_nodes import device_of
+from paceline.commands.quorum.device_on_nodes import add_to_node, device_of
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.questions import ask_yes_no
@@ -38,8 +37,6 @@ from paceline.replica.member.settings import read_settings
 from paceline.services.records import read_services
 
 START_S_MAX = 180
-NAME_LENGTH_MAX = 32
-"""GFS2 accepts no longer cluster name."""
 _SETUP_CHOICES = ("No addresses specified", "Timers")
 """What is shown of `cluster setup`. The rest, such as "Destroying cluster", would only alarm."""
 _YES_OR_NO = (
@@ -90,37 +87,53 @@ def _create(site: Site, nodes: Sequence[NamedNode]) -> str:
     machines = tuple(site.machines.values())
     stage = stage_of_new(machines, request.value("name"))
     _prepare(site, machines, stage)
-    is_new, is_enabled = stage is not Stage.MEMBER, True
+    is_new, is_enabled, host = stage is not Stage.MEMBER, True, request.value("qdevice")
     if is_new:
         network.run_doctor(request, steps, site.nodes)
     else:
         request.progress(f"The cluster '{machines[0].facts.cluster_name}' is already set up.")
         _mention_unused_addresses(site, nodes)
-        if _start(site, machines) and steps.is_dry_run:
+        if _start_with_device(site, host) and steps.is_dry_run:
             return f"Fencing can be examined only while the cluster runs.\n{DRY_RUN_NOTICE}"
         site, is_enabled = _with_cluster(site)
-    has_device, host = site.has_quorum_device, request.value("qdevice")
+    has_device = site.has_quorum_device
     site = replace(site, has_quorum_device=has_device or host is not None)
     plan, more = choice.plan_fencing(site, site.nodes, is_enabled=is_enabled)
-    if has_device and host is not None:
-        request.progress("The cluster already has a quorum device. Not used: --qdevice.")
     host = None if has_device else plan.quorum_host or host
-    if host is not None:
-        quorum_device.check_host(request, steps, site.access, host, machines)
     if plan.before_start and not is_new:
         _check_no_services(site)
+    name, witness = _new_name(site) if is_new else machines[0].facts.cluster_name, None
+    if host is not None:
+        may_rename = is_new and not request.has("name")
+        checked = quorum_device.prepare_witness(site, host, name, may_rename=may_rename)
+        name, witness = checked.cluster, checked.witness
     plan.before_setup()
     if is_new:
-        _set_up(site, nodes)
+        _set_up(site, name, nodes)
     elif plan.before_start:
         steps.run("cluster", "stop", "--all")
-    if host is not None:
-        quorum_device.add_device(steps, host, len(nodes), device_options(site))
+    if witness is not None:
+        quorum_device.add_device(site, witness)
     if plan.before_start:
         plan.before_start()
     if is_new or plan.before_start:
         _start_nodes(steps, ("--all",))
     return _finish(site, plan, more, site.nodes, is_enabled=is_enabled)
+
+
+def _start_with_device(site: Site, host: str | None) -> bool:
+    """Start the nodes, and renew a quorum device that does not vote; say whether any was stopped.
+
+    That comes first if it can: a node does not start without its certificate for the device.
+    """
+    machines = tuple(site.machines.values())
+    if host is None or device_of(read_cluster_conf(site.ports)) is None:
+        return _start(site, machines)
+    is_decided = quorum_device.renew_device(site, host)
+    has_started = _start(site, machines)
+    if not (is_decided or quorum_device.renew_device(site, host, has_started=has_started)):
+        site.request.progress("Not all nodes are members at the moment. Not used: --qdevice.")
+    return has_started
 
 
 def add_node(site: Site, node: NamedNode) -> str:
@@ -147,9 +160,20 @@ def add_node(site: Site, node: NamedNode) -> str:
     plan = replace(plan, passwords={}, commands=())
     if plan.before_start:
         plan.before_start()
+    witness = None
+    if not new.facts.is_active(Service.PACELINE):
+        witness = quorum_device.find_plain_witness(request, site.ports, steps, site.access)
     if stage is not Stage.MEMBER:
+        skip = ("--skip-qdevice",) if witness else ()
         with site.ports.interrupts.deferred():
-            steps.run("cluster", "node", "add", *node.words, "--enable")
+            steps.run("cluster", "node", "add", *node.words, "--enable", *skip)
+    if witness:
+        steps.do(
+            f"{node.name}: get a certificate for the quorum device through ssh",
+            partial(
+                add_to_node, request, site.ports, read_cluster_conf(site.ports), node.name, witness
+            ),
+        )
     if not new.facts.is_active(Service.PACELINE):
         _extend_services(site, node.name)
     if stage is Stage.MEMBER:
@@ -224,9 +248,12 @@ def _check_no_services(site: Site) -> None:
         )
 
 
-def _set_up(site: Site, nodes: Sequence[NamedNode]) -> None:
-    usual = f"cluster-{nodes[0].name.partition('.')[0].replace(':', '-')}"[:NAME_LENGTH_MAX]
-    name = site.request.options.get("name", usual)
+def _new_name(site: Site) -> str:
+    usual = f"cluster-{site.nodes[0].partition('.')[0].replace(':', '-')}"
+    return site.request.options.get("name", usual[: quorum_device.NAME_LENGTH_MAX])
+
+
+def _set_up(site: Site, name: str, nodes: Sequence[NamedNode]) -> None:
     words = ("cluster", "setup", name, *(word for node in nodes for word in node.words), "--enable")
 
     def run_quietly() -> None:
@@ -319,7 +346,9 @@ COMMANDS = (
         "It checks the machines, offers to open the firewall, finds their means of fencing, checks "
         "each login, and then sets the cluster up and enables it at boot. It asks for what it "
         "cannot find out; without a terminal, each answer is an option. "
-        "The file of --fence-password-file has one line, or one for each device. With "
+        "The file of --fence-password-file has one line, or one for each device. "
+        "--qdevice sets up a witness for a third vote, also for a running cluster or in place of "
+        "a dead one; with ssh, that host needs only corosync-qnetd. With "
         "three nodes or a quorum device, --watchdog-fallback lets the cluster recover when a node "
         "loses power together with its BMC. It prints each command that it runs, and can be "
         "repeated: it continues where it stopped.",

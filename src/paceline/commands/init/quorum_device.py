@@ -1,29 +1,57 @@
-"""Check the host of a quorum device, and add the device to the cluster."""
+"""Give the cluster a quorum device, or a new one in place of one that does not vote.
+
+    reach the witness -> set it up -> check the port and the cluster's name -> `bring_device`
+
+Adding, repairing and replacing are the same steps, so a repeated run finishes any of them.
+"""
 
 from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from ipaddress import ip_interface
+from itertools import count
 
 from paceline.commands.init.access import Access
-from paceline.commands.init.network import offer_ports
-from paceline.commands.init.nodes import Machine
+from paceline.commands.init.fencing.plan import Site
+from paceline.commands.init.timers import device_options
+from paceline.commands.init.witness import QNETD_PORT, PlainWitness, Witness, reach_witness
+from paceline.commands.peers.members import read_cluster_conf
+from paceline.commands.peers.running_votes import find_running_here, votes_of
 from paceline.commands.peers.trouble import firewall_lines
-from paceline.commands.request.contract import Request
-from paceline.commands.request.steps import Steps
-from paceline.model.errors import refusal
-from paceline.model.host.packages import install_advice
-from paceline.model.values.node_name import find_name, is_node_name
-from paceline.ports.node_calls import (
-    DeviceKeysHandled,
-    DeviceStep,
-    HandleDeviceKeys,
-    PeersSeen,
-    ProbePeers,
+from paceline.commands.quorum.device import MODEL_NET, with_new_device
+from paceline.commands.quorum.device_on_nodes import (
+    AskArbiter,
+    arbiter_of,
+    bring_device,
+    with_arbiter,
 )
-from paceline.ports.peers import PORT, Place, Trouble
+from paceline.commands.request.contract import Ports, Request
+from paceline.commands.request.steps import Steps
+from paceline.model.corosync.corosync_conf import Section, read_cluster_name
+from paceline.model.corosync.votes import Votes
+from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.host.packages import install_advice
+from paceline.model.values.node_name import find_name, is_node_name, is_same_name
+from paceline.ports.node_calls import PeersSeen, ProbePeers, Service
+from paceline.ports.peers import Trouble
 
-QNETD_PORT = 5403
+NAME_LENGTH_MAX = 32
+"""GFS2 accepts no longer cluster name."""
+VOTE_MS_MAX = 60_000
+FIRST_VOTE_MS_MAX = 10_000
+"""A device that works has voted for a node within this time after its start."""
+REPORTED_MS = 7000
+"""The nodes look at their set-up every 5 s. Until then, the summary would name what is fixed."""
+POLL_MS = 500
 _DEVICE_PROGRAM = "corosync-qdevice"
 """Its package has the same name."""
-_PORTS = (f"{PORT}/tcp", f"{QNETD_PORT}/tcp")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CheckedWitness:
+    """A witness that all nodes can use, and the name that the cluster has or gets there."""
+
+    witness: Witness
+    cluster: str
 
 
 def host_problem(host: str, nodes: Sequence[str]) -> str:
@@ -33,14 +61,16 @@ def host_problem(host: str, nodes: Sequence[str]) -> str:
     return "" if is_node_name(host) else f"'{host}' is not a host name"
 
 
-def check_host(
-    request: Request, steps: Steps, access: Access, host: str, nodes: Sequence[Machine]
-) -> None:
-    """Authenticate the host. Raises InvalidRequestError unless all nodes can use its qnetd."""
-    names = [node.name for node in nodes]
-    if problem := host_problem(host, names):
+def prepare_witness(
+    site: Site, host: str, cluster: str, *, may_rename: bool = False, is_current: bool = False
+) -> CheckedWitness:
+    """Set the host up. Raises InvalidRequestError unless all nodes can use it.
+
+    `is_current`: the cluster already has it as its quorum device.
+    """
+    if problem := host_problem(host, site.nodes):
         raise refusal("invalid-answer", f"--qdevice: {problem}")
-    if missing := [node for node in nodes if _DEVICE_PROGRAM not in node.has.programs]:
+    if missing := [x for x in site.machines.values() if _DEVICE_PROGRAM not in x.has.programs]:
         raise refusal(
             "not-installed",
             f"{_DEVICE_PROGRAM} is not installed on {', '.join(each.name for each in missing)}",
@@ -49,35 +79,152 @@ def check_host(
                 for each in missing
             ),
         )
-    access.connect([Place(name=host)])
-    access.get(host, HandleDeviceKeys(step=DeviceStep.AUTHORITY), DeviceKeysHandled)
-    machines = tuple(access.examine((host,), _PORTS).values())
-    offer_ports(request, steps, access, machines)
-    if not (steps.is_dry_run and machines[0].has.closed_ports):
-        _check_port(access, host, names)
-    access.authenticate(machines)
+    witness = reach_witness(site.request, site.steps, site.access, host, may_ask=not is_current)
+    if witness.prepare():
+        if _why_unreachable(site, host):
+            witness.offer_port()
+        if why := _why_unreachable(site, host):
+            lines = firewall_lines(host, ((QNETD_PORT, "tcp"),))
+            raise refusal("port-closed", why, advice="\n".join(f"  {line}" for line in lines))
+        cluster = _free_name(site, witness, cluster, may_rename=may_rename, is_current=is_current)
+    return CheckedWitness(witness=witness, cluster=cluster)
 
 
-def _check_port(access: Access, host: str, names: Sequence[str]) -> None:
+def _why_unreachable(site: Site, host: str) -> str:
     """The probe speaks HTTPS and qnetd does not, so only a failure to connect counts."""
     probe = ProbePeers(targets=((host, "", QNETD_PORT),))
-    for name, answer in access.get_each(names, probe, PeersSeen).items():
+    for name, answer in site.access.get_each(site.nodes, probe, PeersSeen).items():
         (seen,) = answer.seen
         is_dropped = seen.state == Trouble.SILENT and not seen.detail
         if is_dropped or seen.state in (Trouble.UNKNOWN_NAME, Trouble.REFUSED, Trouble.REJECTED):
-            lines = (
-                f"on {host}, start the quorum device:  pcs qdevice start net",
-                *firewall_lines(host, ((QNETD_PORT, "tcp"),)),
-            )
-            raise refusal(
-                "port-closed",
-                f"{name} cannot connect to {host} on port {QNETD_PORT}/tcp ({seen.state})",
-                advice="\n".join(f"  {line}" for line in lines),
-            )
+            return f"{name} cannot connect to {host} on port {QNETD_PORT}/tcp ({seen.state})"
+    return ""
 
 
-def add_device(steps: Steps, host: str, node_count: int, options: Sequence[str]) -> None:
+def _free_name(
+    site: Site, witness: Witness, name: str, *, may_rename: bool, is_current: bool
+) -> str:
+    """Return a name that no other cluster has at the witness. Raises InvalidRequestError.
+
+    qnetd tells clusters apart only by name, and nodes only by id. Of two nodes with the same name
+    and id it refuses the second, so each cluster would take the other's vote at every reboot.
+    """
+    clusters, host = witness.read_clusters(), witness.name
+    if name not in clusters:
+        return name
+    interfaces = (each for machine in site.machines.values() for each in machine.facts.interfaces)
+    own = {str(ip_interface(text).ip) for each in interfaces for text in each.addresses}
+    if may_rename:
+        numbered = (f"{name[: NAME_LENGTH_MAX - len(str(n)) - 1]}-{n}" for n in count(2))
+        free = next(each for each in numbered if each not in clusters)
+        site.request.progress(f"{host} knows another cluster '{name}', so this one is '{free}'.")
+        return free
+    how = "choose another --name"
+    if any(machine.facts.is_active(Service.PACELINE) for machine in site.machines.values()):
+        how = "stop this cluster, and give it another name:  pcs cluster rename NAME"
+    if others := [address for address in clusters[name] if address not in own]:
+        raise refusal(
+            "name-in-use",
+            f"{host} already serves another cluster named '{name}' ({', '.join(others)}), and "
+            "cannot tell the two apart",
+            advice=f"  use another host, or {how}",
+        )
+    if not clusters[name] and not is_current:
+        site.request.findings.warn(
+            "name-was-used",
+            f"{host} has served a cluster named '{name}' before. If that is another one and will "
+            f"run again, {how}",
+        )
+    return name
+
+
+def add_device(site: Site, witness: Witness) -> None:
     """Add the device: ffsplit needs an even number of nodes."""
-    algorithm = "lms" if node_count % 2 else "ffsplit"
-    words = (*options, "model", "net", f"host={host}", f"algorithm={algorithm}")
-    steps.run("quorum", "device", "add", *words)
+    algorithm = "lms" if len(site.nodes) % 2 else "ffsplit"
+    model = ("model", MODEL_NET, f"host={witness.name}", f"algorithm={algorithm}")
+    words = (*device_options(site), *model)
+
+    def add() -> None:
+        _bring(site, witness, with_new_device(site.request, read_cluster_conf(site.ports), words))
+
+    remark = "    # with certificates through ssh" * isinstance(witness, PlainWitness)
+    site.steps.do(f"pcs quorum device add {' '.join(words)}{remark}", add)
+
+
+def _bring(site: Site, witness: Witness, conf: Section) -> None:
+    indented = replace(site.request, progress=lambda line: site.request.progress(f"  {line}"))
+    bring_device(indented, site.ports, conf, witness.handle_keys)
+
+
+def renew_device(site: Site, host: str, *, has_started: bool = False) -> bool:
+    """Make `host` the device of a cluster whose own does not vote. Raises InvalidRequestError.
+
+    Returns False if that cannot be decided until all nodes run. `has_started`: some just began to.
+    """
+    request, conf = site.request, read_cluster_conf(site.ports)
+    current = arbiter_of(conf)
+    is_current = is_same_name(host, current)
+    votes = _wait_for_votes(site.ports, FIRST_VOTE_MS_MAX * has_started)
+    runs = has_started or any(x.facts.is_active(Service.COROSYNC) for x in site.machines.values())
+    # The device's vote is taken away for a moment, so all nodes must be there, or none.
+    if (runs or not is_current) and (votes is None or len(votes.members) < len(site.nodes)):
+        return False
+    voted = 0 if votes is None else len(votes.members) - len(votes.without_device)
+    if voted == len(site.nodes) or not current or (voted and not is_current):
+        request.progress("The cluster already has a quorum device. Not used: --qdevice.")
+        if current and not is_current:
+            request.progress(f"To move it to {host}, first stop corosync-qnetd on {current}.")
+        return True
+    if runs:
+        request.progress(f"The quorum device on {current} does not vote for every node.")
+    try:
+        checked = prepare_witness(site, host, read_cluster_name(conf), is_current=is_current)
+    except InvalidRequestError as problem:
+        if not is_current or request.findings.has_errors():
+            raise
+        why = "\n".join(f"{each.message}\n{each.advice}".rstrip() for each in problem.reports)
+        request.findings.warn("device-not-renewed", f"the quorum device was left as it is: {why}")
+        return True
+    site.steps.do(
+        f"stop corosync-qdevice, get certificates from {host}, set host={host}, and start it again",
+        lambda: _bring(site, checked.witness, with_arbiter(conf, host)),
+    )
+    if runs and not site.steps.is_dry_run:
+        check_device_votes(site)
+        site.ports.pause(REPORTED_MS)
+    return True
+
+
+def check_device_votes(site: Site) -> None:
+    """Wait until the device votes for all running nodes. Raises InvalidRequestError."""
+    if site.steps.is_dry_run:
+        return
+    votes = _wait_for_votes(site.ports, VOTE_MS_MAX)
+    if votes is None or votes.without_device:
+        missing = site.nodes if votes is None else votes.without_device
+        raise refusal(
+            "device-not-voting",
+            f"the quorum device does not vote for {', '.join(missing)}",
+            advice="  to see why, run there:  pcs quorum device status\n"
+            "  and on the witness:  journalctl -u corosync-qnetd\n"
+            "  Then run this command again: it continues here",
+        )
+
+
+def _wait_for_votes(ports: Ports, wait_ms: int) -> Votes | None:
+    conf, deadline_ms = read_cluster_conf(ports), ports.monotonic_ms() + wait_ms
+    while True:
+        votes = find_running_here(ports, votes_of(conf), conf)
+        if (votes is not None and not votes.without_device) or ports.monotonic_ms() >= deadline_ms:
+            return votes
+        ports.pause(POLL_MS)
+
+
+def find_plain_witness(
+    request: Request, ports: Ports, steps: Steps, access: Access
+) -> AskArbiter | None:
+    """Return the way to the cluster's witness if that is ssh alone, which `pcs` commands lack."""
+    host = arbiter_of(read_cluster_conf(ports))
+    if host and access.connect_without_paceline(host):
+        return PlainWitness(request, steps, access, host).handle_keys
+    return None

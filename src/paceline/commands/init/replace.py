@@ -14,9 +14,11 @@ from paceline.commands.init import network
 from paceline.commands.init.access import Access
 from paceline.commands.init.call import check_root
 from paceline.commands.init.nodes import Machine
+from paceline.commands.init.quorum_device import find_plain_witness
 from paceline.commands.peers.checks import check_fitness, check_own_addresses
 from paceline.commands.peers.files import send_files
 from paceline.commands.peers.members import read_cluster_conf
+from paceline.commands.quorum.device_on_nodes import AskArbiter
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps
@@ -52,13 +54,14 @@ def replace_node(request: Request, ports: Ports) -> Outcome:
     access = Access(request, ports, steps)
     try:
         machine = _reach(request, ports, access, members, node)
+        witness = find_plain_witness(request, ports, steps, access)
         network.offer_ports(request, steps, access, (machine,))
         access.authenticate((machine,))
         network.stop_example_corosync(steps, access, (machine,))
     finally:
         with ports.interrupts.deferred():
             access.release()
-    syncing = partial(_sync, request, ports, node.name)
+    syncing = partial(_sync, request, ports, node.name, witness)
     steps.do(f"pcs cluster sync    # only to {node.name}", syncing)
     what = "secrets, and the settings of the daemon, booth and Corosync's users"
     steps.do(f"{node.name}: copy {what}", partial(_send_files, request, ports, node.name))
@@ -145,10 +148,10 @@ def _reach(
     return machine
 
 
-def _sync(request: Request, ports: Ports, name: str) -> None:
+def _sync(request: Request, ports: Ports, name: str, witness: AskArbiter | None) -> None:
     """`cluster sync` itself fails while any other node is down."""
     conf = read_cluster_conf(ports)
-    refit_members(request, ports, conf, (name,))
+    refit_members(request, ports, conf, (name,), witness)
     content = render_corosync_conf(conf).encode()
     send_files(request, ports, (name,), [File(name=FileName.COROSYNC_CONF, content=content)])
 

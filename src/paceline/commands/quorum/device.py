@@ -156,8 +156,20 @@ def _warn_of_no_commands(request: Request, heuristics: Section | None) -> None:
 
 def add(request: Request, ports: Ports) -> Outcome:
     """Add a quorum device: `quorum device add [OPTIONS] model net host=H algorithm=A [...]`."""
-    words = _Words(request.arguments, is_new=True)
-    conf = read_conf(ports)
+    _Words(request.arguments, is_new=True)  # A usage error comes before a missing file.
+    conf = with_new_device(request, read_conf(ports), request.arguments)
+    if _is_on_file(request):
+        write_conf(request, ports, conf)
+    else:
+        from paceline.commands.quorum.device_on_nodes import bring_device
+
+        bring_device(request, ports, conf)
+    return Outcome()
+
+
+def with_new_device(request: Request, conf: Section, arguments: Sequence[str]) -> Section:
+    """Return corosync.conf with the device of `quorum device add`. Raises InvalidRequestError."""
+    words = _Words(arguments, is_new=True)
     quorum = conf.whole("quorum")
     if next(quorum.all_named("device"), None) is not None:
         raise refusal("device-exists", "quorum device is already defined")
@@ -181,14 +193,7 @@ def add(request: Request, ports: Ports) -> Outcome:
     device = Section(name="device", options=tuple(own), sections=tuple(sections))
     changed = quorum.with_options(tuple((name, "") for name in WITH_DEVICE_REMOVED))
     changed = changed.with_sections("device", (device,))
-    conf = with_safe_step(with_two_node(conf.with_sections("quorum", (changed,))))
-    if _is_on_file(request):
-        write_conf(request, ports, conf)
-    else:
-        from paceline.commands.quorum.device_on_nodes import bring_device
-
-        bring_device(request, ports, conf)
-    return Outcome()
+    return with_safe_step(with_two_node(conf.with_sections("quorum", (changed,))))
 
 
 def _is_on_file(request: Request) -> bool:

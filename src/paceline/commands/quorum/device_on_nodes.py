@@ -3,7 +3,10 @@
 Each node makes a key of its own and has the arbiter (a host with `pcs qdevice setup`) sign for it.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
+
+import msgspec
 
 from paceline.commands.corosync.spreading import spread
 from paceline.commands.corosync.watchdogs import check_watchdogs
@@ -21,11 +24,15 @@ from paceline.ports.node_calls import (
     HandleDeviceKeys,
     NodeFacts,
     NodeRequest,
+    ReadServices,
     Service,
     ServiceAction,
+    ServicesRead,
 )
-from paceline.ports.peers import PeerProblem, Peers
+from paceline.ports.peers import PeerProblem, Peers, Trouble
 
+AskArbiter = Callable[[HandleDeviceKeys], bytes]
+"""Has the arbiter do a step, in place of its API service. Raises InvalidRequestError."""
 MODEL_NET = "net"
 KEYS_MS_MAX = 120_000
 SERVICE_MS_MAX = 120_000
@@ -50,17 +57,46 @@ def arbiter_of(conf: Section) -> str:
     return device.whole(MODEL_NET).find_option("host") or ""
 
 
-def bring_device(request: Request, ports: Ports, conf: Section) -> None:
-    """Let the cluster have the device that this corosync.conf has. Raises InvalidRequestError."""
+def with_arbiter(conf: Section, host: str) -> Section:
+    """Return corosync.conf with its quorum device on this host."""
+    quorum = conf.whole("quorum")
+    device = quorum.whole("device")
+    net = device.whole(MODEL_NET).with_options((("host", host),))
+    device = device.with_sections(MODEL_NET, (net,))
+    return conf.with_sections("quorum", (quorum.with_sections("device", (device,)),))
+
+
+def bring_device(
+    request: Request, ports: Ports, conf: Section, ask_arbiter: AskArbiter | None = None
+) -> None:
+    """Let the cluster have the device that this corosync.conf has. Raises InvalidRequestError.
+
+    No node gets the device's vote, also after a reboot, until all have the new file. Otherwise
+    one could have quorum by it while another still has `two_node`, or the previous arbiter's vote.
+    """
     peers = ports.open_peers()
     present = check_all_present(request, peers, [node.name for node in read_nodes(conf)])
     check_watchdogs(request, read_cluster_conf(ports), conf, present)
     names = tuple(present)
+    using = _using_device(peers, names)
+    for action in (ServiceAction.DISABLE, ServiceAction.STOP):
+        control_device(request, peers, using, action)
     request.progress("Setting up qdevice certificates on nodes...")
-    give_certificates(request, peers, names, arbiter=arbiter_of(conf), conf=conf)
-    control_device(request, peers, names, ServiceAction.ENABLE)
+    give_certificates(request, peers, names, conf, ask_arbiter)
     spread(request, ports, peers, conf, names)
+    control_device(request, peers, names, ServiceAction.ENABLE)
     control_device(request, peers, _running(present), ServiceAction.START)
+
+
+def _using_device(peers: Peers, names: Sequence[str]) -> list[str]:
+    """Return the nodes on which corosync-qdevice may be running, or may start at boot."""
+    call = ReadServices(others=(Service.QDEVICE,))
+    return [
+        name
+        for name, answer in peers.ask([(name, call) for name in names], ServicesRead)
+        if isinstance(answer, PeerProblem)
+        or any((x.active, x.enabled) != ("inactive", "disabled") for x in answer.states)
+    ]
 
 
 def take_device_away(request: Request, ports: Ports, conf: Section) -> None:
@@ -88,22 +124,22 @@ def bring_settings(request: Request, ports: Ports, conf: Section) -> None:
 
 
 def give_certificates(
-    request: Request, peers: Peers, names: Sequence[str], *, arbiter: str, conf: Section
+    request: Request,
+    peers: Peers,
+    names: Sequence[str],
+    conf: Section,
+    ask_arbiter: AskArbiter | None = None,
 ) -> None:
     """Let nodes have certificates of the arbiter. Raises InvalidRequestError."""
     cluster = read_cluster_name(conf)
-    authority = _ask_arbiter(request, peers, arbiter, [HandleDeviceKeys(step=DeviceStep.AUTHORITY)])
-    first = HandleDeviceKeys(step=DeviceStep.REQUEST, cluster=cluster, content=authority[0])
+    ask = ask_arbiter or partial(_ask_arbiter, peers, arbiter_of(conf))
+    authority = ask(HandleDeviceKeys(step=DeviceStep.AUTHORITY))
+    first = HandleDeviceKeys(step=DeviceStep.REQUEST, cluster=cluster, content=authority)
     requests = _steps(request, peers, [(name, first) for name in names])
-    signed = _ask_arbiter(
-        request,
-        peers,
-        arbiter,
-        [
-            HandleDeviceKeys(step=DeviceStep.SIGN, cluster=cluster, content=content)
-            for _, content in requests
-        ],
-    )
+    signed = [  # One after the other: the arbiter's tools write one file for each cluster.
+        ask(HandleDeviceKeys(step=DeviceStep.SIGN, cluster=cluster, content=content))
+        for _, content in requests
+    ]
     last = [
         (name, HandleDeviceKeys(step=DeviceStep.ACCEPT, cluster=cluster, content=content))
         for (name, _), content in zip(requests, signed, strict=True)
@@ -130,29 +166,30 @@ def control_device(
     request.findings.stop_if_errors()
 
 
-def add_to_node(request: Request, ports: Ports, conf: Section, name: str) -> None:
+def add_to_node(
+    request: Request, ports: Ports, conf: Section, name: str, ask_arbiter: AskArbiter | None = None
+) -> None:
     """Let a new node of a cluster with a quorum device have its part of it."""
-    arbiter = arbiter_of(conf)
-    if not arbiter:
+    if not arbiter_of(conf):
         return
     peers = ports.open_peers()
     request.progress("Setting up qdevice certificates on nodes...")
-    give_certificates(request, peers, (name,), arbiter=arbiter, conf=conf)
+    give_certificates(request, peers, (name,), conf, ask_arbiter)
     control_device(request, peers, (name,), ServiceAction.ENABLE)
 
 
-def _ask_arbiter(
-    request: Request, peers: Peers, arbiter: str, steps: Sequence[HandleDeviceKeys]
-) -> list[bytes]:
-    """Have the arbiter do steps, one after the other: its tools write one file a cluster."""
-    found = []
-    for step in steps:
-        asked: list[tuple[str, NodeRequest]] = [(arbiter, step)]
-        for name, answer in peers.ask(asked, DeviceKeysHandled, wait_ms_max=KEYS_MS_MAX):
-            if isinstance(answer, PeerProblem):
-                raise InvalidRequestError(report_problem(name, answer))
-            found.append(answer.content)
-    return found
+def _ask_arbiter(peers: Peers, arbiter: str, step: HandleDeviceKeys) -> bytes:
+    ((_, answer),) = peers.ask([(arbiter, step)], DeviceKeysHandled, wait_ms_max=KEYS_MS_MAX)
+    if not isinstance(answer, PeerProblem):
+        return answer.content
+    report = report_problem(arbiter, answer)
+    if answer.trouble is Trouble.NOT_KNOWN:
+        advice = (
+            f"{report.advice}\n  if it has no Paceline, only 'paceline init' and 'pcs cluster node "
+            "replace' can use it, and they need ssh access to it"
+        )
+        report = msgspec.structs.replace(report, advice=advice)
+    raise InvalidRequestError(report)
 
 
 def _steps(

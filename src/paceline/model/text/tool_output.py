@@ -131,6 +131,14 @@ def arbiter_record(text: str) -> JsonRecord:
     return {**read_fields(head), "clusters": [_served(name, block) for name, block in clusters]}
 
 
+def read_arbiter_clients(text: str) -> dict[str, list[str]]:
+    """Return the IP addresses of each cluster's nodes in `corosync-qnetd-tool -l`."""
+    return {
+        name: re.findall(r"Client address:\s+(?:::ffff:)?(\S+):\d+$", block, re.MULTILINE)
+        for name, block in _blocks(r'^Cluster "(.*)":$', text)[1]
+    }
+
+
 def _served(name: str, text: str) -> JsonRecord:
     head, blocks = _blocks(r"^ +Node ID (\d+):$", text)
     nodes = [{"node_id": int(number), **read_fields(block)} for number, block in blocks]

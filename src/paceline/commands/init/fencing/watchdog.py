@@ -5,7 +5,7 @@ from collections.abc import Callable
 from functools import partial
 
 from paceline.commands.init.fencing.plan import FencingPlan, Site
-from paceline.commands.init.quorum_device import host_problem
+from paceline.commands.init.quorum_device import check_device_votes, host_problem
 from paceline.commands.init.timers import planned_conf
 from paceline.commands.request.questions import ask_value
 from paceline.commands.request.watchdog import own_watchdog_ms, watched_nodes
@@ -69,6 +69,8 @@ def plan_watchdog(site: Site) -> FencingPlan:
     def switch_on() -> None:
         ports = site.ports
         if not site.watchdog_fencing_ms:  # A copy of the CIB would refuse it.
+            if host or site.has_quorum_device:  # Or the loss of one node would reset the other.
+                check_device_votes(site)
             _wait_for(site, lambda: [] if own_watchdog_ms(ports) else [site.access.local])
             site.steps.run("property", "set", f"stonith-watchdog-timeout={fit().wait_s}s")
         _wait_for(site, lambda: sorted(set(site.targets) - set(watched_nodes(ports.daemon))))
