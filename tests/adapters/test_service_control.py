@@ -48,6 +48,18 @@ def test_daemon_needs_sbd_when_that_is_enabled(services: SystemctlServices, log:
     assert log.read_text() == "enable sbd.service\nadd-requires paceline.service sbd.service\n"
 
 
+def test_watchdog_driver_is_enabled_as_its_unit_says(
+    services: SystemctlServices, log: Path
+) -> None:
+    assert services.act(ServiceAction.ENABLE, Service.WATCHDOG_DRIVER, "softdog") == ""
+    assert log.read_text() == "enable paceline-watchdog@softdog.service\n"
+
+
+def test_only_a_running_daemon_is_restarted_in_place(services: SystemctlServices) -> None:
+    assert "cannot be" in services.act(ServiceAction.RESTART_IN_PLACE, Service.COROSYNC)
+    assert "not running" in services.act(ServiceAction.RESTART_IN_PLACE, Service.PACELINE)
+
+
 def test_a_failure_comes_in_one_line(services: SystemctlServices) -> None:
     words = services.act(ServiceAction.START, Service.COROSYNC)
     assert words == "Job for corosync.service failed. See more."

@@ -5,6 +5,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from signal import Signals
 
+from paceline.adapters.node_paths import EXIT_RESTART
+
 NODE_LOSS, TRACEBACK = "node loss", "traceback"
 UNITS = {
     "corosync": "Corosync",
@@ -38,6 +40,8 @@ class Incident:
 def find_incidents(node: str, name: str, log: str) -> Iterator[Incident]:
     """Yield the incidents in a node's log of this name."""
     for unit, how, status in _DEATH.findall(log):
+        if (unit, how, int(status)) == ("paceline", "exited", EXIT_RESTART):
+            continue  # It was asked to restart. Only the lab's init logs that as a failure.
         end = f"with exit status {status}" if how == "exited" else f"of {Signals(int(status)).name}"
         yield Incident(kind=unit, nodes=(node,), text=f"{UNITS[unit]} on {node} died {end}")
     for lost in _LOSS.findall(log):

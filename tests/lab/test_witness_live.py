@@ -32,13 +32,11 @@ systemctl start paceline-api
 
 @pytest.fixture
 def lab() -> Iterator[CheckedLab]:
-    """worker3 and worker4 are witnesses. Only on worker3 has a package started qnetd."""
+    """worker3 is a witness, as Debian's package leaves it."""
     need_programs("/usr/sbin/sshd", "/usr/bin/corosync-qnetd", "/usr/sbin/corosync-qdevice")
     with CheckedLab("witness", nodes=4, watchdogs=True) as lab:
         allow_ssh(lab.nodes[0], lab.nodes[1:])
-        for witness in lab.nodes[2:]:
-            run(witness, WITHOUT_PACELINE)
-        run(lab.node("worker3"), AS_DEBIAN_INSTALLS_IT)
+        run(lab.node("worker3"), WITHOUT_PACELINE + AS_DEBIAN_INSTALLS_IT)
         yield lab
 
 
@@ -72,11 +70,40 @@ def test_new_pair_gets_a_witness_and_later_another_one_and_another_node(lab: Che
     lab.crash("worker3")
     wait_until(lambda: "Total votes:      2" in run(second, "pcs quorum status"), "a lost vote")
     assert "left as it is" in follow(lab, create)
-    follow(lab, section("witness", "Replace the witness"))
+    run(lab.node("worker4"), WITHOUT_PACELINE)
+    assert "corosync-qdevice at boot" not in follow(lab, section("witness", "Replace the witness"))
     assert has_three_votes(lab)
 
     type_in(lab, "pcs cluster stop worker2")
     run(second, REINSTALL)
     type_in(lab, "pcs cluster node replace worker2")
     wait_until(lambda: has_three_votes(lab), lambda: status(lab))
+    assert lab.watchdog_resets() == []
+
+
+def test_running_pair_gets_both_without_a_stop_and_then_survives_a_pulled_plug(
+    lab: CheckedLab,
+) -> None:
+    first = lab.nodes[0]
+    assert "--qdevice HOST --fencing watchdog" in type_in(
+        lab, "paceline init worker1 worker2 --fencing none"
+    )
+    run(first, "pcs resource create data ocf:lab:Witness --disabled")
+    run(first, "pcs constraint location data prefers worker2=50; pcs resource enable data --wait")
+    book = lab.paths.witness("worker2").read_text()
+    later = section("witness", "Add both to a running pair")
+    assert "pcs cluster stop" not in follow(lab, later)
+    assert has_three_votes(lab)
+    assert "2Node" not in run(first, "pcs quorum status")
+    assert lab.paths.witness("worker2").read_text() == book
+    assert "+ " not in follow(lab, later)
+
+    lab.crash("worker2")
+    wait_until(lambda: "worker1" in first.shell("crm_resource -W -r data").out, lambda: status(lab))
+    assert "watchdog" in run(first, "pcs stonith history")
+    lab.boot("worker2")
+    wait_until(lambda: has_three_votes(lab), lambda: status(lab))
+
+    assert "get a certificate" in type_in(lab, "paceline init --add worker4")
+    wait_until(lambda: "A,V" in run(first, "pcs quorum status | grep worker4"), "its vote")
     assert lab.watchdog_resets() == []

@@ -397,7 +397,8 @@ class Init:
             unit = units.find_unit(word)
             active = State.INACTIVE if unit is None else self._runner.state(unit.name)
             enabled = say_enabled((word,)).out or "\n"
-            paragraphs.append(f"ActiveState={active}\nUnitFileState={enabled}")
+            pid = next((pid for pid, known in self._services.items() if known == unit), 0)
+            paragraphs.append(f"MainPID={pid}\nActiveState={active}\nUnitFileState={enabled}")
         return Answer(out="\n".join(paragraphs))
 
     def _status(self, wanted: tuple[Unit, ...]) -> Answer:

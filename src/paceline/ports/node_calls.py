@@ -82,6 +82,8 @@ class Service(StrEnum):
     QNETD = "corosync-qnetd"
     BOOTH = "booth"
     """Has instances: `booth@NAME`."""
+    WATCHDOG_DRIVER = "paceline-watchdog"
+    """Has instances: it loads the kernel module of that name. Releases up to 0.6.0 refuse it."""
 
 
 CLUSTER_SERVICES = (Service.COROSYNC, Service.PACELINE, Service.NODE_SERVICE)
@@ -98,6 +100,8 @@ class ServiceAction(StrEnum):
     KILL = "kill"
     RELOAD = "reload"
     """Release 0.6.0 refuses this one."""
+    RESTART_IN_PLACE = "restart-in-place"
+    """Ask the daemon to restart while its resources run on. Releases up to 0.6.0 refuse it."""
 
 
 class ServiceState(Struct, frozen=True, kw_only=True):

@@ -5,13 +5,15 @@ import shlex
 
 import pytest
 from msgspec.structs import replace
-from tests.commands.init.test_init import IPMI, LOGIN, Bare, Typist, steps
+from tests.commands.init.test_init import INIT, IPMI, LOGIN, Bare, Typist, steps
 from tests.commands.init.test_init import pytestmark as needs_agents
+from tests.commands.nodes_in_memory import MemoryNode
 from tests.sim.admins.calm_cluster import calm_cluster
 
 from paceline.commands.dispatch.run import Session, run_words
 from paceline.model.corosync import watchdog_times
-from paceline.ports.node_calls import FileName
+from paceline.ports.node_calls import FileName, Service, ServiceAction
+from paceline.replica.events import Departure
 
 pytestmark = needs_agents
 
@@ -107,12 +109,62 @@ def test_cluster_without_the_fallback_does_not_get_it_with_a_node(bare):
     assert "concerns all nodes" in bare(f"{ADD} {FALLBACK}", 1)
 
 
-def test_cluster_with_resources_is_not_restarted_for_it(bare):
-    bare(WITH_DEVICE)
+@pytest.fixture
+def serving(bare, monkeypatch):
+    """A pair with BMCs and a resource, whose replicas restart when their daemons are asked to."""
+    bare(IPMI)
     bare("resource create x ocf:heartbeat:Dummy")
-    assert "Watchdogs without sbd" in bare(WITH_DEVICE)
-    assert "would stop its resources" in bare(f"{WITH_DEVICE} {FALLBACK}", 1)
-    assert not bare.guarded
+    act = MemoryNode.act
+
+    def restarting(node, action, service, instance=""):
+        if action is ServiceAction.RESTART_IN_PLACE:
+            bare.replicas.crash(node.name, why=Departure.PROCESS_DOWN)
+            bare.replicas.start(node.name)
+        return act(node, action, service, instance)
+
+    monkeypatch.setattr(MemoryNode, "act", restarting)
+    bare.network.log.clear()
+    return bare
+
+
+def test_cluster_with_resources_gets_it_by_the_advice_and_is_not_stopped(serving):
+    (advice,) = re.findall(r"paceline (init .*)", serving(IPMI))
+    done = steps(serving(advice.replace("HOST", "arbiter") + " --password-file pw"))
+    assert done[-1].startswith("pcs property set stonith-watchdog-timeout=")
+    changes = [line for line in serving.network.log if line.endswith((" paceline", " corosync"))]
+    assert changes == ["node1: restart-in-place paceline", "node2: restart-in-place paceline"]
+
+
+def test_running_daemon_is_not_given_a_device_that_is_missing(serving):
+    del serving.hosts["node2"].disks["/dev/watchdog"]
+    assert "no watchdog device /dev/watchdog on node2" in serving(f"{WITH_DEVICE} {FALLBACK}", 1)
+    assert not serving.guarded
+
+
+def test_watchdogs_are_not_counted_on_until_the_witness_votes(bare, monkeypatch):
+    monkeypatch.setattr(bare, "voted_for", lambda: ["node1"])
+    assert "does not vote for node2" in bare(f"{WITH_DEVICE} {FALLBACK}", 1)
+    assert "stonith-watchdog-timeout" not in bare("cluster cib")
+
+
+def test_softdog_needs_consent_and_is_loaded_at_boot_where_no_watchdog_is(bare):
+    bare.give("node2", watchdog="")
+    line = f"{INIT} --fencing watchdog --qdevice arbiter"
+    screen = bare(line, 1)
+    assert "not one whose kernel is stuck" in screen
+    assert "with --softdog" in screen
+    assert "node2: systemctl enable --now paceline-watchdog@softdog" in type_in(bare, line, "y")
+    bare(f"{line} --softdog")
+    assert [x for x in bare.network.log if Service.WATCHDOG_DRIVER in x] == [
+        f"node2: {verb} paceline-watchdog@softdog" for verb in ("enable", "start")
+    ]
+    assert sorted(bare.guarded) == ["node1", "node2"]
+
+
+def test_virtual_machine_is_warned_not_to_pause(bare):
+    assert "paused" not in bare(f"{WITH_DEVICE} {FALLBACK}")
+    bare.hosts["node2"].platform = "virtual"
+    assert "A paused virtual machine defeats its watchdog (node2)" in bare(WITH_DEVICE)
 
 
 @pytest.mark.parametrize(
@@ -121,6 +173,7 @@ def test_cluster_with_resources_is_not_restarted_for_it(bare):
         (f"{IPMI} {FALLBACK}", "needs three votes"),
         (f"{WITH_DEVICE} {FALLBACK}", "there is no watchdog device /dev/watchdog on node2"),
         (f"{WITH_DEVICE} --watchdog /dev/watchdog", f"--watchdog needs {FALLBACK}"),
+        (f"{WITH_DEVICE} --softdog", f"--softdog needs {FALLBACK}"),
         (f"{WITH_DEVICE} {FALLBACK}=maybe", "neither yes nor no"),
         (f"{WITH_DEVICE.replace('ipmi', 'vmware')} {FALLBACK}", "cannot be used with --fencing"),
     ],

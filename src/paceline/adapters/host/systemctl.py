@@ -48,6 +48,7 @@ _PROCESSES: dict[Service, str] = {
     Service.QDEVICE: "corosync-qdevic",
     Service.QNETD: "corosync-qnetd",
     Service.BOOTH: "boothd",
+    Service.WATCHDOG_DRIVER: "paceline-watchd",
 }
 """What the kernel calls each service's process (`/proc/PID/comm`, at most 15 characters)."""
 _REQUIRE_SBD = ("add-requires", f"{Service.PACELINE.value}.service", f"{Service.SBD.value}.service")
@@ -56,7 +57,7 @@ _REQUIRE_SBD = ("add-requires", f"{Service.PACELINE.value}.service", f"{Service.
 sbd's own unit says so for pacemaker.service only. Disabling sbd takes it back.
 """
 _START_AT_BOOT = ("add-wants", "multi-user.target")
-"""For an instance. Debian's booth@.service names an alias for which systemd refuses `enable`."""
+"""For booth. Debian's booth@.service names an alias for which systemd refuses `enable`."""
 _LIMITS_MS: dict[ServiceAction, int] = {
     ServiceAction.START: START_MS_MAX,
     ServiceAction.STOP: STOP_MS_MAX,
@@ -84,9 +85,12 @@ class SystemctlServices:
         """Do it; return "" or why it failed."""
         if instance and not _INSTANCE.fullmatch(instance):
             return f"'{instance}' is not valid in a service name"
+        if action is ServiceAction.RESTART_IN_PLACE:
+            return self._restart_in_place(service)
         limit = _LIMITS_MS.get(action, ASK_MS_MAX)
         unit = f"{service.value}@{instance}" if instance else service.value
-        words = _START_AT_BOOT if instance and action is ServiceAction.ENABLE else _WORDS[action]
+        is_alias = instance and (action, service) == (ServiceAction.ENABLE, Service.BOOTH)
+        words = _START_AT_BOOT if is_alias else _WORDS[action]
         with self._waits.saying(f"`systemctl {action.value} {unit}` is still running."):
             done = self._run((*words, f"{unit}.service"), limit)
         if done.rc == 0 and (action, service) == (ServiceAction.ENABLE, Service.SBD):
@@ -97,6 +101,18 @@ class SystemctlServices:
             # A runner that knows no `kill`; where the service does not run, its words are kept.
             return ""
         return "" if done.rc == 0 else _words_of(done)
+
+    def _restart_in_place(self, service: Service) -> str:
+        """Send the signal of an upgrade in place (`daemon.upgrade`), to the main process only."""
+        if service is not Service.PACELINE:
+            return f"{service.value} cannot be restarted in place"
+        answer = self._run(("show", "--property=MainPID", f"{service.value}.service"), ASK_MS_MAX)
+        pid = _properties_in(answer.out.decode(errors="replace")).get("MainPID", "")
+        with contextlib.suppress(ProcessLookupError):
+            if pid.isdecimal() and int(pid):
+                os.kill(int(pid), signal.SIGUSR2)
+                return ""
+        return f"{service.value} is not running"
 
     def states(self, services: Sequence[Service]) -> tuple[ServiceState, ...]:
         """Return the states; "unknown" where the runner does not answer."""

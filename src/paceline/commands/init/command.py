@@ -44,6 +44,7 @@ _YES_OR_NO = (
     "fence-insecure",
     "overwrite-disks",
     "watchdog-fallback",
+    "softdog",
     "test-fencing",
 )
 _WAIT = f"--wait={START_S_MAX}"
@@ -100,8 +101,8 @@ def _create(site: Site, nodes: Sequence[NamedNode]) -> str:
     site = replace(site, has_quorum_device=has_device or host is not None)
     plan, more = choice.plan_fencing(site, site.nodes, is_enabled=is_enabled)
     host = None if has_device else plan.quorum_host or host
-    if plan.before_start and not is_new:
-        _check_no_services(site)
+    if plan.before_start and site.has_services:
+        plan = _without_stop(site, plan)
     name, witness = _new_name(site) if is_new else machines[0].facts.cluster_name, None
     if host is not None:
         may_rename = is_new and not request.has("name")
@@ -153,6 +154,7 @@ def add_node(site: Site, node: NamedNode) -> str:
             network.check_corosync_ports(site.ports, new, member)
     site, is_enabled = _with_cluster(site)
     plan, more = choice.plan_fencing(site, (node.name,), is_enabled=is_enabled)
+    plan.before_setup()
     # The device comes first: a node of the cluster that has none is an error, and sends an alert.
     # A new node gets the password from `cluster node add`, which refuses one that has any.
     holders = {name: each for name, each in site.machines.items() if name in members}
@@ -239,13 +241,27 @@ def _with_cluster(site: Site) -> tuple[Site, bool]:
     return site, read_settings(document, site.ports.now_ms()).is_fencing_on
 
 
-def _check_no_services(site: Site) -> None:
-    if site.has_services:
+def _without_stop(site: Site, plan: FencingPlan) -> FencingPlan:
+    """Return the plan for a cluster that has services. Raises InvalidRequestError."""
+    change, then = plan.while_running, plan.after_start
+    if change is None:
         raise refusal(
             "restart-needed",
             "this fencing method needs a restart of the cluster, which would stop its resources",
             advice="  set it up one node at a time, as the manual's page 'Fencing' describes",
         )
+    if len({machine.facts.version for machine in site.machines.values()}) > 1:
+        raise refusal(
+            "restart-needed",
+            "the nodes run different releases, so their daemons cannot be restarted in place",
+            advice="  finish the upgrade first:  paceline upgrade status",
+        )
+
+    def after_start() -> None:
+        change()
+        then()
+
+    return replace(plan, before_start=None, after_start=after_start)
 
 
 def _new_name(site: Site) -> str:
@@ -338,7 +354,8 @@ COMMANDS = (
             "fence-password-file=<file>", "fence-key=<file>", "fence-plug=<node>=<plug>,...",
             "fence-insecure[=yes|no]", "fence-delay=<seconds>",
             "sbd-disks=<path>,...", "overwrite-disks[=yes|no]", "watchdog=<path>",
-            "watchdog-fallback[=yes|no]", "qdevice=<host>", "test-fencing[=yes|no]",
+            "watchdog-fallback[=yes|no]", "softdog[=yes|no]", "qdevice=<host>",
+            "test-fencing[=yes|no]",
         ),
         help="Create a fenced cluster from machines that have only Paceline, or add a node.",
         details="Run it as root on one of the nodes. It reaches the others with your ssh access, "
@@ -350,7 +367,8 @@ COMMANDS = (
         "--qdevice sets up a witness for a third vote, also for a running cluster or in place of "
         "a dead one; with ssh, that host needs only corosync-qnetd. With "
         "three nodes or a quorum device, --watchdog-fallback lets the cluster recover when a node "
-        "loses power together with its BMC. It prints each command that it runs, and can be "
+        "loses power together with its BMC. --softdog gives a node without a watchdog the kernel's "
+        "software one. It prints each command that it runs, and can be "
         "repeated: it continues where it stopped.",
     ),
 )  # fmt: skip

@@ -8,12 +8,13 @@ from paceline.cib.fencing.shared_power import devices_lost_with
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.corosync.single_link import find_single_link
 from paceline.commands.dispatch.rendering import with_program
-from paceline.commands.init.fencing.fallback import fallback_advice
+from paceline.commands.init.fencing.fallback import WITNESS_PAGE, fallback_advice
 from paceline.commands.init.fencing.plan import Site
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.problems.gather import Depth, gather
 from paceline.display.paragraphs import paragraph
 from paceline.foresight.survey.survey import Level
+from paceline.model.corosync.platforms import BARE_METAL
 from paceline.model.health.problem import Severity
 from paceline.model.identifiers import NodeName
 from paceline.ports.peers import PORT
@@ -39,6 +40,7 @@ def summary(site: Site, untested: Sequence[str]) -> str:
         *single_link,
         *foreseen,
         *_limits_of_devices(site),
+        *_limit_of_watchdogs(site),
         *_untested(site, untested),
     ]
     lines = [
@@ -70,8 +72,11 @@ def _next_step(site: Site) -> tuple[str, ...]:
     add = "Next, for example:  paceline service add web --address ADDRESS/PREFIX"
     if read_settings(site.ports.cib.read().document, site.ports.now_ms()).is_fencing_on:
         return (add,)
+    device = " --qdevice HOST" * site.has_fence_race
     return (
         "Fencing is off. That is a choice for production while every service is stateless.",
+        f"For data without a fence device, {WITNESS_PAGE}:",
+        f"  paceline init {' '.join(site.nodes)}{device} --fencing watchdog",
         f"{add} --stateless",
     )
 
@@ -133,6 +138,17 @@ def _limits_of_devices(site: Site) -> Iterator[str]:
         text = "A guest that migrates to another libvirt host can no longer be fenced."
         yield _item(
             text, "After a migration, update its device:  pcs stonith update DEVICE ip=HOST"
+        )
+
+
+def _limit_of_watchdogs(site: Site) -> Iterator[str]:
+    settings = read_settings(site.ports.cib.read().document, site.ports.now_ms())
+    guests = [name for name, each in site.machines.items() if each.facts.platform != BARE_METAL]
+    if guests and settings.is_fencing_on and settings.watchdog_timeout_ms:
+        yield _item(
+            f"A paused virtual machine defeats its watchdog ({', '.join(guests)}). The others take "
+            "its services over, and when it is resumed, they run twice until it is reset.",
+            "Put a node in standby mode before you pause or suspend it:  pcs node standby NODE",
         )
 
 

@@ -29,7 +29,7 @@ METHODS: Mapping[str, tuple[str, ...]] = {
         for name, kind in POWER_KINDS.items()
     },
     "sbd": ("sbd-disks", "overwrite-disks", "watchdog", "fence-delay"),
-    "watchdog": ("watchdog",),
+    "watchdog": ("watchdog", "softdog"),
     "none": (),
 }
 """The values of --fencing, each with the options that belong to it."""
@@ -174,11 +174,13 @@ def _suggest(site: Site) -> str | None:
     machines: Sequence[Machine] = [site.machines[node] for node in site.targets]
     if all(machine.has.has_bmc for machine in machines):
         return "ipmi"
+    if site.request.has("softdog"):
+        return "watchdog"
     hypervisors = {_hypervisor(machine) for machine in machines}
     if len(hypervisors) == 1 and "" not in hypervisors:
         return hypervisors.pop()
     if site.is_adding or not all(machine.has.watchdog for machine in machines):
-        return None
+        return "watchdog" if site.request.has("qdevice") else None
     if find_shared_disks(site):
         return "sbd"
     return None if site.has_fence_race else "watchdog"

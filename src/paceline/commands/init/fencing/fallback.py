@@ -13,7 +13,8 @@ from paceline.commands.request.questions import ask_yes_no, is_in_dialogue
 from paceline.model.errors import refusal
 
 OPTION = "watchdog-fallback"
-FALLBACK_OPTIONS = (OPTION, "watchdog")
+WITNESS_PAGE = "see the manual's page 'Two machines and a witness'"
+FALLBACK_OPTIONS = (OPTION, "watchdog", "softdog")
 _EXPLANATION = """
 A server that loses power takes its BMC with it, so it cannot be fenced. With a watchdog as the
 fallback, its services recover all the same, after a wait. In return, a node resets itself if it
@@ -30,29 +31,30 @@ def with_fallback(site: Site, plan: FencingPlan, nodes: tuple[str, ...]) -> Fenc
         _mention_unused(site)
         return plan
     if not _is_wanted(site):
-        if site.request.has("watchdog"):
-            raise refusal("invalid-answer", f"--watchdog needs --{OPTION}, or another --fencing")
+        for option in filter(site.request.has, ("watchdog", "softdog")):
+            raise refusal("invalid-answer", f"--{option} needs --{OPTION}, or another --fencing")
         return plan
     watchdog = plan_watchdog(site)
     # The devices come first: a repeated run asks for none for a node whose watchdog counts.
-    return replace(plan, before_start=watchdog.before_start, after_configure=watchdog.after_start)
+    return replace(
+        plan,
+        before_setup=watchdog.before_setup,
+        before_start=watchdog.before_start,
+        while_running=watchdog.while_running,
+        after_configure=watchdog.after_start,
+    )
 
 
 def fallback_advice(site: Site) -> Iterator[str]:
     """Yield lines on how a running cluster gets the fallback."""
     device = ("--qdevice", "HOST") if site.has_fence_race else ()
     how = join(("paceline", "init", *site.nodes, *device, f"--{OPTION}"))
-    if site.has_services:
-        how = "see 'Watchdogs without sbd' on the manual's page 'Fencing'"
     if not site.has_fence_race:
         yield f"Give each node a watchdog, and use it as a fallback:  {how}"
         return
-    yield "A watchdog can be the fallback, but needs a third vote: a third node or a quorum device."
-    yield "On a host outside the cluster, run:  pcs qdevice setup model net --enable --start"
-    if site.has_services:
-        yield "Here, run:  pcs host auth HOST"
-        yield "and:  pcs quorum device add model net host=HOST algorithm=ffsplit"
-    yield f"Then, with a watchdog on each node:  {how}"
+    yield "Watchdogs can be the fallback. That needs a third vote, from a small host with"
+    yield f"corosync-qnetd ({WITNESS_PAGE}):"
+    yield f"  {how}"
 
 
 def _mention_unused(site: Site) -> None:
@@ -62,9 +64,8 @@ def _mention_unused(site: Site) -> None:
 
 def _is_wanted(site: Site) -> bool:
     request = site.request
-    has_watchdogs = request.has("watchdog") or all(
-        site.machines[node].has.watchdog for node in site.targets
-    )
+    is_named = request.has("watchdog") or request.has("softdog")
+    has_watchdogs = is_named or all(site.machines[node].has.watchdog for node in site.targets)
     if request.has(OPTION):
         is_wanted = ask_yes_no(request, OPTION, "", default=False)
         if is_wanted:

@@ -43,7 +43,7 @@ class Site:
     power_bound: tuple[str, ...] = ()
     """The nodes whose fence devices need the node's own power, whether or not it has a watchdog."""
     has_services: bool = False
-    """The cluster has resources other than fence devices, so `init` may not restart it."""
+    """The cluster has resources other than fence devices, so `init` may not stop it."""
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -71,6 +71,8 @@ class FencingPlan:
     """The host of a quorum device that the method needs."""
     before_start: Callable[[], None] | None = None
     """Changes that take effect when a node starts."""
+    while_running: Callable[[], None] | None = None
+    """The same changes in a cluster with services, if they can be made without stopping any."""
     after_start: Callable[[], None] = lambda: None
     passwords: Mapping[str, str] = field(default_factory=dict, repr=False)
     """By device. They go into `cibsecret` files."""

@@ -1,17 +1,22 @@
 """Plan fencing by watchdogs alone: a node that loses quorum is reset by its own watchdog."""
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 
 from paceline.commands.init.fencing.plan import FencingPlan, Site
 from paceline.commands.init.quorum_device import check_device_votes, host_problem
 from paceline.commands.init.timers import planned_conf
-from paceline.commands.request.questions import ask_value
+from paceline.commands.request.questions import ask_value, ask_yes_no
 from paceline.commands.request.watchdog import own_watchdog_ms, watched_nodes
 from paceline.model.corosync.watchdog_times import WatchdogTimes, fit_watchdog
-from paceline.model.errors import refusal
+from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
+from paceline.model.status import NodeStatus
+from paceline.model.values.node_name import is_same_name
 from paceline.ports.node_calls import (
+    ControlServices,
     Done,
     File,
     FileName,
@@ -20,10 +25,19 @@ from paceline.ports.node_calls import (
     PutFiles,
     ReadSbd,
     SbdRead,
+    Service,
+    ServiceAction,
 )
 
 COUNTS_MS_MAX = 60_000
+RESTART_MS_MAX = 300_000
+"""A daemon first lets its running agents end."""
 POLL_MS = 500
+FIRST_DEVICE, SOFTDOG = "/dev/watchdog", "softdog"
+_SOFTDOG_LIMIT = """\
+The kernel can provide one, softdog. It resets a node that is cut off, or whose programs hang, but
+not one whose kernel is stuck. If such a kernel recovers, its services can run twice for a moment.
+A watchdog of the hardware or the hypervisor is safer."""
 
 
 def find_watchdogs(site: Site) -> dict[str, str]:
@@ -33,19 +47,53 @@ def find_watchdogs(site: Site) -> dict[str, str]:
         answers = site.access.get_each(site.targets, ReadSbd(watchdog=path), SbdRead)
         found = {node: "" if sbd.watchdog_is_missing else path for node, sbd in answers.items()}
     if missing := [node for node, device in found.items() if not device]:
-        raise refusal(
-            "watchdog-missing",
-            f"there is no watchdog device {path or '/dev/watchdog'} on {', '.join(missing)}",
-            advice="  give the virtual machine one, or load the driver, now and at every boot:\n"
-            "    systemctl enable --now paceline-watchdog@DRIVER\n"
-            "  As a last resort, use the driver softdog.",
-        )
+        raise _no_watchdog(path or FIRST_DEVICE, missing)
     return found
+
+
+def _no_watchdog(path: str, nodes: Sequence[str], last: str = "") -> InvalidRequestError:
+    return refusal(
+        "watchdog-missing",
+        f"there is no watchdog device {path} on {', '.join(nodes)}",
+        advice="  give the virtual machine one, or load the driver, now and at every boot:\n"
+        "    systemctl enable --now paceline-watchdog@DRIVER\n"
+        f"  As a last resort, use the driver softdog{last}.",
+    )
+
+
+def _offer_softdog(site: Site) -> list[str]:
+    """Return the targets that are to load softdog. Raises InvalidRequestError if it is declined."""
+    request = site.request
+    lacking = [node for node in site.targets if not site.machines[node].has.watchdog]
+    if not lacking or request.has("watchdog") or not site.is_in_place:
+        if request.has(SOFTDOG):
+            request.progress(f"No node needs a software watchdog. Not used: --{SOFTDOG}.")
+        return []
+    request.progress(f"There is no watchdog on {', '.join(lacking)}.\n{_SOFTDOG_LIMIT}")
+    if not ask_yes_no(request, SOFTDOG, "Use softdog?", default=False, is_required=True):
+        raise _no_watchdog(FIRST_DEVICE, lacking, f", with --{SOFTDOG}")
+    return lacking
+
+
+def _load_softdog(site: Site, node: str) -> None:
+    """Enable it first: a repeated run finds the device, and so would not do that again."""
+    for action in (ServiceAction.ENABLE, ServiceAction.START):
+        call = ControlServices(action=action, services=(Service.WATCHDOG_DRIVER,), instance=SOFTDOG)
+        site.access.get(node, call, Done)
+    _check_device(site, node, FIRST_DEVICE)
+
+
+def _check_device(site: Site, node: str, path: str) -> None:
+    """A daemon does not start without the watchdog that its settings name."""
+    if site.access.get(node, ReadSbd(watchdog=path), SbdRead).watchdog_is_missing:
+        raise _no_watchdog(path, (node,))
 
 
 def plan_watchdog(site: Site) -> FencingPlan:
     """Return the plan. Two nodes need a quorum device, or neither would ever lose quorum."""
-    devices, host = find_watchdogs(site), ""
+    soft, host = _offer_softdog(site), ""
+    devices = find_watchdogs(replace(site, targets=tuple(x for x in site.targets if x not in soft)))
+    devices |= dict.fromkeys(soft, FIRST_DEVICE)
     if site.has_fence_race:
         question = "Host of the quorum device, which two nodes need for this"
         find_problem = partial(host_problem, nodes=site.nodes)
@@ -60,11 +108,26 @@ def plan_watchdog(site: Site) -> FencingPlan:
         own_ms = site.machines[site.access.local].facts.watchdog_ms
         return min(own_ms or site.watchdog_fencing_ms, site.watchdog_fencing_ms // 2) // 1000
 
+    def load_drivers() -> None:
+        for node in soft:
+            unit = f"{Service.WATCHDOG_DRIVER.value}@{SOFTDOG}"
+            site.steps.do(
+                f"{node}: systemctl enable --now {unit}", partial(_load_softdog, site, node)
+            )
+
     def write_settings() -> None:
         for node, device in devices.items():
             lines = (f"PACELINE_WATCHDOG={device}", f"PACELINE_WATCHDOG_TIMEOUT={timeout_s()}")
             description = f"{node}: set {' and '.join(lines)} in /etc/paceline/paceline.conf"
             site.steps.do(description, partial(_write, site, node, lines))
+
+    def restart_daemons() -> None:
+        for node, device in () if site.steps.is_dry_run else devices.items():
+            _check_device(site, node, device)
+        write_settings()
+        for node in devices:
+            what = f"{node}: restart Paceline's daemon; its services keep running"
+            site.steps.do(what, partial(_restart_daemon, site, node))
 
     def switch_on() -> None:
         ports = site.ports
@@ -75,7 +138,39 @@ def plan_watchdog(site: Site) -> FencingPlan:
             site.steps.run("property", "set", f"stonith-watchdog-timeout={fit().wait_s}s")
         _wait_for(site, lambda: sorted(set(site.targets) - set(watched_nodes(ports.daemon))))
 
-    return FencingPlan(quorum_host=host, before_start=write_settings, after_start=switch_on)
+    return FencingPlan(
+        before_setup=load_drivers,
+        quorum_host=host,
+        before_start=write_settings,
+        while_running=restart_daemons,
+        after_start=switch_on,
+    )
+
+
+def _restart_daemon(site: Site, node: str) -> None:
+    """Restart it as an upgrade does, and wait until the new one has joined."""
+    ports, old = site.ports, _find_joined(site, node)
+    if old is not None:
+        call = ControlServices(action=ServiceAction.RESTART_IN_PLACE, services=(Service.PACELINE,))
+        site.access.get(node, call, Done)
+        deadline_ms = ports.monotonic_ms() + RESTART_MS_MAX
+        while ports.monotonic_ms() < deadline_ms:
+            if (new := _find_joined(site, node)) and new.incarnation != old.incarnation:
+                return
+            ports.pause(POLL_MS)
+    raise refusal(
+        "not-restarted",
+        f"the daemon on {node} {'has not restarted' if old else 'is not online'}",
+        advice="  find the cause with 'paceline overview'. Then run this command again",
+    )
+
+
+def _find_joined(site: Site, node: str) -> NodeStatus | None:
+    with suppress(UnreachableError):  # The daemon that restarts may be this node's.
+        if status := site.ports.cib.read().status:
+            joined = (each for each in status.nodes if each.has_joined)
+            return next((each for each in joined if is_same_name(each.name, node)), None)
+    return None
 
 
 def _write(site: Site, node: str, lines: tuple[str, ...]) -> None:
