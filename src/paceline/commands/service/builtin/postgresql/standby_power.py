@@ -24,6 +24,6 @@ def warn_of_shared_power(job: Job) -> None:
         job.request.findings.warn(
             "standby-power",
             "if the standby loses power together with its fence device, commits wait until you "
-            "confirm that it is off.\n  A quorum device and watchdogs prevent that: see "
-            f"--qdevice and --watchdog-fallback in '{job.request.program} init --help'.",
+            "confirm that it is off.\n  A witness and watchdogs prevent that, and can be added "
+            "while the cluster runs: see the manual's page 'Two machines and a witness'.",
         )
