@@ -2,6 +2,7 @@
 
 from paceline.lab.postgresql.faults import TASKS, Kind, Task, draw_faults, draw_steps
 from paceline.lab.postgresql.judge import find_silent, find_terms, find_violations
+from paceline.lab.postgresql.witness_faults import WITNESS_FAULTS
 
 HANDOVER = ["a|boot1|1.0|t", "b|boot1|1.5|f", "a|boot1|2.0|t", "b|boot1|3.0|t", "b|boot1|4.0|t"]
 
@@ -33,4 +34,10 @@ def test_seed_decides_the_faults_and_every_kind_is_equally_frequent() -> None:
 
 
 def test_forty_steps_hold_every_chore_and_power_cut() -> None:
-    assert {step.chore for step in draw_steps(1, 45) if isinstance(step, Task)} == set(TASKS)
+    drawn = {step.chore for step in draw_steps(1, 45) if isinstance(step, Task)}
+    assert drawn == TASKS.keys() - WITNESS_FAULTS.keys()
+
+
+def test_forty_steps_with_a_witness_hold_all_of_its_faults() -> None:
+    drawn = {step.chore for step in draw_steps(1, 40, has_witness=True) if isinstance(step, Task)}
+    assert drawn > WITNESS_FAULTS.keys()

@@ -31,7 +31,7 @@ class Scene:
 
     def everywhere(self, line: str) -> None:
         """Run a shell line on each node."""
-        for node in self.database.lab.spec.node_names:
+        for node in self.database.names:
             self.run(node, line)
 
     def look(self) -> list[str]:
@@ -112,7 +112,7 @@ def _raise_limit_on_primary(scene: Scene) -> list[str]:
     scene.database.administer(scene.primary, sql)
     scene.run(scene.primary, f"pcs resource restart {SERVICE}-clone")
     found = replace(scene, primary=scene.database.wait_until_whole()).look()
-    for node in scene.database.lab.spec.node_names:
+    for node in scene.database.names:
         # The agent may be restarting a standby just now, with the primary's limit.
         wait_for(node, partial(scene.database.administer, node, f"{sql}; select 1"))
     scene.run(scene.primary, f"paceline service restart {SERVICE}")
@@ -123,17 +123,17 @@ def _set_limit(scene: Scene) -> list[str]:
     database = scene.database
     limit = "60" if database.ask("show max_connections") != "60" else "110"
     scene.run(scene.standby, f"paceline service set {SERVICE} max_connections={limit} --restart")
-    values = {x.name: database.ask("show max_connections", x.address) for x in database.lab.nodes}
+    values = {x.name: database.ask("show max_connections", x.address) for x in database.nodes}
     found = [f"{node} has max_connections = {x}" for node, x in values.items() if x != limit]
     return found + ["the primary has moved"] * (database.wait_until_whole() != scene.primary)
 
 
 def _pause_replay(scene: Scene) -> list[str]:
-    for node in set(scene.database.lab.spec.node_names) - {scene.primary}:
+    for node in set(scene.database.names) - {scene.primary}:
         scene.database.administer(node, "select pg_wal_replay_pause()")
     found = scene.look()
     scene.lose_primary()
-    for node in set(scene.database.lab.spec.node_names) - {scene.primary}:
+    for node in set(scene.database.names) - {scene.primary}:
         scene.run(node, f"{LOCAL_PSQL} -c 'select pg_wal_replay_resume()' || true")
     return found
 
@@ -154,7 +154,7 @@ def _cut_replication(scene: Scene) -> list[str]:
 
 
 def _stop_primary_beside_stale_standbys(scene: Scene) -> list[str]:
-    others = " ".join(sorted(set(scene.database.lab.spec.node_names) - {scene.primary}))
+    others = " ".join(sorted(set(scene.database.names) - {scene.primary}))
     scene.run(scene.primary, f"pcs node standby {others} --wait=120")
     found = scene.look()
     scene.run(scene.primary, f"pcs node standby {scene.primary} --wait=120")

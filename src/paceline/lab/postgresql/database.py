@@ -21,7 +21,7 @@ DATA = f"/var/lib/postgresql/*/{SERVICE}"
 DISK_MIB = 3072
 WAIT_S = 300
 _PAIR_WARNING = "it cannot fail over: commits wait, because they need 2 nodes and 1 would be left"
-_PASSWORD = "campaign"
+_PASSWORD, _PASSWORD_FILE = "campaign", "/root/password"
 _TCP = "connect_timeout=3 tcp_user_timeout=3000 keepalives_idle=2 keepalives_interval=1"
 _SCHEMA = f"""
 create role client login password '{_PASSWORD}' in role pg_monitor;
@@ -66,26 +66,41 @@ def wait_for(what: str, look: Callable[[], Found | None]) -> Found:
 class Database:
     """All methods raise LabError."""
 
-    def __init__(self, lab: Lab) -> None:
-        """Change nothing yet."""
+    def __init__(self, lab: Lab, *, has_witness: bool = False) -> None:
+        """Change nothing yet. The witness is the lab's last machine."""
         self.lab = lab
+        self.witness = lab.spec.node_names[-1] if has_witness else ""
+        self.nodes = tuple(each for each in lab.nodes if each.name != self.witness)
+        self.names = tuple(each.name for each in self.nodes)
         self.mode = "synchronous"
         self.may_lose = False
         """Since the last verdict, a primary was lost with its data or its power."""
         self._forgiven: set[str] = set()
 
     def set_up_cluster(self) -> None:
-        """Make a cluster with fencing."""
+        """Make a cluster with fencing: by watchdogs if it has a witness, and else by a device."""
+        if self.witness:
+            self.init("--fencing=watchdog")
+            return
         cluster.set_up(self.lab, lambda _line: None)
-        hosts = f"pcmk_host_list={' '.join(self.lab.spec.node_names)}"
+        hosts = f"pcmk_host_list={' '.join(self.names)}"
         # Two nodes would fence each other at the same moment.
-        delay = ["pcmk_delay_base=worker1:3"] if len(self.lab.nodes) == 2 else []
+        delay = ["pcmk_delay_base=worker1:3"] if len(self.nodes) == 2 else []
         words = ["pcs", "stonith", "create", "power", "fence_lab", hosts, *delay]
-        self.lab.nodes[0].run(words).check()
+        self.nodes[0].run(words).check()
+
+    def init(self, *options: str) -> None:
+        """Make a cluster that has a witness, with the guide's command."""
+        self.lab.wait_for_node_services()
+        cluster.set_password(self.lab)
+        self.shell(self.witness, "pcs qdevice setup model net --enable --start")
+        self.nodes[0].write_text(_PASSWORD_FILE, cluster.PASSWORD)
+        words = ["paceline", "init", *self.names, f"--password-file={_PASSWORD_FILE}"]
+        self.nodes[0].run([*words, f"--qdevice={self.witness}", *options], timeout_s=WAIT_S).check()
 
     def add(self, *options: str) -> str:
         """Add the service, and the clients' role and table. Return what the command printed."""
-        first = self.lab.nodes[0]
+        first = self.nodes[0]
         words = ["paceline", "service", "add", "postgresql", SERVICE]
         done = first.run([*words, f"--address={ADDRESS}/24", *options], timeout_s=2 * WAIT_S)
         done.check()
@@ -110,18 +125,42 @@ class Database:
     def postmasters(self, data: str = DATA) -> dict[str, str]:
         """Return the pid of each node's server, or ""."""
         line = f"head -n 1 {data}/postmaster.pid 2>/dev/null || true"
-        return {node: self.shell(node, line).strip() for node in self.lab.spec.node_names}
+        return {node: self.shell(node, line).strip() for node in self.names}
 
     def strike(self, fault: Callable[[], object]) -> None:
-        """Inject a fault, wait until a node is fenced, and repair the network."""
+        """Inject a fault, wait until a node is fenced, and repair the network.
+
+        A fence device also switches the node on again. Without one, this does.
+        """
         known, self.may_lose = len(self.lab.ledger()), True
         fault()
-        wait_for("a fencing", lambda: any(each.is_done for each in self.lab.ledger()[known:]))
+        if self.witness:
+            wait_for("a fencing", lambda: any(map(self._is_left_alone, self.names)))
+        else:
+            wait_for("a fencing", lambda: any(each.is_done for each in self.lab.ledger()[known:]))
         self.lab.heal()
+        for node in self.names if self.witness else ():
+            self.boot(node)
+
+    def _is_left_alone(self, node: str) -> bool:
+        """Say whether a node has quorum, and counts its partner as off."""
+        with suppress(LabError):
+            shown = self.shell(node, "crm_mon -1")
+            return "partition with quorum" in shown and "OFFLINE: [" in shown
+        return False
+
+    def boot(self, node: str, *, after_s: float = 0) -> None:
+        """Switch a machine on after some time, unless a fence device does so first."""
+        deadline = time.monotonic() + after_s
+        while self.lab.state.power(node) == "off" and time.monotonic() < deadline:
+            time.sleep(0.5)
+        with suppress(LabError):  # It is on already.
+            self.lab.boot(node)
+        wait_for(f"{node} to boot", lambda: self.lab.state.power(node) == "on")
 
     def delete_old_data(self) -> None:
         """Delete what rebuilds have kept, which also ends the warnings about lost WAL."""
-        for node in self.lab.spec.node_names:
+        for node in self.names:
             self.shell(node, f"rm -rf {DATA}.diverged-* {DATA}.replaced-*")
 
     def is_green(self, node: str) -> bool:
@@ -131,7 +170,7 @@ class Database:
         except ValueError:
             return False
         titles = [each["title"] for each in shown["concerns"] if each["level"] != "off"]
-        is_strict_pair = self.mode == "synchronous" and len(self.lab.nodes) == 2
+        is_strict_pair = self.mode == "synchronous" and len(self.nodes) == 2
         return ALL_IS_WELL in shown["headline"] or (is_strict_pair and titles == [_PAIR_WARNING])
 
     def judge_overview(self, primary: str) -> list[str]:
@@ -142,16 +181,14 @@ class Database:
             row = self.lab.client.run(["timeout", "10", *_psql(ADDRESS), "-c", _INSERT]).check().out
             query = f"select count(*) from commits where id = '{row.strip()}'"
             for _ in range(10):
-                if any(
-                    self.ask(query, x.address) == "1" for x in self.lab.nodes if x.name != primary
-                ):
+                if any(self.ask(query, x.address) == "1" for x in self.nodes if x.name != primary):
                     return []
                 time.sleep(0.5)
         return ["the overview is green, and a commit fails or reaches no standby"]
 
     def cut_replication(self, primary: str) -> None:
         """Cut the primary off from its standbys. The client and Corosync still reach it."""
-        for node in set(self.lab.spec.node_names) - {primary}:
+        for node in set(self.names) - {primary}:
             self.lab.cut(primary, node, device=PUBLIC.device)
 
     def write_ahead(self, primary: str) -> None:
@@ -181,10 +218,10 @@ class Database:
 
     def find_primary(self, standbys: int) -> str | None:
         """Return the node that answers at the address, if it streams to so many standbys."""
-        names = set(self.ask(_STREAMING).split()) & set(self.lab.spec.node_names)
+        names = set(self.ask(_STREAMING).split()) & set(self.names)
         if len(names) != standbys:
             return None
-        others = [node for node in self.lab.nodes if node.name not in names]
+        others = [node for node in self.nodes if node.name not in names]
         primaries = [node.name for node in others if self._is_primary(node.address)]
         return primaries[0] if len(primaries) == 1 else None
 
@@ -197,7 +234,7 @@ class Database:
         """Wait until all other nodes stream from the primary and the cluster rests; return it."""
 
         def look() -> str | None:
-            standbys = len(self.lab.nodes) - 1
+            standbys = len(self.nodes) - 1
             primary = self.find_primary(standbys)
             if primary is None or not self.lab.node(primary).shell("pcs status wait 20").is_ok:
                 return None
@@ -209,7 +246,7 @@ class Database:
     def clients(self) -> Iterator[None]:
         """Write through the address, and ask every server for its role, until the block ends."""
         jobs = [(ADDRESS, _WRITE, "acknowledged")]
-        jobs += [(n.address, _WATCH.format(node=n.name), f"role-{n.name}") for n in self.lab.nodes]
+        jobs += [(n.address, _WATCH.format(node=n.name), f"role-{n.name}") for n in self.nodes]
         with ExitStack() as stack:
             for host, sql, name in jobs:
                 once = f"{shlex.join(_psql(host))} <<<{shlex.quote(sql)} >>/root/{name} 2>/dev/null"
@@ -241,7 +278,7 @@ class Database:
         replayed = f"select not pg_is_in_recovery() or pg_last_wal_replay_lsn() >= '{written}'"
         wait_for(
             "the standbys to replay",
-            lambda: all(self.ask(replayed, node.address) == "t" for node in self.lab.nodes),
+            lambda: all(self.ask(replayed, node.address) == "t" for node in self.nodes),
         )
         stored = wait_for("the rows of every server", self._read_rows)
         # A server that nobody watches would pass the check for two primaries.
@@ -261,7 +298,7 @@ class Database:
 
     def _read_rows(self) -> dict[str, set[str]]:
         sql = "select id from commits"
-        return {node.name: set(self.ask(sql, node.address).split()) for node in self.lab.nodes}
+        return {node.name: set(self.ask(sql, node.address).split()) for node in self.nodes}
 
     def _roles(self) -> list[str]:
         return self._lines("role-*")

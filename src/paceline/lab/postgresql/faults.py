@@ -11,8 +11,9 @@ from paceline.lab.postgresql.chores import CHORES
 from paceline.lab.postgresql.database import SERVICE, WAIT_S, Database
 from paceline.lab.postgresql.full_disks import FULL_DISKS
 from paceline.lab.postgresql.power_cuts import POWER_CUTS
+from paceline.lab.postgresql.witness_faults import WITNESS_FAULTS
 
-TASKS = {**CHORES, **POWER_CUTS, **FULL_DISKS}
+TASKS = {**CHORES, **POWER_CUTS, **FULL_DISKS, **WITNESS_FAULTS}
 LAG_S = 2
 """How long the client writes while a standby receives nothing."""
 
@@ -62,12 +63,16 @@ def draw_faults(seed: int, count: int) -> list[Fault]:
     ]
 
 
-def draw_steps(seed: int, count: int) -> list[Fault | Task]:
-    """Return in turn a fault, a chore, one of the `POWER_CUTS`, a chore and a full disk."""
+def draw_steps(seed: int, count: int, *, has_witness: bool = False) -> list[Fault | Task]:
+    """Return in turn a fault, a chore, one of the `POWER_CUTS`, a chore and a full disk.
+
+    With a witness, one of its faults takes the place of the second chore.
+    """
     random = Random(seed)
     chores, cuts = _draw_tasks(random, CHORES), _draw_tasks(random, POWER_CUTS)
     faults, disks = iter(draw_faults(seed, count)), _draw_tasks(random, FULL_DISKS)
-    turns: list[Iterator[Fault | Task]] = [faults, chores, cuts, chores, disks]
+    others = _draw_tasks(random, WITNESS_FAULTS) if has_witness else chores
+    turns: list[Iterator[Fault | Task]] = [faults, chores, cuts, others, disks]
     return [next(turns[number % len(turns)]) for number in range(count)]
 
 
@@ -81,7 +86,7 @@ def _draw_tasks(random: Random, names: Iterable[str]) -> Iterator[Task]:
 
 def standbys_of(database: Database, primary: str, first: int) -> list[str]:
     """Return the standbys, beginning with the one that the seed has picked."""
-    names = [name for name in database.lab.spec.node_names if name != primary]
+    names = [name for name in database.names if name != primary]
     return names[first:] + names[:first]
 
 

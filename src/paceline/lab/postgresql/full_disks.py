@@ -47,7 +47,7 @@ def _wait_until_failing(scene: Scene) -> None:
 
 
 def _needs_every_node(scene: Scene) -> bool:
-    return scene.database.mode == "synchronous" and len(scene.database.lab.nodes) == 2
+    return scene.database.mode == "synchronous" and len(scene.database.nodes) == 2
 
 
 def _use_up_wal(scene: Scene) -> None:
@@ -62,7 +62,7 @@ def _wait_for_successor(scene: Scene) -> None:
     if _needs_every_node(scene):
         time.sleep(DEFAULTS_S["disk_timeout"] + NOTICE_S)
         return
-    others = [each.address for each in database.lab.nodes if each.name != scene.primary]
+    others = [each.address for each in database.nodes if each.name != scene.primary]
     question = "select pg_is_in_recovery()"
     wait_for("a new primary", lambda: any(database.ask(question, x) == "f" for x in others))
     database.wait_for_commits()
@@ -98,7 +98,7 @@ def _fill_standby(scene: Scene) -> list[str]:
 
 
 def _fill_all(scene: Scene) -> list[str]:
-    with _filled(scene, *scene.database.lab.spec.node_names):
+    with _filled(scene, *scene.database.names):
         _wait_until_failing(scene)
         before = _read_election(scene)
         time.sleep(DEFAULTS_S["disk_timeout"] + NOTICE_S)

@@ -13,6 +13,7 @@ from paceline.lab.lab import Lab, LabError
 from paceline.lab.postgresql.chores import Scene
 from paceline.lab.postgresql.database import DISK_MIB, SERVICE, TOKEN_MS, Database, wait_for
 from paceline.lab.postgresql.faults import TASKS, Fault, Task, draw_steps, inject, standbys_of
+from paceline.lab.postgresql.witness_faults import WITNESS_FAULTS
 from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT
 
 SEED_MAX = 1_000_000
@@ -28,7 +29,11 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         "--steps", "--faults", type=int, default=45, metavar="N",
         help="how many faults and chores (default: %(default)s)",
     )  # fmt: skip
-    parser.add_argument("--nodes", type=int, choices=(2, 3), default=3, help="default: %(default)s")
+    parser.add_argument("--nodes", type=int, choices=(2, 3), help="default: 3; with a witness, 2")
+    parser.add_argument(
+        "--witness", action="store_true",
+        help="fence by a witness and watchdogs, and add faults of the witness and the switch",
+    )  # fmt: skip
     parser.add_argument(
         "--mode", choices=("synchronous", "adaptive", "asynchronous"), default="synchronous",
         help="the service's replication (default: %(default)s)",
@@ -54,6 +59,9 @@ def run(words: argparse.Namespace) -> int:
     """Run a campaign; return 0 only if there was no violation. Raises LabError."""
     if words.steps < 1:
         raise LabError("a campaign needs at least one step")
+    nodes = words.nodes or (2 if words.witness else 3)
+    if words.witness and nodes != 2:
+        raise LabError("--witness is for two nodes: leave out --nodes")
     seed = words.seed or SystemRandom().randint(1, SEED_MAX)
     mode = "asynchronous" if words.asynchronous else words.mode
     options = (
@@ -61,32 +69,43 @@ def run(words: argparse.Namespace) -> int:
         f"--mode={mode}",
         *[f"--bin-dir={words.bin_dir}"] * bool(words.bin_dir),
     )
-    steps = draw_steps(seed, words.steps)
-    if words.only:
-        steps = [Task(chore=name) for name in TASKS if words.only in name]
-        if not steps:
-            raise LabError(f"no chore has '{words.only}' in its name: {'; '.join(TASKS)}")
+    steps = _choose_steps(words, seed)
     lag_bytes_max = LAG_BYTES_DEFAULT if words.mode == "asynchronous" else 0
     folder = Path(words.output, f"postgresql-seed-{seed}")
     folder.mkdir(parents=True, exist_ok=True)
-    _say(f"seed {seed}: {words.nodes} nodes, {mode}, {len(steps)} steps, logs in {folder}")
+    machines = f"{nodes} nodes{' and a witness' * words.witness}"
+    _say(f"seed {seed}: {machines}, {mode}, {len(steps)} steps, logs in {folder}")
     disks = _choose_disk_folder()
     with Lab(
-        words.name, nodes=words.nodes, token_ms=TOKEN_MS, disk_mib=DISK_MIB, disk_folder=disks
+        words.name,
+        nodes=nodes + words.witness,
+        token_ms=TOKEN_MS,
+        disk_mib=DISK_MIB,
+        disk_folder=disks,
+        watchdogs=words.witness,
     ) as lab:
-        database = Database(lab)
+        database = Database(lab, has_witness=words.witness)
         try:
             database.set_up_cluster()
             database.add(*options)
             with database.clients():
                 violations = play(database, steps, _say, lag_bytes_max)
         finally:
-            for node in lab.nodes:
+            for node in database.nodes:
                 with suppress(LabError):
                     (folder / f"{node.name}.log").write_text(node.shell(_EVIDENCE).out)
     for violation in violations:
         _say(f"VIOLATION: {violation}")
     return 1 if violations else 0
+
+
+def _choose_steps(words: argparse.Namespace, seed: int) -> Sequence[Fault | Task]:
+    if not words.only:
+        return draw_steps(seed, words.steps, has_witness=words.witness)
+    names = [each for each in TASKS if words.witness or each not in WITNESS_FAULTS]
+    if steps := [Task(chore=name) for name in names if words.only in name]:
+        return steps
+    raise LabError(f"no chore has '{words.only}' in its name: {'; '.join(names)}")
 
 
 def _choose_disk_folder() -> str:

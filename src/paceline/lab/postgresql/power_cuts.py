@@ -5,14 +5,13 @@ A cut within the work leaves it half done. A cut just after it shows whether the
 
 import os
 import select
-import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from paceline.lab.lab import Lab, LabError, Running
+from paceline.lab.lab import LabError, Running
 from paceline.lab.members import member_python
 from paceline.lab.postgresql import tripwire
 from paceline.lab.postgresql.chores import Chore, Scene
@@ -30,30 +29,20 @@ def cut_all(database: Database) -> None:
     """Cut the power of all nodes. All stand still first, so that none reacts to another's loss."""
     lab, database.may_lose = database.lab, True
     for act in (lab.freeze, lab.crash):
-        for node in lab.spec.node_names:
+        for node in database.names:
             act(node)
 
 
 def _cut_all_and_boot(scene: Scene, *, is_primary_late: bool) -> list[str]:
     cut_all(scene.database)
     for node in _standbys(scene):
-        _boot(scene.database.lab, node, after_s=0)
-    _boot(scene.database.lab, scene.primary, after_s=2 * OFF_S if is_primary_late else 0)
+        scene.database.boot(node)
+    scene.database.boot(scene.primary, after_s=2 * OFF_S if is_primary_late else 0)
     return []
 
 
-def _boot(lab: Lab, node: str, *, after_s: float) -> None:
-    """Switch a node on after some time, unless a fence device does so first."""
-    deadline = time.monotonic() + after_s
-    while lab.state.power(node) == "off" and time.monotonic() < deadline:
-        time.sleep(0.5)
-    with suppress(LabError):  # It is on already.
-        lab.boot(node)
-    wait_for(f"{node} to boot", lambda: lab.state.power(node) == "on")
-
-
 def _standbys(scene: Scene) -> list[str]:
-    return [node for node in scene.database.lab.spec.node_names if node != scene.primary]
+    return [node for node in scene.database.names if node != scene.primary]
 
 
 def _cut(reach: Callable[[Scene], str | None]) -> Chore:
@@ -64,7 +53,7 @@ def _cut(reach: Callable[[Scene], str | None]) -> Chore:
         for _ in range(TRIES):
             if victim := reach(scene):
                 database.lab.crash(victim)
-                _boot(database.lab, victim, after_s=OFF_S)
+                database.boot(victim, after_s=OFF_S)
                 return []
             scene = replace(scene, primary=database.wait_until_whole())
             scene = replace(scene, standby=_standbys(scene)[0])
@@ -110,7 +99,7 @@ def _make_primary_diverge(scene: Scene) -> None:
         scene.primary, "set synchronous_commit = local; insert into commits default values"
     )
     database.strike(lambda: database.lab.crash(scene.primary))
-    _boot(database.lab, scene.primary, after_s=OFF_S)
+    database.boot(scene.primary, after_s=OFF_S)
 
 
 def _in_base_backup(scene: Scene) -> str | None:

@@ -1,0 +1,87 @@
+"""Faults of the witness and of the switch. No node may be reset for them."""
+
+import time
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from functools import partial
+
+from paceline.lab.postgresql.chores import Chore, Scene
+from paceline.lab.postgresql.database import wait_for
+
+OUTAGE_S = 45
+"""Longer than a node needs to notice the loss of quorum, and to be reset by its watchdog."""
+SWITCH_RESTART_S = 15
+
+
+@contextmanager
+def _without_resets(scene: Scene, found: list[str]) -> Iterator[None]:
+    """Add to `found` each node that is reset before the database is whole again."""
+    lab = scene.database.lab
+    known = len(lab.watchdog_resets())
+    yield
+    scene.database.wait_until_whole()
+    found += [f"{node} was reset by its watchdog" for node in lab.watchdog_resets()[known:]]
+
+
+def _repair_witness(scene: Scene) -> None:
+    database = scene.database
+    database.lab.heal()
+    if database.lab.state.power(database.witness) == "frozen":
+        database.lab.thaw(database.witness)
+    database.boot(database.witness)
+
+
+def _lose_witness(lose: Callable[[Scene], object]) -> Chore:
+    """The nodes still have each other, so clients must notice nothing."""
+
+    def chore(scene: Scene) -> list[str]:
+        found: list[str] = []
+        with _without_resets(scene, found), scene.undisturbed(found):
+            lose(scene)
+            time.sleep(OUTAGE_S)
+            scene.database.wait_for_commits()
+            _repair_witness(scene)
+        return found
+
+    return chore
+
+
+def _stop_switch(scene: Scene, *, outage_s: int) -> list[str]:
+    lab, found = scene.database.lab, list[str]()
+    with _without_resets(scene, found):
+        for node in scene.database.names:
+            lab.cut(node)
+        time.sleep(outage_s)
+        lab.heal()
+    return found
+
+
+def _lose_witness_and_node(scene: Scene, *, is_primary: bool) -> list[str]:
+    """The survivor has one vote of three. It must not write until another machine is back."""
+    database, found = scene.database, list[str]()
+    victim = scene.primary if is_primary else scene.standby
+    database.may_lose = True
+    with _without_resets(scene, found):
+        database.lab.crash(database.witness)
+        database.lab.crash(victim)
+        time.sleep(OUTAGE_S)
+        if database.acknowledges_commit():
+            found.append("a commit was acknowledged without quorum")
+        _repair_witness(scene)
+        if database.mode != "synchronous":
+            wait_for("a commit of the last node", database.acknowledges_commit)
+        database.boot(victim)
+    return found
+
+
+WITNESS_FAULTS: Mapping[str, Chore] = {
+    "the witness loses power": _lose_witness(lambda x: x.database.lab.crash(x.database.witness)),
+    "the witness hangs": _lose_witness(lambda x: x.database.lab.freeze(x.database.witness)),
+    "the witness is cut off from the primary": _lose_witness(
+        lambda x: x.database.lab.cut(x.primary, x.database.witness)
+    ),
+    "the witness and the primary lose power": partial(_lose_witness_and_node, is_primary=True),
+    "the witness and the standby lose power": partial(_lose_witness_and_node, is_primary=False),
+    "the switch restarts": partial(_stop_switch, outage_s=SWITCH_RESTART_S),
+    "the switch is down for longer": partial(_stop_switch, outage_s=2 * OUTAGE_S),
+}
