@@ -1,8 +1,8 @@
-"""PostgreSQL under Patroni with etcd and under Paceline: a switchover, a power cut, a partition.
+"""PostgreSQL under Patroni with etcd and under Paceline: switchovers, lost power, partitions.
 
     ./dev bench patroni [CONTENDER ...] [--pairs N] [--no-record]
 
-Each contender has one lab of three nodes for all its runs, and only one lab is up at a time.
+Each contender has one lab of three machines for all its runs, and only one lab is up at a time.
 """
 
 import json
@@ -10,18 +10,23 @@ import random
 import shlex
 import sys
 import time
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import closing
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from functools import partial
 from itertools import pairwise
 from pathlib import Path
 
+import stacks
 from alternatives import UNPACKED, Comparison, Contender, isolate, lab_name, set_up_paceline
+from readme_cluster import pull_plug
 from scenarios import Row
 
 from paceline.lab import Lab, Member, pacemaker
+from paceline.lab.cluster import allow_real_time
 from paceline.lab.lab import LabError
+from paceline.lab.layout import controller_of
+from paceline.lab.machines import controller
 from paceline.lab.members import member_python
 from paceline.lab.postgresql.database import (
     ADDRESS,
@@ -39,7 +44,8 @@ INTRODUCTION = """\
 ## PostgreSQL, compared with Patroni
 
 The longest time in seconds without an acknowledged commit, for a client that tries one every 50 ms:
-the **median** and the range. There are three nodes, and the faults hit the primary.
+the **median** and the range. There are three machines, and the faults hit the primary unless a
+column says otherwise.
 
 - Patroni has an etcd member on each node, and no watchdog. The client tries all its nodes directly,
   so a load balancer's delay is not included. For Paceline only commits through the virtual IP end
@@ -48,6 +54,10 @@ the **median** and the range. There are three nodes, and the faults hit the prim
   `retry_timeout` 3. It waits that long so that it needs no fence device.
 - Replication is asynchronous unless a row says otherwise. In synchronous mode both wait for one
   standby. Patroni's is not strict: a primary without a standby acknowledges commits alone.
+- With a *witness*, the third machine has no database: only corosync-qnetd, or etcd. Paceline then
+  has watchdogs, and its mode is `adaptive`, which matches Patroni's synchronous mode.
+- *Power cut*: the BMC still works. *Plug*: it has lost power too, or there is none. Without a
+  witness and watchdogs, Paceline then waits for a person.
 - *Timeout*: Patroni's `ttl`, or Corosync's token plus consensus. Faults are spread over the time of
   Patroni's loop. The lab's BMC switches a node off at once; add the time that yours takes.
 - *Partition*: the primary cannot reach the other nodes, but the client reaches all. Commits that
@@ -69,21 +79,23 @@ CONNECTIONS_MAX = 40
 DEFAULTS = {"ttl": 30, "loop_wait": 10}
 """Patroni's own. They are not written into its configuration."""
 TIGHTEST = {"ttl": 20, "loop_wait": 1, "retry_timeout": 3}
-_HOME = "/var/lib/postgresql"
+_HOME, _CONFIGURATION = "/var/lib/postgresql", "/etc/patroni.yml"
 _PYTHON = f"env PYTHONPATH={UNPACKED}/usr/lib/python3/dist-packages /usr/bin/python3"
 _STANDBYS = "select count(*) from pg_stat_replication where state = 'streaming'"
 _SYNCHRONOUS = "select count(*) from pg_stat_replication where sync_state in ('sync', 'quorum')"
 
 
 class Patroni:
-    """Patroni and etcd on every node."""
+    """Patroni and etcd on every node, and only etcd on a witness."""
 
-    has_fencing = False
+    has_bmcs = has_watchdogs = False
     address = ""
 
-    def __init__(self, timers: Mapping[str, int], *, is_synchronous: bool = False) -> None:
+    def __init__(
+        self, timers: Mapping[str, int], *, is_synchronous: bool = False, has_witness: bool = False
+    ) -> None:
         """Keep the settings that differ from the defaults."""
-        self._timers, self.is_synchronous = timers, is_synchronous
+        self._timers, self.is_synchronous, self.has_witness = timers, is_synchronous, has_witness
         self.loop_s = {**DEFAULTS, **timers}["loop_wait"]
 
     def read_timeout_s(self, _lab: Lab) -> float:
@@ -93,8 +105,9 @@ class Patroni:
     def set_up(self, database: Database) -> None:
         """Start the cluster, and add the client's role and table."""
         lab = database.lab
+        for node in database.nodes:
+            node.write_text(_CONFIGURATION, json.dumps(self._configuration(lab, node)))
         for node in lab.nodes:
-            node.write_text("/etc/patroni.yml", json.dumps(self._configuration(lab, node)))
             self._start(lab, node)
         database.create_schema(wait_for("a primary", lambda: _find_primary(database)))
 
@@ -146,14 +159,15 @@ class Patroni:
             f" --listen-peer-urls {peers} --initial-advertise-peer-urls {peers}"
             f" --listen-client-urls {clients} --advertise-client-urls {clients}"
             f" --initial-cluster {members} </dev/null >>/var/log/lab/etcd.log 2>&1\n"
+            f"test -e {_CONFIGURATION} || exit 0\n"
             f"cd /; setsid -f runuser -u postgres -- {_PYTHON} {UNPACKED}/usr/bin/patroni"
-            " /etc/patroni.yml </dev/null >>/var/log/lab/patroni.log 2>&1"
+            f" {_CONFIGURATION} </dev/null >>/var/log/lab/patroni.log 2>&1"
         ).check()
 
     def switch_over(self, database: Database, primary: str) -> None:
         """Hand the role to a standby of Patroni's choice."""
         database.lab.node(primary).shell(
-            f"{_PYTHON} {UNPACKED}/usr/bin/patronictl -c /etc/patroni.yml switchover --force"
+            f"{_PYTHON} {UNPACKED}/usr/bin/patronictl -c {_CONFIGURATION} switchover --force"
         ).check()
 
     def is_ready(self, primary: Member) -> bool:
@@ -162,13 +176,14 @@ class Patroni:
         members = json.loads(primary.run(["curl", "-sf", "-m", "5", url]).check().out)["members"]
         running = [one for one in members if one["state"] in ("running", "streaming")]
         has_synchronous = any(one["role"] == "sync_standby" for one in running)
-        return len(running) == NODES and has_synchronous == self.is_synchronous
+        return len(running) == NODES - self.has_witness and has_synchronous == self.is_synchronous
 
 
 class Paceline:
     """`paceline service add postgresql`, with the same methods."""
 
-    has_fencing = True
+    has_bmcs = True
+    has_witness = has_watchdogs = False
     address = ADDRESS
     loop_s = 1
     """A failover waits for no loop. This covers the rounds of Corosync's token."""
@@ -192,7 +207,7 @@ class Paceline:
 
     def switch_over(self, database: Database, primary: str) -> None:
         """Hand the role to the first standby."""
-        target = next(name for name in database.lab.spec.node_names if name != primary)
+        target = next(name for name in database.names if name != primary)
         words = ["paceline", "service", "switchover", SERVICE, target]
         database.lab.node(primary).run(words, timeout_s=WAIT_S).check()
 
@@ -200,7 +215,46 @@ class Paceline:
         """Say whether a monitor has seen the standbys, and the cluster has nothing left to do."""
         shown = primary.shell(f"paceline service show {SERVICE} --output-format=json").check()
         states = [one["state"] for one in json.loads(shown.out)["members"]]
-        return states.count("streaming") == NODES - 1 and primary.shell("pcs status wait 20").is_ok
+        is_whole = states.count("streaming") == NODES - 1 - self.has_witness
+        return is_whole and primary.shell("pcs status wait 20").is_ok
+
+
+class PacelineWithWitness(Paceline):
+    """Two nodes with watchdogs and a witness, as `paceline init` makes them."""
+
+    has_witness = has_watchdogs = True
+
+    def __init__(
+        self, *, is_bare_metal: bool = True, is_tuned: bool = False, has_bmcs: bool = False
+    ) -> None:
+        """Change nothing yet."""
+        super().__init__(is_tuned=is_tuned, is_synchronous=True)
+        self._is_bare_metal, self.has_bmcs = is_bare_metal, has_bmcs
+
+    def set_up(self, database: Database) -> None:
+        """Make the cluster and the service."""
+        lab, fencing = database.lab, ["--fencing=watchdog"]
+        if self.has_bmcs:
+            lab.nodes[0].write_text("/root/bmc", controller.PASSWORD)
+            fencing = [
+                "--fencing=ipmi",
+                f"--fence-address={','.join(f'{x}={controller_of(x)}' for x in database.names)}",
+                f"--fence-user={controller.USER}",
+                "--fence-password-file=/root/bmc",
+                "--watchdog-fallback",
+            ]
+        if self._is_bare_metal:
+            allow_real_time(lab)
+        database.init(*fencing)
+        if self._is_tuned:
+            stacks.Paceline().tune(lab)
+        database.add("--rejoin=auto", "--mode=adaptive")
+
+    def rejoin(self, lab: Lab, node: Member) -> None:
+        """Plug the node in again, with its BMC."""
+        for name in (*[controller_of(node.name)] * self.has_bmcs, node.name):
+            if lab.state.power(name) == "off":
+                lab.boot(name)
 
 
 Product = Patroni | Paceline
@@ -229,7 +283,8 @@ class Runs:
         phase = (self._first_phase + number * GOLDEN_RATIO) % 1
         for repeated in range(TRIES_MAX):
             try:
-                row = _measure(Database(self._provide_lab(product)), product, phase)
+                database = Database(self._provide_lab(product), has_witness=product.has_witness)
+                row = _measure(database, product, phase)
             except LabError as error:
                 print(f"The run did not finish: {error}", file=sys.stderr, flush=True)
                 self.close()
@@ -241,10 +296,16 @@ class Runs:
         if self._lab is not None and self._product is product:
             return self._lab
         self.close()
-        lab = Lab(lab_name(), nodes=NODES, disk_mib=DISK_MIB, controllers=product.has_fencing)
+        lab = Lab(
+            lab_name(),
+            nodes=NODES,
+            disk_mib=DISK_MIB,
+            controllers=product.has_bmcs,
+            watchdogs=product.has_watchdogs,
+        )
         self._lab, self._product = lab, product
         lab.up()
-        product.set_up(database := Database(lab))
+        product.set_up(database := Database(lab, has_witness=product.has_witness))
         limit = f"alter role client connection limit {CONNECTIONS_MAX}"
         database.administer(wait_for("a primary", lambda: _find_primary(database)), limit)
         lab.client.write_text(f"/root/{CLIENT.name}", CLIENT.read_text(encoding="utf-8"))
@@ -262,9 +323,12 @@ def _measure(database: Database, product: Product, phase: float) -> Row:
     lab, row = database.lab, {"timeout": product.read_timeout_s(database.lab)}
     events: dict[str, Callable[[str], object]] = {
         "switchover": partial(product.switch_over, database),
-        "power_cut": lab.crash,
         "partition": partial(isolate, lab),
     }
+    if product.has_bmcs or not product.has_witness:
+        events["power_cut"] = lab.crash
+    if product.has_witness:
+        events["plug"] = partial(pull_plug, lab)
     for name, event in events.items():
         old = _wait_until_whole(database, product)
         # Paceline's copies of rewound data would fill the disk.
@@ -273,12 +337,14 @@ def _measure(database: Database, product: Product, phase: float) -> Row:
         if name != "switchover":
             lab.heal()
             product.rejoin(lab, lab.node(old))
+    if product.has_witness:
+        row["standby_plug"] = _observe_lost_standby(database, product, phase * product.loop_s)
     return row
 
 
 def _find_primary(database: Database) -> str | None:
     """Return the node that streams to all others."""
-    names = database.lab.spec.node_names
+    names = database.names
     wanted = str(len(names) - 1)
     return next((name for name in names if database.administer(name, _STANDBYS) == wanted), None)
 
@@ -306,17 +372,7 @@ def _observe(
     delay_s: float,
 ) -> dict[str, float]:
     """Do something to the primary `old` while the client writes; return the event's figures."""
-    lab = database.lab
-    nodes = {node.address: node.name for node in lab.nodes}
-    hosts = [*nodes, *filter(None, [product.address])]
-    client = [*member_python(), f"/root/{CLIENT.name}", *map(connection_string, hosts)]
-
-    def read(last: str = "+1") -> list[Commit]:
-        lines = lab.client.run(["tail", "-n", last, COMMITS]).check().out.split("\n")[:-1]
-        return sorted(
-            Commit(at=float(at), host=nodes.get(host := hosts[int(number)], host), row=row)
-            for number, at, row in map(str.split, lines)
-        )
+    read = partial(_read_commits, database, product)
 
     def find_successor() -> str | None:
         recent = read("20")
@@ -327,9 +383,7 @@ def _observe(
     def is_old_silent() -> bool:
         return all(one.at < time.time() - AFTERMATH_SECONDS for one in read() if one.host == old)
 
-    lab.client.write_text(COMMITS, "")
-    with lab.client.start(["bash", "-c", f"exec {shlex.join(client)} >>{COMMITS}"]):
-        wait_for("the first commits", lambda: _served(read("20"), product.address))
+    with _writing(database, product):
         time.sleep(delay_s)
         began = time.time()
         event(old)
@@ -342,10 +396,61 @@ def _observe(
     first_new = min(one.at for one in commits if one.host == new)
     last_old = max((one.at for one in commits if one.host == old), default=began)
     return {
-        name: max(after.at - before.at for before, after in pairwise(served) if after.at > began),
+        name: _longest_gap_s(served, began),
         f"{name}_lost": sum(one.row not in stored for one in served),
         f"{name}_two_primaries": max(0.0, last_old - first_new),
     }
+
+
+def _observe_lost_standby(database: Database, product: Product, delay_s: float) -> float:
+    """Pull the only standby's plug while the client writes; return the downtime."""
+    lab, primary = database.lab, _wait_until_whole(database, product)
+    standby = next(each for each in database.nodes if each.name != primary)
+    timeout_s = product.read_timeout_s(lab)
+
+    def is_over() -> bool:
+        served = _served(_read_commits(database, product, "20"), product.address)
+        return any(each.at > began + timeout_s + AFTERMATH_SECONDS for each in served)
+
+    with _writing(database, product):
+        time.sleep(delay_s)
+        began = time.time()
+        pull_plug(lab, standby.name)
+        wait_for("commits without the standby", is_over)
+    product.rejoin(lab, standby)
+    return _longest_gap_s(_served(_read_commits(database, product), product.address), began)
+
+
+def _hosts(database: Database, product: Product) -> dict[str, str]:
+    """Return the addresses that the client uses, each with its name in a `Commit`."""
+    own = {node.address: node.name for node in database.nodes}
+    return own | {product.address: product.address} if product.address else own
+
+
+@contextmanager
+def _writing(database: Database, product: Product) -> Iterator[None]:
+    servers = map(connection_string, _hosts(database, product))
+    line = shlex.join((*member_python(), f"/root/{CLIENT.name}", *servers))
+    database.lab.client.write_text(COMMITS, "")
+    with database.lab.client.start(["bash", "-c", f"exec {line} >>{COMMITS}"]):
+        wait_for(
+            "the first commits",
+            lambda: _served(_read_commits(database, product, "20"), product.address),
+        )
+        yield
+
+
+def _read_commits(database: Database, product: Product, last: str = "+1") -> list[Commit]:
+    hosts = list(_hosts(database, product).values())
+    lines = database.lab.client.run(["tail", "-n", last, COMMITS]).check().out.split("\n")[:-1]
+    return sorted(
+        Commit(at=float(at), host=hosts[int(number)], row=row)
+        for number, at, row in map(str.split, lines)
+    )
+
+
+def _longest_gap_s(served: Sequence[Commit], began: float) -> float:
+    return max(after.at - before.at for before, after in pairwise(served) if after.at > began)
 
 
 def _served(commits: Sequence[Commit], address: str) -> list[Commit]:
@@ -374,6 +479,32 @@ COMPARISON = Comparison(
                 "Patroni, tightest, synchronous",
                 Patroni(TIGHTEST, is_synchronous=True),
             ),
+            ("paceline-witness", "Paceline with a witness, defaults", PacelineWithWitness()),
+            (
+                "paceline-witness-bmcs",
+                "Paceline with a witness and BMCs, defaults",
+                PacelineWithWitness(has_bmcs=True),
+            ),
+            (
+                "paceline-witness-virtual",
+                "Paceline with a witness, defaults for virtual machines",
+                PacelineWithWitness(is_bare_metal=False),
+            ),
+            (
+                "patroni-witness",
+                "Patroni with a witness, defaults, synchronous",
+                Patroni({}, is_synchronous=True, has_witness=True),
+            ),
+            (
+                "paceline-witness-tuned",
+                "Paceline with a witness, after `tune`",
+                PacelineWithWitness(is_tuned=True),
+            ),
+            (
+                "patroni-witness-tuned",
+                "Patroni with a witness, tightest, synchronous",
+                Patroni(TIGHTEST, is_synchronous=True, has_witness=True),
+            ),
         )
     ),
     is_alternating=False,
@@ -383,6 +514,9 @@ COMPARISON = Comparison(
         ("switchover_lost", "lost", 0),
         ("power_cut", "power cut", 1),
         ("power_cut_lost", "lost", 0),
+        ("plug", "plug", 1),
+        ("plug_lost", "lost", 0),
+        ("standby_plug", "standby's plug", 1),
         ("partition", "partition", 1),
         ("partition_lost", "lost", 0),
         ("partition_two_primaries", "two primaries", 1),
