@@ -13,7 +13,7 @@ from paceline.replica.log.entries import Guarded, Ping, Pong
 from paceline.replica.member.fencing.watchdog import ONCE_MS
 from paceline.replica.member.fencing.watchdog_fencing import excludes_others, why_not_counted
 from paceline.replica.member.settings import read_settings
-from paceline.replica.requests import ConfirmOff
+from paceline.replica.requests import ConfirmOff, SetAttributes
 
 
 class Guard(Script):
@@ -252,6 +252,17 @@ def test_watchdogs_time_runs_while_a_device_is_tried_but_a_command_is_awaited():
     assert [(each.state, each.device) for each in bus.status().fencing] == [("done", "watchdog")]
 
 
+@pytest.mark.parametrize(("answer", "by"), [(0, "power"), (None, "watchdog")])
+def test_watchdog_overtakes_a_silent_device_but_not_the_delay_of_one_that_answers(answer, by):
+    """Only a device stops a virtual machine that is paused together with its watchdog."""
+    bus = Guard(resources=device(pcmk_delay_base="12s"))
+    bus.answer_question = lambda _: answer
+    bus.lose("worker3")
+    bus.plan(fence(1, "worker3"))
+    bus.tick(13_000)
+    assert [(each.state, each.device) for each in bus.status().fencing] == [("done", by)]
+
+
 def test_time_beside_a_device_does_not_count_once_a_member_may_have_seen_the_node():
     bus = behind_a_device()
     bus.tick(8000)
@@ -263,6 +274,21 @@ def test_time_beside_a_device_does_not_count_once_a_member_may_have_seen_the_nod
     assert bus.status().fencing[-1].state == "pending"
     bus.tick(200)
     assert bus.status().fencing[-1].state == "done"
+
+
+def test_watchdog_does_not_count_for_a_node_that_came_back_while_a_device_was_tried():
+    """It has missed its fencing request, so it feeds its watchdog until it is lost again."""
+    bus = Guard(resources=device(), bus={"fence_agent": lambda _: None})
+    bus.split(["worker1", "worker2"], ["worker3"])
+    bus.plan(fence(1, "worker3"))
+    bus.split(NAMES)
+    bus.request(SetAttributes(node="worker3", values=(("terminate", "true"),)))
+    fail_until_none_is_left(bus)
+    bus.tick(9000)
+    assert bus.fed_for_ms("worker3") > 0
+    bus.split(["worker1", "worker2"], ["worker3"])
+    bus.tick(1500)
+    assert bus.status().fencing[-1].state == "failed"
 
 
 def test_wait_that_ends_between_two_views_counts_in_the_next():

@@ -1,6 +1,6 @@
 """Offer the watchdog as a fallback behind BMCs, which lose power together with their nodes.
 
-No fencing level is needed: a watchdog counts as fencing if no device is quicker (ADR 0014).
+No fencing level is needed: a watchdog counts as fencing if no device answers in time (ADR 0014).
 """
 
 from collections.abc import Iterator

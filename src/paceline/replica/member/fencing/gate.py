@@ -89,6 +89,11 @@ class Gate:
             return failures
         return *failures, f"no command is sent without an answer while this node {self._connection}"
 
+    @property
+    def lacks_answer(self) -> bool:
+        """Whether a device was asked, and has not answered."""
+        return self._question.is_open or self._question.response < Response.ANSWERS
+
     def hear(self, event: FenceEvent) -> Effects | None:
         """Take the end of what a step has started; None if the event is not the gate's."""
         if isinstance(event, FenceFinished):

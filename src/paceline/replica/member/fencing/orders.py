@@ -359,12 +359,15 @@ class FenceOrders:
         is_direct = len(direct) == len(view.proposal.hellos)
         informed = {each.node for each in direct if each.position >= run.flight.position}
         run.reset_ms = max(run.reset_ms, self._timing.reset_ms(run.target))
+        is_back = run.target in view.nodes and (run.is_for_loss or run.target not in informed)
         if not run.is_resetting:
-            if not is_direct or run.target in view.nodes or not excludes_others(view):
+            if is_back:
+                run.forgo_reset()
+            elif not is_direct or not excludes_others(view):
                 run.cancel_reset()
         elif self._has_booted(run):
             run.was_reset()
-        elif run.target in view.nodes and (run.is_for_loss or run.target not in informed):
+        elif is_back:
             is_needless = run.is_for_loss and not run.is_committed
             run.abandon(f"{run.target} came back", is_needless=is_needless)
         elif not excludes_others(view):

@@ -11,7 +11,7 @@ asking, acting --a device with a delay of its own is next--> delayed
 asking, acting --failed, and no view or the target's life is over by then--> failed
 last step ok--> done;  no level left--> failed, or, where the target's own watchdog counts:
 no level left--> resetting --the watchdog's time is over, the target not seen meanwhile--> done
-for a lost node, that time runs from the start: over before any command was sent--> done
+for a lost node, that time runs from the start: over while a question is unanswered--> done
 
 A request that was sent to a device is never taken back: only its result ends it.
 """
@@ -198,6 +198,11 @@ class FenceRun:
         """The watchdog's time so far does not count. It begins again when no device is left."""
         self._reset_timer, self.is_reset_due = OperationId(""), False
 
+    def forgo_reset(self) -> None:
+        """The target is back and feeds its watchdog, so only a device can end this run."""
+        self.cancel_reset()
+        self.reset_ms, self._why_no_reset = 0, f"{self.target} came back"
+
     def take_reset_timer(self, operation_id: str) -> bool:
         """Note the end of the watchdog's time; False if this is another event."""
         is_own = bool(self._reset_timer) and operation_id == self._reset_timer
@@ -206,9 +211,12 @@ class FenceRun:
 
     @property
     def may_end_by_reset(self) -> bool:
-        """Whether the watchdog's time is over, and no device is in the middle of a command."""
-        is_free = self.is_resetting or not self.is_committed
-        return self.outcome is None and self.is_reset_due and is_free
+        """Whether the watchdog's time is over, and no device is awaited.
+
+        One that answers is, also through its delay: only a device stops a paused virtual machine.
+        """
+        is_silent = not self.is_committed and self._gate is not None and self._gate.lacks_answer
+        return self.outcome is None and self.is_reset_due and (self.is_resetting or is_silent)
 
     def was_reset(self) -> None:
         """The watchdog's time is over, or the target was seen with a new boot."""
