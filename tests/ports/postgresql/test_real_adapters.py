@@ -1,10 +1,13 @@
 """The real adapters, on servers whose clients or administrators get in the way."""
 
+import os
 import signal
 
 import pytest
 from tests.ports.postgresql.nodes import WAIT_S, diverge, start_streaming
 from tests.ports.postgresql.real_nodes import RealNode
+
+from paceline.adapters.postgresql.instance import SENDERS_WAIT_S
 
 pytestmark = [pytest.mark.lab, pytest.mark.large]
 
@@ -27,6 +30,21 @@ def test_consumer_that_never_confirms_delays_a_shutdown_only_by_its_timeout(
     assert one.settings.timeouts.consumer_s <= one.clock.now_s() - began_s < WAIT_S / 2
     assert one.instance.control().is_clean
     assert two.vote_by_sql() == one.wal.find_state().position
+
+
+def test_primary_that_is_cut_off_does_not_wait_for_its_standby(
+    one: RealNode, two: RealNode
+) -> None:
+    one.add_settings("wal_sender_timeout = 0")
+    start_streaming(one, two)
+    (receiver,) = two.instance.titles("walreceiver")
+    os.kill(receiver, signal.SIGSTOP)
+    one.commit()
+    began_s = one.clock.now_s()
+    one.instance.shut_down(2 * SENDERS_WAIT_S, is_cut_off=True)
+    os.kill(receiver, signal.SIGCONT)
+    assert one.clock.now_s() - began_s < SENDERS_WAIT_S
+    assert one.instance.control().is_clean
 
 
 def test_primary_without_a_free_sender_answers(one: RealNode, two: RealNode) -> None:

@@ -28,6 +28,8 @@ SENDERS_WAIT_S = 60
 """How long the standbys get to receive the last WAL. Clients wait meanwhile."""
 ARCHIVER_WAIT_S = 5
 """How long the archiver may go on after that. `archive` takes care of what it leaves."""
+CUT_OFF_WAIT_S = 1
+"""In place of those two, if all other nodes are lost. A stream that still works needs less."""
 ANSWER_WAIT_S = 10
 """A server that leaves a new connection without any answer for so long hangs."""
 _LOOK_S = 0.01
@@ -337,11 +339,15 @@ class LocalInstance:
         # The promotion waits for the WAL receiver to exit.
         _send(signal.SIGCONT, self.titles("walreceiver"))
 
-    def shut_down(self, limit_s: float, *, is_returning: bool = False) -> None:
+    def shut_down(
+        self, limit_s: float, *, is_returning: bool = False, is_cut_off: bool = False
+    ) -> None:
         """Stop the server, and kill it if it hangs or takes longer than `limit_s`."""
         began_s, written_s, sent_s = time.monotonic(), 0.0, 0.0
         consumer_s = self.settings.timeouts.consumer_s
         standbys_s = consumer_s if is_returning else max(consumer_s, SENDERS_WAIT_S)
+        standbys_s = CUT_OFF_WAIT_S if is_cut_off else standbys_s
+        archiver_s = CUT_OFF_WAIT_S if is_cut_off else ARCHIVER_WAIT_S
         _send(signal.SIGINT, self._postmaster())
         while self.is_running():
             now_s = time.monotonic()
@@ -364,7 +370,7 @@ class LocalInstance:
                     _send(signal.SIGKILL, senders)
             if sent_s and is_returning:
                 return
-            if sent_s and now_s - sent_s > ARCHIVER_WAIT_S:
+            if sent_s and now_s - sent_s > archiver_s:
                 _send(signal.SIGQUIT, self._postmaster())  # That also ends `archive_command`.
             time.sleep(_LOOK_S if now_s - began_s < 1 else 5 * _LOOK_S)
         self.kill()

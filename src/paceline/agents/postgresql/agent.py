@@ -22,6 +22,7 @@ from paceline.agents.postgresql.stopped import (
     report_stopped,
     why_not_started,
 )
+from paceline.model.errors import UnreachableError
 from paceline.model.postgresql.attributes import MAY_LOSE
 from paceline.model.postgresql.election import find_objection_to_first_start
 from paceline.model.postgresql.guarantee import Mode
@@ -212,8 +213,9 @@ class Agent:
 
     def _shut_down(self, *, is_returning: bool = False) -> None:
         is_primary = self._instance.is_running() and not self._node.is_standby
+        limit_s, is_cut_off = self._settings.timeout_s / 2, is_primary and self._is_cut_off()
         try:
-            self._instance.shut_down(self._settings.timeout_s / 2, is_returning=is_returning)
+            self._instance.shut_down(limit_s, is_returning=is_returning, is_cut_off=is_cut_off)
         except (AgentError, OSError) as error:
             self._ports.log(str(error))
             self._instance.kill()
@@ -221,6 +223,12 @@ class Agent:
         forbid_writes(self._node)
         if is_primary and self._health.find_write_failure():
             report_end_of_wal(self._node)
+
+    def _is_cut_off(self) -> bool:
+        """Say whether no other node of the database is here, and one may still be running."""
+        with contextlib.suppress(AgentError, UnreachableError):
+            return not self._cluster.peers and not self._cluster.view.is_settled
+        return False
 
     # ---- promote and demote ----
 

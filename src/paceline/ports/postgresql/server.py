@@ -127,11 +127,14 @@ class Instance(Protocol):
     def promote(self) -> None:
         """Ask the standby to replay the WAL that it has, and to become a primary. Do not wait."""
 
-    def shut_down(self, limit_s: float, *, is_returning: bool = False) -> None:
+    def shut_down(
+        self, limit_s: float, *, is_returning: bool = False, is_cut_off: bool = False
+    ) -> None:
         """Stop it, and kill it if it hangs or takes longer than `limit_s`.
 
         One that `is_returning` as a standby can send its last WAL then. So it waits only briefly
         for the standbys, and not for its archiver, which may still run afterwards.
+        One that `is_cut_off` gives both only a moment: its watchdog may be running out.
         """
 
     def kill(self) -> None:

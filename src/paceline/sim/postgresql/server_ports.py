@@ -17,7 +17,7 @@ from paceline.sim.postgresql.server import APP_ROLE, Postmaster, Role
 PROGRAM_S, START_S = 0.02, 0.2
 """How long a program such as `psql` takes, and the start of a postmaster."""
 SIGNAL_WAIT_S, KILL_WAIT_S, ANSWER_WAIT_S, QUERY_WAIT_S = 5, 10, 10, 20
-SENDERS_WAIT_S, RETURNING_WAIT_S = 60, 3
+SENDERS_WAIT_S, RETURNING_WAIT_S, CUT_OFF_WAIT_S = 60, 3, 1
 """The limits of the real adapters."""
 _LIMITS = {"max_connections": 100, "max_wal_senders": 10}
 _OVERRIDE = Override(APP_ROLE, ALL, "ROLE app")
@@ -174,7 +174,9 @@ class ModelInstance(HostPort):
             raise AgentError("pg_ctl failed: cannot promote server; server is not in standby mode")
         server.is_promoting = True
 
-    def shut_down(self, limit_s: float, *, is_returning: bool = False) -> None:
+    def shut_down(
+        self, limit_s: float, *, is_returning: bool = False, is_cut_off: bool = False
+    ) -> None:
         host, kernel = self._host, self._kernel
         kernel.sleep(PROGRAM_S)
         server, deadline_s = host.server, kernel.now_s + limit_s
@@ -187,6 +189,7 @@ class ModelInstance(HostPort):
             if is_free and host.server is server:
                 server.write_shutdown_checkpoint()
                 wait_s = RETURNING_WAIT_S if is_returning else SENDERS_WAIT_S
+                wait_s = CUT_OFF_WAIT_S if is_cut_off else wait_s
                 kernel.wait_for(
                     lambda: all(x.flushed_lsn >= server.replayed.end for x in server.senders),
                     min(wait_s, deadline_s - kernel.now_s),
