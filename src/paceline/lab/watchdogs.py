@@ -26,7 +26,6 @@ class Watchdog:
     def __init__(self, fifo: Path, settings: Path, reset: Callable[[], None]) -> None:
         """Make the FIFO, and read it in the running loop."""
         self._settings, self._reset = settings, reset
-        self._seconds = SECONDS_DEFAULT
         self._timer: asyncio.TimerHandle | None = None
         self._loop = asyncio.get_running_loop()
         os.mkfifo(fifo, 0o600)
@@ -47,13 +46,13 @@ class Watchdog:
     def _take_writes(self) -> None:
         if not (written := self._read()):
             return
-        if self._timer is None:
-            wanted = read_settings_file(self._settings).get("PACELINE_WATCHDOG_TIMEOUT", "")
-            wanted = wanted.removesuffix("s")
-            self._seconds = (int(wanted) if wanted.isdecimal() else 0) or SECONDS_DEFAULT
+        # A daemon that restarts in place may set another timeout without disarming the device.
+        wanted = read_settings_file(self._settings).get("PACELINE_WATCHDOG_TIMEOUT", "")
+        wanted = wanted.removesuffix("s")
+        seconds = (int(wanted) if wanted.isdecimal() else 0) or SECONDS_DEFAULT
         self._disarm()
         if not written.rstrip().endswith(_DISARM):
-            self._timer = self._loop.call_later(self._seconds, self._reset)
+            self._timer = self._loop.call_later(seconds, self._reset)
 
     def _disarm(self) -> None:
         if self._timer is not None:
