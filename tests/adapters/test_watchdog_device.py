@@ -1,5 +1,6 @@
 """The machine's watchdog, as a file."""
 
+import os
 import struct
 from pathlib import Path
 
@@ -78,8 +79,20 @@ def test_device_counts_only_where_it_goes_on_without_its_owner(
     device.close(is_clean=True)
 
 
-def test_stand_in_of_a_lab_is_believed(tmp_path: Path) -> None:
+def test_plain_file_does_not_count_as_a_watchdog(tmp_path: Path) -> None:
+    """`echo V >/dev/watchdog` leaves one on a machine whose driver is not loaded."""
     (tmp_path / "watchdog").touch()
     device = WatchdogDevice(tmp_path / "watchdog")
+    assert device.set_reset_seconds(7) == 0
+    device.close(is_clean=False)
+
+
+def test_fifo_of_a_lab_counts_only_while_it_is_read(tmp_path: Path) -> None:
+    os.mkfifo(path := tmp_path / "watchdog")
+    with pytest.raises(OSError, match="No such device or address"):
+        WatchdogDevice(path)
+    reader = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
+    device = WatchdogDevice(path)
     assert device.set_reset_seconds(7) == 7
     device.close(is_clean=False)
+    os.close(reader)

@@ -1,6 +1,7 @@
 """The watchdog's feeder: a process that feeds until a moment, and no longer."""
 
 import asyncio
+import os
 import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
@@ -52,17 +53,23 @@ def test_watchdog_is_armed_and_fed_when_there_is_time_left_and_disarmed_at_a_cle
     tmp_path: Path,
 ) -> None:
     path = tmp_path / "watchdog"
-    path.touch()
+    os.mkfifo(path)
+    written = bytearray()
+
+    def read() -> bytearray:
+        written.extend(keeper.read() or b"")
+        return written
 
     async def story(feeder: WatchdogFeeder, armed: list[int]) -> None:
         feeder.feed(now_ms() - 1)
         feeder.feed(now_ms() + WAIT_SECONDS_MAX * 1000)
-        await until(lambda: len(path.read_bytes()) > 2)
+        await until(lambda: len(read()) > 2)
         assert armed == [5000]
         await feeder.close(is_clean=True)
 
-    run(path, story)
-    assert path.read_bytes().endswith(b".V")
+    with open(os.open(path, os.O_RDWR | os.O_NONBLOCK), "rb", buffering=0) as keeper:
+        run(path, story)
+        assert read().endswith(b".V")
 
 
 def test_watchdog_is_not_even_opened_when_the_time_is_over(tmp_path: Path) -> None:

@@ -42,10 +42,10 @@ class WatchdogDevice:
     def set_reset_seconds(self, wanted: int) -> int:
         """Return how long after a feeding it resets the machine, 0 where that is not certain.
 
-        It is asked to take `wanted` (0: what it has), and may round it. Where the path names no
-        device at all (a stand-in of a lab), `wanted` is believed.
+        It is asked to take `wanted` (0: what it has), and may round it. A lab's watchdog is a
+        FIFO, which opens only while its keeper reads it; there `wanted` is believed.
         """
-        if not stat.S_ISCHR(os.fstat(self._file).st_mode):
+        if stat.S_ISFIFO(os.fstat(self._file).st_mode):
             return wanted
         try:
             support = fcntl.ioctl(self._file, _GET_SUPPORT, bytes(_SUPPORT.size))
