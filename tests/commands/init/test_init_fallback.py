@@ -76,6 +76,32 @@ def test_dialogue_offers_it_only_with_three_votes(bare, line, answer, is_asked, 
     assert ("stonith-watchdog-timeout" in screen) == is_used
 
 
+@pytest.mark.parametrize(
+    "has", [{}, {"has_bmc": True}, {"vendor": "QEMU"}, {"vendor": "VMware, Inc."}], ids=str
+)
+def test_witness_alone_leads_to_watchdogs(bare, has):
+    line = f"{INIT} --qdevice arbiter"
+    bare.give(**has)
+    assert "stonith-watchdog-timeout" in bare(f"{line} --dry-run")
+    if "has_bmc" not in has:
+        assert "stonith-watchdog-timeout" in type_in(bare, line, "")
+    bare.give("node2", watchdog="")
+    assert "with --softdog" in bare(line, 1)
+
+
+def test_witness_leaves_the_method_to_the_options_of_a_device(bare):
+    bare.make_guests()
+    line = f"{INIT} --qdevice arbiter --fence-address vcenter {LOGIN} --dry-run"
+    assert "fence_vmware" in bare(line)
+
+
+def test_dialogue_about_a_witness_offers_softdog_behind_bmcs(bare):
+    bare.give("node2", watchdog="")
+    line = WITH_DEVICE.replace(" --fence-user admin", "")
+    assert "paceline-watchdog@softdog" in type_in(bare, line, "admin", "y", "y")
+    assert "PACELINE_WATCHDOG" not in type_in(bare, line, "admin", "")
+
+
 def test_script_gets_no_fallback_that_it_did_not_name_and_is_told_how(bare):
     screen = bare(WITH_DEVICE)
     assert not bare.guarded
@@ -138,6 +164,12 @@ def test_cluster_with_resources_gets_it_by_the_advice_and_is_not_stopped(serving
 def test_running_daemon_is_not_given_a_device_that_is_missing(serving):
     del serving.hosts["node2"].disks["/dev/watchdog"]
     assert "no watchdog device /dev/watchdog on node2" in serving(f"{WITH_DEVICE} {FALLBACK}", 1)
+    assert not serving.guarded
+
+
+def test_running_daemon_gets_no_watchdog_until_the_witness_votes(serving, monkeypatch):
+    monkeypatch.setattr(serving, "voted_for", list)
+    assert "does not vote" in serving(f"{WITH_DEVICE} {FALLBACK}", 1)
     assert not serving.guarded
 
 

@@ -170,17 +170,23 @@ def _hypervisor(machine: Machine) -> str:
 
 
 def _suggest(site: Site) -> str | None:
-    """Prefer a power switch: it also works for a node whose kernel hangs."""
+    """Prefer a power switch: it also works for a node whose kernel hangs.
+
+    A witness needs none. Only a BMC can have watchdogs behind it, and only with a login.
+    """
+    request = site.request
     machines: Sequence[Machine] = [site.machines[node] for node in site.targets]
-    if all(machine.has.has_bmc for machine in machines):
+    names_device = any(request.has(o) for o in _OPTIONS if o not in METHODS["watchdog"])
+    is_witness_alone = request.has("qdevice") and not names_device
+    if all(each.has.has_bmc for each in machines) and (request.is_terminal or not is_witness_alone):
         return "ipmi"
-    if site.request.has("softdog"):
+    if is_witness_alone or request.has("softdog"):
         return "watchdog"
     hypervisors = {_hypervisor(machine) for machine in machines}
     if len(hypervisors) == 1 and "" not in hypervisors:
         return hypervisors.pop()
     if site.is_adding or not all(machine.has.watchdog for machine in machines):
-        return "watchdog" if site.request.has("qdevice") else None
+        return None
     if find_shared_disks(site):
         return "sbd"
     return None if site.has_fence_race else "watchdog"

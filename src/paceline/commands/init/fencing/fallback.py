@@ -80,11 +80,13 @@ def _is_wanted(site: Site) -> bool:
             )
         return bool(site.watched) and has_watchdogs
     is_set_otherwise = site.watchdog_fencing_ms > 0
-    if site.has_fence_race or site.has_services or is_set_otherwise or not has_watchdogs:
+    if site.has_fence_race or is_set_otherwise or not (has_watchdogs or request.has("qdevice")):
         return False
     if is_in_dialogue(request):
         request.progress(_EXPLANATION)
-    return ask_yes_no(request, OPTION, "Use the watchdogs as a fallback?", default=True)
+    question = "Use the watchdogs as a fallback?"
+    question += " A node without one needs softdog." * (not has_watchdogs)
+    return ask_yes_no(request, OPTION, question, default=has_watchdogs)
 
 
 def _check_possible(site: Site) -> None:

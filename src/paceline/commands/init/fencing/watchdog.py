@@ -121,7 +121,13 @@ def plan_watchdog(site: Site) -> FencingPlan:
             description = f"{node}: set {' and '.join(lines)} in /etc/paceline/paceline.conf"
             site.steps.do(description, partial(_write, site, node, lines))
 
+    def check_third_vote() -> None:
+        """Without it, the loss of one node would reset the other."""
+        if host or site.has_quorum_device:
+            check_device_votes(site)
+
     def restart_daemons() -> None:
+        check_third_vote()
         for node, device in () if site.steps.is_dry_run else devices.items():
             _check_device(site, node, device)
         write_settings()
@@ -132,8 +138,7 @@ def plan_watchdog(site: Site) -> FencingPlan:
     def switch_on() -> None:
         ports = site.ports
         if not site.watchdog_fencing_ms:  # A copy of the CIB would refuse it.
-            if host or site.has_quorum_device:  # Or the loss of one node would reset the other.
-                check_device_votes(site)
+            check_third_vote()
             _wait_for(site, lambda: [] if own_watchdog_ms(ports) else [site.access.local])
             site.steps.run("property", "set", f"stonith-watchdog-timeout={fit().wait_s}s")
         _wait_for(site, lambda: sorted(set(site.targets) - set(watched_nodes(ports.daemon))))
