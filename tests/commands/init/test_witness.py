@@ -9,14 +9,11 @@ from types import SimpleNamespace
 
 import pytest
 from tests.commands.init.test_init import INIT, NODES, Bare, steps
-from tests.commands.init.test_init import pytestmark as needs_agents
 from tests.commands.nodes_in_memory import PASSWORD, MemoryNode
 
 from paceline.model.text.tool_output import read_arbiter_clients
 from paceline.ports.node_calls import FileName, Service
 from paceline.ports.setup import SshResult
-
-pytestmark = needs_agents
 
 PAIR = f"{INIT} --fencing none"
 WITNESS = f"{PAIR} --qdevice arbiter"
@@ -122,9 +119,60 @@ def test_stopped_cluster_gets_its_certificates_before_it_starts(bare):
     for name in NODES:
         bare.hosts[name].active = {Service.NODE_SERVICE: True}
     bare.hosts["node2"].forget_device()
+    bare.hosts["node2"].enabled[Service.QDEVICE] = False
     done = steps(bare(WITNESS))
     assert "get certificates" in done[0]
     assert bare.voted_for() == list(NODES)
+
+
+def test_stopped_cluster_keeps_its_certificates(bare):
+    bare(WITNESS)
+    for name in NODES:
+        bare.hosts[name].active = {Service.NODE_SERVICE: True}
+    assert steps(bare(WITNESS)) == ["pcs cluster start node1 node2 --wait=180"]
+
+
+def test_witness_that_was_only_stopped_is_started_and_no_node_is_touched(bare):
+    bare(WITNESS)
+    bare.hosts["arbiter"].active[Service.QNETD] = False
+    assert steps(bare(WITNESS)) == ["arbiter: systemctl enable --now corosync-qnetd"]
+
+
+def test_node_keeps_its_vote_while_the_other_gets_a_certificate(bare):
+    """If the other's daemon is down, that vote is all that keeps the services running."""
+    bare(WITNESS)
+    bare.hosts["node2"].forget_device()
+    bare.network.log.clear()
+    bare(WITNESS)
+    assert [x for x in bare.network.log if "stop" in x] == ["node2: stop corosync-qdevice"]
+    assert bare.voted_for() == list(NODES)
+
+
+def test_witness_that_still_does_not_vote_fails_no_script_that_names_it(bare, monkeypatch):
+    bare(WITNESS)
+    monkeypatch.setattr(bare, "voted_for", list)
+    assert "new certificates did not help" in bare(WITNESS)
+    assert "does not vote" in bare(f"{PAIR} --qdevice node4", 1)
+
+
+def test_dead_witness_is_recognised_by_its_address(bare):
+    bare(WITNESS)
+    bare.host.resolves["alias"] = bare.host.resolve("arbiter")
+    bare.network.silent.add("arbiter")
+    assert "left as it is" in bare(f"{PAIR} --qdevice alias")
+
+
+def test_witness_that_cannot_be_reached_is_advised_ssh_first(bare):
+    bare.network.silent.add("arbiter")
+    assert "ssh root@arbiter true" in bare(WITNESS, 1)
+    assert not bare.has_cluster
+
+
+def test_witness_is_not_added_while_a_node_is_cut_off(bare):
+    bare(PAIR)
+    bare.members = ("node1",)
+    assert "no contact with node2" in bare(WITNESS, 1)
+    assert "two_node: 1" in conf(bare)
 
 
 def test_witness_that_votes_is_not_replaced(bare):

@@ -85,7 +85,7 @@ class Access:
         self._holder = f"init-{ports.open_node().random_bytes(_HOLDER_BYTES).hex()}"
         self._password = password
         has_login = request.has("user") or request.has("password-file")
-        self._tries_ssh = password is None and not has_login
+        self.tries_ssh = password is None and not has_login
         self.local = ""
         """This machine's name among the nodes."""
 
@@ -114,7 +114,7 @@ class Access:
         """
         self._places |= {place.name: place for place in places}
         missing = self._without_token([at for at in places if at.name != self.local], reinstalled)
-        if self._tries_ssh:
+        if self.tries_ssh:
             missing = [place for place in missing if not self._try_ssh(place)]
             if missing and self._sudo_user:
                 self._request.progress(
@@ -129,7 +129,7 @@ class Access:
     def connect_without_paceline(self, name: str) -> bool:
         """Say whether ssh reaches the machine, and it has no Paceline. `run_script` then works."""
         place = Place(name=name)
-        if not self._tries_ssh or not self._without_token([place], ""):
+        if not self.tries_ssh or not self._without_token([place], ""):
             return False
         done, local_user = self._look_for_paceline(place)
         if done.status == _NOT_INSTALLED:

@@ -105,6 +105,8 @@ def _create(site: Site, nodes: Sequence[NamedNode]) -> str:
         plan = _without_stop(site, plan)
     name, witness = _new_name(site) if is_new else machines[0].facts.cluster_name, None
     if host is not None:
+        if not is_new:
+            quorum_device.check_all_members(site)
         may_rename = is_new and not request.has("name")
         checked = quorum_device.prepare_witness(site, host, name, may_rename=may_rename)
         name, witness = checked.cluster, checked.witness

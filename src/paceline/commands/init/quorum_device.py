@@ -5,7 +5,8 @@
 Adding, repairing and replacing are the same steps, so a repeated run finishes any of them.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from ipaddress import ip_interface
 from itertools import count
@@ -31,7 +32,7 @@ from paceline.model.corosync.votes import Votes
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.host.packages import install_advice
 from paceline.model.values.node_name import find_name, is_node_name, is_same_name
-from paceline.ports.node_calls import PeersSeen, ProbePeers, Service
+from paceline.ports.node_calls import PeersSeen, ProbePeers, ReadServices, Service, ServicesRead
 from paceline.ports.peers import Trouble
 
 NAME_LENGTH_MAX = 32
@@ -151,9 +152,21 @@ def add_device(site: Site, witness: Witness) -> None:
     site.steps.do(f"pcs quorum device add {' '.join(words)}{remark}", add)
 
 
-def _bring(site: Site, witness: Witness, conf: Section) -> None:
+def _bring(site: Site, witness: Witness, conf: Section, voted: Sequence[str] = ()) -> None:
     indented = replace(site.request, progress=lambda line: site.request.progress(f"  {line}"))
-    bring_device(indented, site.ports, conf, witness.handle_keys)
+    bring_device(indented, site.ports, conf, witness.handle_keys, voted=voted)
+
+
+def check_all_members(site: Site) -> None:
+    """Raise InvalidRequestError if a node is cut off: it would miss the reload of corosync.conf."""
+    votes = _wait_for_votes(site.ports, 0)
+    if votes and (missing := [x for x in site.nodes if not find_name(x, votes.members)]):
+        raise refusal(
+            "nodes-missing",
+            "a quorum device cannot be added while Corosync has no contact with "
+            f"{', '.join(missing)}",
+            advice="  find the cause with 'pcs doctor'. Then run this command again",
+        )
 
 
 def renew_device(site: Site, host: str, *, has_started: bool = False) -> bool:
@@ -163,36 +176,77 @@ def renew_device(site: Site, host: str, *, has_started: bool = False) -> bool:
     """
     request, conf = site.request, read_cluster_conf(site.ports)
     current = arbiter_of(conf)
-    is_current = is_same_name(host, current)
+    is_current = _is_same_host(site.ports, host, current)
     votes = _wait_for_votes(site.ports, FIRST_VOTE_MS_MAX * has_started)
     runs = has_started or any(x.facts.is_active(Service.COROSYNC) for x in site.machines.values())
-    # The device's vote is taken away for a moment, so all nodes must be there, or none.
-    if (runs or not is_current) and (votes is None or len(votes.members) < len(site.nodes)):
+    if runs and (votes is None or len(votes.members) < len(site.nodes)):
+        return False  # A node that is cut off may have the vote.
+    if not runs and (not is_current or _is_enabled_everywhere(site)):
         return False
-    voted = 0 if votes is None else len(votes.members) - len(votes.without_device)
-    if voted == len(site.nodes) or not current or (voted and not is_current):
+    voted = _voted(votes)
+    if len(voted) == len(site.nodes) or not current or (voted and not is_current):
         request.progress("The cluster already has a quorum device. Not used: --qdevice.")
         if current and not is_current:
             request.progress(f"To move it to {host}, first stop corosync-qnetd on {current}.")
         return True
     if runs:
         request.progress(f"The quorum device on {current} does not vote for every node.")
+    witness = None
+    with _warning_if(request, is_current, "the quorum device was left as it is"):
+        name = read_cluster_name(conf)
+        witness = prepare_witness(site, host, name, is_current=is_current).witness
+    if witness is not None:
+        _renew(site, witness, current if is_current else host, runs=runs)
+    return True
+
+
+def _renew(site: Site, witness: Witness, host: str, *, runs: bool) -> None:
+    """Give new certificates to the nodes that the device has still not voted for."""
+    ports, conf = site.ports, read_cluster_conf(site.ports)
+    is_current, waits = host == arbiter_of(conf), runs and not site.steps.is_dry_run
+    # A witness that was only down votes again by itself, and what works is not taken apart.
+    voted = _voted(_wait_for_votes(ports, FIRST_VOTE_MS_MAX * waits)) if is_current else []
+    if lacking := [node for node in site.nodes if not find_name(node, voted)]:
+        site.steps.do(
+            f"{', '.join(lacking)}: stop corosync-qdevice, get certificates from {witness.name}, "
+            f"set host={host}, and start it again",
+            lambda: _bring(site, witness, with_arbiter(conf, host), voted),
+        )
+    if waits:
+        with _warning_if(site.request, is_current, "new certificates did not help"):
+            check_device_votes(site)
+        ports.pause(REPORTED_MS)
+
+
+@contextmanager
+def _warning_if(request: Request, is_current: bool, what: str) -> Iterator[None]:
+    """A script that names the cluster's own witness does not fail because that is broken."""
     try:
-        checked = prepare_witness(site, host, read_cluster_name(conf), is_current=is_current)
+        yield
     except InvalidRequestError as problem:
         if not is_current or request.findings.has_errors():
             raise
         why = "\n".join(f"{each.message}\n{each.advice}".rstrip() for each in problem.reports)
-        request.findings.warn("device-not-renewed", f"the quorum device was left as it is: {why}")
+        request.findings.warn("device-not-renewed", f"{what}: {why}")
+
+
+def _is_same_host(ports: Ports, one: str, other: str) -> bool:
+    if is_same_name(one, other):
         return True
-    site.steps.do(
-        f"stop corosync-qdevice, get certificates from {host}, set host={host}, and start it again",
-        lambda: _bring(site, checked.witness, with_arbiter(conf, host)),
+    resolve = ports.open_node().look.resolve
+    return bool(other) and not set(resolve(one)).isdisjoint(resolve(other))
+
+
+def _is_enabled_everywhere(site: Site) -> bool:
+    """It is enabled last, so only a node that was reinstalled or interrupted has it disabled."""
+    answers = site.access.get_each(
+        site.nodes, ReadServices(others=(Service.QDEVICE,)), ServicesRead
     )
-    if runs and not site.steps.is_dry_run:
-        check_device_votes(site)
-        site.ports.pause(REPORTED_MS)
-    return True
+    return all(state.enabled == "enabled" for each in answers.values() for state in each.states)
+
+
+def _voted(votes: Votes | None) -> list[str]:
+    return [] if votes is None else [x for x in votes.members if x not in votes.without_device]
 
 
 def check_device_votes(site: Site) -> None:

@@ -8,6 +8,8 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Protocol
 
+from msgspec.structs import replace
+
 from paceline.commands.init.access import Access
 from paceline.commands.init.network import offer_ports
 from paceline.commands.peers.firewall import offer_to_open
@@ -90,7 +92,19 @@ def reach_witness(
     """Return the witness; a password is asked for only if `may_ask`. Raises InvalidRequestError."""
     if access.connect_without_paceline(host):
         return PlainWitness(request, steps, access, host)
-    access.connect([Place(name=host)], may_ask=may_ask)
+    try:
+        access.connect([Place(name=host)], may_ask=may_ask)
+    except InvalidRequestError as problem:
+        if [each.code for each in problem.reports] != ["node-unreachable"]:
+            raise
+        (report,) = problem.reports
+        unless = ", and --user and --password-file switch ssh off" * (not access.tries_ssh)
+        advice = (
+            f"  a witness without Paceline needs ssh access{unless}\n"
+            f"  this must work without a prompt:  ssh root@{host} true\n"
+            f"  if it has Paceline:\n{report.advice}"
+        )
+        raise InvalidRequestError(replace(report, advice=advice)) from problem
     return PacelineWitness(request, steps, access, host)
 
 

@@ -67,22 +67,29 @@ def with_arbiter(conf: Section, host: str) -> Section:
 
 
 def bring_device(
-    request: Request, ports: Ports, conf: Section, ask_arbiter: AskArbiter | None = None
+    request: Request,
+    ports: Ports,
+    conf: Section,
+    ask_arbiter: AskArbiter | None = None,
+    *,
+    voted: Sequence[str] = (),
 ) -> None:
     """Let the cluster have the device that this corosync.conf has. Raises InvalidRequestError.
 
     No node gets the device's vote, also after a reboot, until all have the new file. Otherwise
     one could have quorum by it while another still has `two_node`, or the previous arbiter's vote.
+    The nodes in `voted` have this device's vote already, and keep it.
     """
     peers = ports.open_peers()
     present = check_all_present(request, peers, [node.name for node in read_nodes(conf)])
     check_watchdogs(request, read_cluster_conf(ports), conf, present)
     names = tuple(present)
-    using = _using_device(peers, names)
+    lacking = [name for name in names if name not in voted]
+    using = _using_device(peers, lacking)
     for action in (ServiceAction.DISABLE, ServiceAction.STOP):
         control_device(request, peers, using, action)
     request.progress("Setting up qdevice certificates on nodes...")
-    give_certificates(request, peers, names, conf, ask_arbiter)
+    give_certificates(request, peers, lacking, conf, ask_arbiter)
     spread(request, ports, peers, conf, names)
     control_device(request, peers, names, ServiceAction.ENABLE)
     control_device(request, peers, _running(present), ServiceAction.START)
