@@ -132,9 +132,12 @@ def test_stopped_cluster_keeps_its_certificates(bare):
     assert steps(bare(WITNESS)) == ["pcs cluster start node1 node2 --wait=180"]
 
 
-def test_witness_that_was_only_stopped_is_started_and_no_node_is_touched(bare):
+def test_witness_that_was_only_stopped_is_started_and_no_node_is_touched(bare, monkeypatch):
     bare(WITNESS)
     bare.hosts["arbiter"].active[Service.QNETD] = False
+    voted_for, looks = bare.voted_for, itertools.count()
+    # The nodes need a moment to connect again.
+    monkeypatch.setattr(bare, "voted_for", lambda: voted_for() if next(looks) > 5 else [])
     assert steps(bare(WITNESS)) == ["arbiter: systemctl enable --now corosync-qnetd"]
 
 
@@ -175,8 +178,10 @@ def test_witness_is_not_added_while_a_node_is_cut_off(bare):
     assert "two_node: 1" in conf(bare)
 
 
-def test_witness_that_votes_is_not_replaced(bare):
+@pytest.mark.parametrize("is_for_both", [True, False])
+def test_witness_that_votes_is_not_replaced(bare, is_for_both):
     bare(WITNESS)
+    bare.hosts["node2"].active[Service.QDEVICE] = is_for_both
     screen = bare(f"{PAIR} --qdevice node4")
     assert "first stop corosync-qnetd on arbiter" in screen
     assert steps(screen) == []
