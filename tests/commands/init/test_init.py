@@ -340,9 +340,9 @@ def test_watchdogs_of_two_nodes_need_a_quorum_device_and_outlast_its_vote(bare):
     bare.give(watchdog="/dev/watchdog")
     assert "--qdevice VALUE" in bare(f"{INIT} --fencing watchdog", 1)
     done = steps(bare(f"{INIT} --fencing watchdog --qdevice arbiter --dry-run"))
-    options = "timeout=3500 sync_timeout=7000"
+    options = "timeout=1500 sync_timeout=3000"
     assert f"pcs quorum device add {options} model net host=arbiter algorithm=ffsplit" in done
-    assert done[-1] == "pcs property set stonith-watchdog-timeout=23s"
+    assert done[-1] == "pcs property set stonith-watchdog-timeout=15s"
 
 
 class Typist(TerminalInMemory):

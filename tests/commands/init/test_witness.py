@@ -49,8 +49,9 @@ def test_addresses_of_clients_are_read_without_their_ports():
     assert read_arbiter_clients(CLIENTS.format(name="a")) == {"a": ["192.0.2.7", "2001:db8::8"]}
 
 
-def test_witness_is_set_up_once_and_a_dry_run_prints_the_same_steps(bare):
-    bare.host.platform = "virtual"  # A dry run assumes the timers of virtual machines.
+@pytest.mark.parametrize("platform", ["virtual", "bare-metal"])
+def test_witness_is_set_up_once_and_a_dry_run_prints_the_same_steps(bare, platform):
+    bare.host.platform = platform
     planned = steps(bare(f"{WITNESS} --dry-run"))
     assert bare.is_untouched
     assert not bare.hosts["arbiter"].arbiter

@@ -34,11 +34,12 @@ MARGIN = 10
 
 
 def with_first_timers(
-    findings: Findings, peers: Peers, conf: Section, platforms: Mapping[str, str]
+    findings: Findings, peers: Peers | None, conf: Section, platforms: Mapping[str, str]
 ) -> tuple[Section, str]:
     """Return the configuration with timers, and a line on what was chosen and why.
 
     `platforms` are by node name. Only bare metal is measured, and only if no timer was given.
+    Without `peers` it is assumed not to stall.
     """
     if token_floor_ms(platforms):
         return with_platform_timers(findings, conf, platforms)
@@ -55,7 +56,7 @@ def with_first_timers(
         (n, MeasureStandstill(for_ms=MEASURE_MS)) for n in names
     ]
     longest_ms = 0
-    for name, answer in tuple(peers.ask(asked, StandstillMeasured)):
+    for name, answer in tuple(peers.ask(asked, StandstillMeasured)) if peers else ():
         if isinstance(answer, PeerProblem):
             return _told(conf, f"stalls could not be measured on {name}")
         if not answer.is_real_time:
