@@ -2,9 +2,7 @@
 
 from pathlib import Path
 
-import pytest
-
-from paceline.daemon.settings import Settings, has_new_watchdog_timeout, read_settings
+from paceline.daemon.settings import Settings, read_settings
 
 
 def test_level_is_read_from_the_file_and_the_environment_goes_before_it(tmp_path: Path) -> None:
@@ -69,17 +67,3 @@ def test_trailing_comment_and_invalid_number_are_warned_of(tmp_path: Path) -> No
 def test_huge_number_does_not_keep_the_daemon_from_starting(tmp_path: Path) -> None:
     given = {"PACELINE_HISTORY_DAYS": "9" * 5000}
     assert read_settings(given, tmp_path / "none").history_days > Settings().history_days
-
-
-@pytest.mark.parametrize(
-    ("device", "seconds", "is_new"),
-    [("/dev/a", "9", True), ("/dev/a", "7", False), ("/dev/a", "x", False), ("", "9", False)],
-)
-def test_only_another_timeout_of_the_same_watchdog_restarts_the_daemon(
-    tmp_path: Path, device: str, seconds: str, is_new: bool
-) -> None:
-    old, new = (
-        read_settings({"PACELINE_WATCHDOG": x, "PACELINE_WATCHDOG_TIMEOUT": y}, tmp_path / "none")
-        for x, y in (("/dev/a", "7"), (device, seconds))
-    )
-    assert has_new_watchdog_timeout(old, new) is is_new

@@ -76,7 +76,7 @@ from paceline.daemon.remote_key import report_remote_key
 from paceline.daemon.reports import Reporter
 from paceline.daemon.self_check import SelfCheck
 from paceline.daemon.server import SocketServer
-from paceline.daemon.settings import LEVELS, Settings, has_new_watchdog_timeout, read_settings
+from paceline.daemon.settings import LEVELS, Settings, read_settings
 from paceline.daemon.start_state import apply_start_state
 from paceline.daemon.stateless import StatelessAddresses
 from paceline.daemon.tool_links import link_tools
@@ -159,7 +159,6 @@ class Daemon:
         self._has_left = False
         self._driver: Driver | None = None
         self._feeder: WatchdogFeeder | None = None
-        self._upgrade: Upgrade | None = None
         self._reset_ms = 0
         self._start_state = settings.start_state
         self._announcement = make_announcement()
@@ -291,7 +290,7 @@ class Daemon:
                 self._address_watch.obstacles,
             )
             reporter = Reporter(driver, identity, self._clock, own, replica.shared_reports)
-            self._upgrade = upgrade = Upgrade(
+            upgrade = Upgrade(
                 executor,
                 self._settings.runtime_dir,
                 self._notes,
@@ -619,15 +618,13 @@ class Daemon:
         self._is_stop_wanted.set()
 
     def _on_reload(self) -> None:
-        """Read the settings again, and apply the log level and the watchdog's timeout."""
+        """Read the settings anew: the level of notes is the one that can change meanwhile."""
         settings = read_settings(os.environ)
         self._notes.say(
             "notice", "settings-read", f"settings reloaded; the log level is {settings.log_level}"
         )
         self._notes.set_level(settings.log_level)
         self._warn_of_mistakes(settings)
-        if self._upgrade is not None and has_new_watchdog_timeout(self._settings, settings):
-            self._upgrade.restart()
 
     def _warn_of_mistakes(self, settings: Settings) -> None:
         for text in settings.mistakes:

@@ -105,12 +105,3 @@ def _mistakes(words: Mapping[str, str]) -> Iterator[str]:
             found.append("includes the text after '#'; put a comment on a line of its own")
         if found:
             yield f"{name}={value!r} {'. It '.join(found)}"
-
-
-def has_new_watchdog_timeout(old: Settings, new: Settings) -> bool:
-    """Say whether the same watchdog is to have another timeout.
-
-    That takes a new daemon: the other nodes count on the announced one for as long as this runs.
-    """
-    is_same_device = old.watchdog is not None and old.watchdog == new.watchdog
-    return is_same_device and new.watchdog_seconds not in (0, old.watchdog_seconds)

@@ -53,12 +53,8 @@ class Upgrade:
         self._task: asyncio.Task[None] | None = None
         self._loop = asyncio.get_running_loop()
         self._loop.add_signal_handler(signal.SIGUSR1, partial(self._begin, self._pause))
-        self._loop.add_signal_handler(signal.SIGUSR2, self.restart)
+        self._loop.add_signal_handler(signal.SIGUSR2, partial(self._begin, self._restart))
         self._resume()
-
-    def restart(self) -> None:
-        """Make way for a new daemon as soon as no agent runs."""
-        self._begin(self._restart)
 
     def close(self) -> None:
         """Stop waiting; the daemon is exiting."""

@@ -98,8 +98,6 @@ class ServiceAction(StrEnum):
     ENABLE = "enable"
     DISABLE = "disable"
     KILL = "kill"
-    RELOAD = "reload"
-    """Release 0.6.0 refuses this one."""
     RESTART_IN_PLACE = "restart-in-place"
     """Ask the daemon to restart while its resources run on. Releases up to 0.6.0 refuse it."""
 

@@ -16,6 +16,8 @@ from paceline.model.corosync.watchdog_times import (
     read_device_times,
     shared_vote_ms,
 )
+from paceline.model.status import ClusterStatus, NodeStatus
+from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.daemon import Daemon
 from paceline.ports.interrupts import NO_INTERRUPTS
 from paceline.ports.node_calls import FileName, Service, ServiceAction
@@ -29,7 +31,7 @@ class Guarded(Cluster):
     """A pair as release 0.6.0 set it up. It checks its timeouts after each change."""
 
     def __init__(self, monkeypatch):
-        self.is_ready = False
+        self.is_ready, self.lives = False, dict.fromkeys(NODES, 1)
         super().__init__()
         self.network.nodes["n3"].set_up_arbiter()
         self.pcs.ok(DEVICE_ADD.format(""))
@@ -79,14 +81,19 @@ class Guarded(Cluster):
         if not self.changes_left:
             return "it is interrupted"
         self.changes_left -= 1
-        if action is ServiceAction.RELOAD:
+        if action is ServiceAction.RESTART_IN_PLACE:
             seconds = int(re.findall(rb"TIMEOUT=(\d+)", node.files[FileName.DAEMON_SETTINGS])[0])
-            if 1000 * seconds != node.watchdog_ms:
-                node.watchdog_ms = -(-seconds // self.rounds_to_s) * self.rounds_to_s * 1000
+            node.watchdog_ms = -(-seconds // self.rounds_to_s) * self.rounds_to_s * 1000
+            self.lives[node.name] += 1
         elif (action, service) == (ServiceAction.START, Service.QDEVICE):
             self.heartbeats[node.name] = read_device_times(self.conf).timeout_ms
         self._check()
         return act(node, action, service, instance)
+
+    def read(self):
+        nodes = (NodeStatus(name=x, is_online=True, incarnation=n) for x, n in self.lives.items())
+        status = ClusterStatus(now_ms=0, is_quorate=True, nodes=tuple(nodes))
+        return CibSnapshot(self.document, "1", status)
 
     def reload(self):
         super().reload()
@@ -142,7 +149,7 @@ def test_longer_token_gets_longer_watchdogs_first_and_a_shorter_one_afterwards(c
     assert cluster.times == ({1500}, {4000}, 9000)
 
 
-@pytest.mark.parametrize("changes", range(8))
+@pytest.mark.parametrize("changes", range(6))
 def test_run_that_ends_early_is_finished_by_the_next(cluster, changes):
     cluster.changes_left = changes
     cluster.pcs.refused(APPLY)
@@ -153,7 +160,8 @@ def test_run_that_ends_early_is_finished_by_the_next(cluster, changes):
 
 def test_wait_follows_a_watchdog_that_rounds_its_timeout_up(cluster):
     cluster.rounds_to_s = 8
-    assert "a watchdog timeout of 8 s and a wait of 17 s" in cluster.pcs.ok(APPLY)
+    for line in (APPLY, f"{APPLY} --stop-time 10"):
+        assert "a watchdog timeout of 8 s and a wait of 17 s" in cluster.pcs.ok(line)
     assert cluster.times == ({1500}, {8000}, 17_000)
 
 

@@ -37,7 +37,6 @@ _WORDS: dict[ServiceAction, tuple[str, ...]] = {
     ServiceAction.ENABLE: ("enable",),
     ServiceAction.DISABLE: ("disable",),
     ServiceAction.KILL: ("kill", "--signal=KILL"),
-    ServiceAction.RELOAD: ("reload",),
 }
 _PROCESSES: dict[Service, str] = {
     Service.COROSYNC: "corosync",

@@ -15,6 +15,7 @@ from typing import TypeVar
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.quorum.device_on_nodes import bring_settings
 from paceline.commands.request.contract import Ports, Request
+from paceline.commands.request.daemon_restart import POLL_MS, restart_daemon
 from paceline.commands.request.steps import Steps
 from paceline.commands.request.watchdog import announced_watchdogs_ms
 from paceline.commands.tune.watchdog_choices import Fit
@@ -34,16 +35,12 @@ from paceline.ports.node_calls import (
     GetFiles,
     NodeRequest,
     PutFiles,
-    Service,
     ServiceAction,
 )
 from paceline.ports.peers import PeerProblem
 
-RESTART_MS_MAX = 180_000
-"""A daemon restarts only when its operations have ended."""
-POLL_MS = 500
+ANNOUNCED_MS_MAX = 60_000
 _SETTING = "PACELINE_WATCHDOG_TIMEOUT"
-_RELOAD = ControlServices(action=ServiceAction.RELOAD, services=(Service.PACELINE,))
 A = TypeVar("A", Done, FilesRead)
 
 
@@ -71,7 +68,7 @@ def change_times(
             raise refusal("watchdog-not-changed", message, advice="  choose a shorter --stop-time")
 
     for node in () if steps.is_dry_run else watchdogs_s:
-        _check_can_reload(ports, node)
+        _check_can_restart(ports, node)
     longest_s = max(times.watchdog_s, *watchdogs_s.values())
     wait_s = max(guard.wait_s, *(fit_wait_s(each, longest_s) for each in (guard.conf, new)))
     if wait_s > guard.wait_s:
@@ -117,39 +114,36 @@ def _change_corosync(
         change_device(new)
 
 
-def _check_can_reload(ports: Ports, node: str) -> None:
-    """A reload with unchanged settings does nothing, and release 0.6.0 refuses the request."""
+def _check_can_restart(ports: Ports, node: str) -> None:
+    """Without a service the call does nothing, and release 0.6.0 refuses it."""
     try:
-        _ask(ports, node, _RELOAD, Done)
+        _ask(ports, node, ControlServices(action=ServiceAction.RESTART_IN_PLACE, services=()), Done)
     except InvalidRequestError as problem:
         raise refusal(
             "watchdog-not-changed",
             f"the daemon on {node} cannot be given a new watchdog timeout: "
             f"{problem.reports[0].message}",
-            advice="  it must be running, and have the same release:  paceline upgrade status",
+            advice="  it must have the same release:  paceline upgrade status",
         ) from problem
 
 
 def _set_watchdog(ports: Ports, node: str, seconds: int) -> None:
     """Return when the node's next daemon has announced its watchdog."""
-    before_ms = announced_watchdogs_ms(ports.daemon).get(node)
-    if before_ms == 1000 * seconds:
-        return
     found = _ask(ports, node, GetFiles(names=(FileName.DAEMON_SETTINGS,)), FilesRead)
     old = b"".join(file.content for file in found.files).splitlines()
     kept = [line for line in old if not re.match(rf"\s*{_SETTING}\s*=".encode(), line)]
     content = b"".join(line + b"\n" for line in (*kept, f"{_SETTING}={seconds}".encode()))
     _ask(ports, node, PutFiles(files=(File(name=FileName.DAEMON_SETTINGS, content=content),)), Done)
-    _ask(ports, node, _RELOAD, Done)
-    deadline_ms = ports.monotonic_ms() + RESTART_MS_MAX
-    while announced_watchdogs_ms(ports.daemon).get(node) in (None, before_ms):
+    restart_daemon(ports, node, lambda call: _ask(ports, node, call, Done))
+    deadline_ms = ports.monotonic_ms() + ANNOUNCED_MS_MAX
+    while node not in announced_watchdogs_ms(ports.daemon):
         if ports.monotonic_ms() >= deadline_ms:
             raise refusal(
                 "watchdog-not-changed",
-                f"{node} has not announced a new timeout of its watchdog, which may not support "
-                f"{seconds} s",
-                advice="  to see why, run there:  journalctl -u paceline -n 50\n"
-                "  The timeouts that are in effect now are safe.",
+                f"the watchdog of {node} does not count as fencing now: it may have chosen a "
+                f"longer timeout than {seconds} s",
+                advice="  to fit the wait to that, run this command again. If it fails too, run on "
+                f"{node}:  journalctl -u paceline -n 50",
             )
         ports.pause(POLL_MS)
 

@@ -2,19 +2,17 @@
 
 import re
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
 from paceline.commands.init.fencing.plan import FencingPlan, Site
 from paceline.commands.init.quorum_device import check_device_votes, host_problem
 from paceline.commands.init.timers import planned_conf
+from paceline.commands.request.daemon_restart import restart_daemon
 from paceline.commands.request.questions import ask_value, ask_yes_no
 from paceline.commands.request.watchdog import own_watchdog_ms, watched_nodes
 from paceline.model.corosync.watchdog_times import WatchdogTimes, fit_watchdog
-from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
-from paceline.model.status import NodeStatus
-from paceline.model.values.node_name import is_same_name
+from paceline.model.errors import InvalidRequestError, refusal
 from paceline.ports.node_calls import (
     ControlServices,
     Done,
@@ -30,8 +28,6 @@ from paceline.ports.node_calls import (
 )
 
 COUNTS_MS_MAX = 60_000
-RESTART_MS_MAX = 300_000
-"""A daemon first lets its running agents end."""
 POLL_MS = 500
 FIRST_DEVICE, SOFTDOG = "/dev/watchdog", "softdog"
 _SOFTDOG_LIMIT = """\
@@ -153,29 +149,7 @@ def plan_watchdog(site: Site) -> FencingPlan:
 
 
 def _restart_daemon(site: Site, node: str) -> None:
-    """Restart it as an upgrade does, and wait until the new one has joined."""
-    ports, old = site.ports, _find_joined(site, node)
-    if old is not None:
-        call = ControlServices(action=ServiceAction.RESTART_IN_PLACE, services=(Service.PACELINE,))
-        site.access.get(node, call, Done)
-        deadline_ms = ports.monotonic_ms() + RESTART_MS_MAX
-        while ports.monotonic_ms() < deadline_ms:
-            if (new := _find_joined(site, node)) and new.incarnation != old.incarnation:
-                return
-            ports.pause(POLL_MS)
-    raise refusal(
-        "not-restarted",
-        f"the daemon on {node} {'has not restarted' if old else 'is not online'}",
-        advice="  find the cause with 'paceline overview'. Then run this command again",
-    )
-
-
-def _find_joined(site: Site, node: str) -> NodeStatus | None:
-    with suppress(UnreachableError):  # The daemon that restarts may be this node's.
-        if status := site.ports.cib.read().status:
-            joined = (each for each in status.nodes if each.has_joined)
-            return next((each for each in joined if is_same_name(each.name, node)), None)
-    return None
+    restart_daemon(site.ports, node, lambda call: site.access.get(node, call, Done))
 
 
 def _write(site: Site, node: str, lines: tuple[str, ...]) -> None:
