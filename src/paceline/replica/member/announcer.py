@@ -123,7 +123,7 @@ class Announcer:
         if view is None or (run is not None and self._node in run.fence_targets):
             return False
         settings, has_quorum = self._settings.read(), view.is_quorate and is_quorate
-        is_one_of_two = is_pair(view, settings)
+        is_one_of_two = is_pair(self._log.state, view, settings)
         if is_stateless:
             has_quorum |= is_one_of_two
         elif (is_one_of_two or not has_quorum) and settings.is_fencing_on and self._lost_nodes():

@@ -179,7 +179,8 @@ class Leaving:
         )
         if configuration is None:
             return False
-        is_one_of_two, is_repeated = is_pair(self._log.view, settings), settings.has_startup_fencing
+        is_one_of_two = is_pair(state, self._log.view, settings)
+        is_repeated = settings.has_startup_fencing
         if may_leave_unfenced(
             configuration, is_pair=is_one_of_two, has_startup_fencing=is_repeated
         ):

@@ -121,7 +121,7 @@ def read_status(
         has_watchdog_fencing=has_watchdog_fencing(state, view, settings),
         is_losing_quorum=is_losing_quorum,
         is_quorum_exclusive=bool(view and not any(x.is_two_node for x in view.proposal.hellos)),
-        is_pair=is_pair(view, settings),
+        is_pair=is_pair(state, view, settings),
         dc_version=row.version if row is not None else "",
         feature_set=FEATURE_SET,
         awaited=awaited,
