@@ -2,6 +2,7 @@
 
 import pytest
 from msgspec import structs
+from replica_bus import SchedulerFailed
 from replica_ledger import Ledger
 from replica_plans import action, fence
 from replica_script import NAMES, Script
@@ -13,7 +14,7 @@ from paceline.replica.log.entries import Guarded, Ping, Pong
 from paceline.replica.member.fencing.watchdog import ONCE_MS
 from paceline.replica.member.fencing.watchdog_fencing import excludes_others, why_not_counted
 from paceline.replica.member.settings import read_settings
-from paceline.replica.requests import ConfirmOff, SetAttributes
+from paceline.replica.requests import ClearHistory, ConfirmOff, SetAttributes
 
 
 class Guard(Script):
@@ -177,6 +178,47 @@ def test_only_the_member_that_is_to_be_switched_off_stops_feeding(planned, is_fe
     )
 
 
+def forget_a_start(bus):
+    bus.plan(action(1, "start", "A", "worker2"))
+    bus.request(ClearHistory(only_failed=False))
+
+
+def break_the_scheduler(bus):
+    def fail(*_):
+        raise SchedulerFailed("out of memory")
+
+    bus.scheduler = fail
+
+
+@pytest.mark.parametrize(
+    "before", [forget_a_start, break_the_scheduler, lambda bus: bus.plan(fence(1, "worker2"))]
+)
+def test_empty_history_is_not_enough_to_be_fed_without_quorum(before):
+    bus = Guard()
+    before(bus)
+    bus.split(["worker1", "worker3"], ["worker2"])
+    bus.tick(6000)
+    assert (bus.rows("worker2"), bus.fed_for_ms("worker2") < 0) == ([], True)
+
+
+@pytest.mark.parametrize("is_probing", [False, True])
+def test_node_that_awaits_its_partners_configuration_is_fed_if_it_is_idle(is_probing):
+    bus = Guard("worker1", "worker2", timeout="0")
+    bus.device_votes = 1
+    bus.split(["worker1", "worker2"])
+    bus.request(configure(bus, "worker1", properties=options(stonith_watchdog_timeout="10s")))
+    bus.tick(2000)
+    bus.device_votes = 0
+    bus.lose("worker2")
+    bus.tick(3000)
+    bus.answers["monitor"] = None
+    bus.plan(*[action(1, "monitor", "A", "worker1")] * is_probing)
+    bus.device_votes = 1
+    bus.split(["worker1"])
+    bus.tick(6000)
+    assert (bus.figure("awaited-copies"), bus.fed_for_ms() < 0) == ("worker2", is_probing)
+
+
 def test_member_that_is_to_be_switched_off_gives_up_the_rest_of_its_time():
     bus = Guard()
     bus.plan(fence(1, "worker2"))
@@ -276,6 +318,24 @@ def test_time_beside_a_device_does_not_count_once_a_member_may_have_seen_the_nod
     assert bus.status().fencing[-1].state == "done"
 
 
+def test_time_beside_a_device_does_not_count_across_a_loss_of_quorum():
+    bus = Guard("worker1", "worker2", timeout="0", bus={"fence_agent": lambda _: None})
+    bus.device_votes = 1
+    bus.split(["worker1", "worker2"])
+    properties = options(stonith_watchdog_timeout="10s")
+    bus.request(configure(bus, "worker1", resources=device(), properties=properties))
+    bus.tick(2000)
+    bus.lose("worker2")
+    bus.plan(fence(1, "worker2"))
+    for votes in (0, 1):
+        bus.device_votes = votes
+        bus.split(["worker1"])
+        bus.tick(2000)
+    bus.tick(7000)
+    fail_until_none_is_left(bus)
+    assert (bus.status().fencing[-1].state, len(bus.logged("watchdog-awaited"))) == ("pending", 2)
+
+
 def test_watchdog_does_not_count_for_a_node_that_came_back_while_a_device_was_tried():
     """It has missed its fencing request, so it feeds its watchdog until it is lost again."""
     bus = Guard(resources=device(), bus={"fence_agent": lambda _: None})
@@ -291,7 +351,8 @@ def test_watchdog_does_not_count_for_a_node_that_came_back_while_a_device_was_tr
     assert bus.status().fencing[-1].state == "failed"
 
 
-def test_wait_that_ends_between_two_views_counts_in_the_next():
+@pytest.mark.parametrize(("is_direct", "state"), [(True, "done"), (False, "pending")])
+def test_wait_that_ends_between_two_views_counts_in_the_next_if_nobody_was_away(is_direct, state):
     bus = Guard()
     bus.lose("worker3")
     bus.plan(fence(1, "worker3"))
@@ -301,8 +362,11 @@ def test_wait_that_ends_between_two_views_counts_in_the_next():
     bus.tick(1000)
     bus.dropped = lambda *_: False
     assert bus.status().fencing[-1].state == "pending"
+    if not is_direct:
+        bus.crash("worker2")
+        bus.start("worker2")
     bus.split(["worker1", "worker2"])
-    assert bus.status().fencing[-1].state == "done"
+    assert bus.status().fencing[-1].state == state
 
 
 def test_watchdog_neither_switches_a_node_on_nor_fences_its_own_executor():

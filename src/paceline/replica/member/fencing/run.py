@@ -215,7 +215,7 @@ class FenceRun:
 
         One that answers is, also through its delay: only a device stops a paused virtual machine.
         """
-        is_silent = not self.is_committed and self._gate is not None and self._gate.lacks_answer
+        is_silent = self._gate is not None and self._gate.lacks_answer
         return self.outcome is None and self.is_reset_due and (self.is_resetting or is_silent)
 
     def was_reset(self) -> None:
