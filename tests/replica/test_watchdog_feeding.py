@@ -329,7 +329,7 @@ def test_time_beside_a_device_does_not_count_across_a_loss_of_quorum():
     bus.plan(fence(1, "worker2"))
     for votes in (0, 1):
         bus.device_votes = votes
-        bus.split(["worker1"])
+        bus.give("worker1", bus.quorum(is_quorate=bool(votes)))
         bus.tick(2000)
     bus.tick(7000)
     fail_until_none_is_left(bus)
