@@ -19,11 +19,10 @@ from pathlib import Path
 
 import stacks
 from alternatives import UNPACKED, Comparison, Contender, isolate, lab_name, set_up_paceline
-from readme_cluster import pull_plug
+from readme_cluster import begin_as_bare_metal, pull_plug
 from scenarios import Row
 
 from paceline.lab import Lab, Member, pacemaker
-from paceline.lab.cluster import allow_real_time
 from paceline.lab.lab import LabError
 from paceline.lab.layout import controller_of
 from paceline.lab.machines import controller
@@ -244,7 +243,7 @@ class PacelineWithWitness(Paceline):
                 "--watchdog-fallback",
             ]
         if self._is_bare_metal:
-            allow_real_time(lab)
+            begin_as_bare_metal(lab, database.names)
         database.init(*fencing)
         if self._is_tuned:
             stacks.Paceline().tune(lab)

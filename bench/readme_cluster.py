@@ -2,7 +2,7 @@
 
 import random
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 import stacks
 from keepalived import Keepalived, page
@@ -10,7 +10,7 @@ from scenarios import PAGE, VIRTUAL_IP
 from web_cluster import SILENCE_MS, STEADY_SECONDS, start_web_server
 
 from paceline.lab import Lab, Member
-from paceline.lab.cluster import PASSWORD, set_password
+from paceline.lab.cluster import PASSWORD, Shape, set_password
 from paceline.lab.layout import CLIENT, PUBLIC, address, controller_of
 from paceline.lab.machines import controller
 from paceline.lab.members import Probe
@@ -44,10 +44,7 @@ class Paceline:
         first, names = lab.nodes[0], lab.spec.node_names
         set_password(lab)
         if self._is_bare_metal:
-            # Only this step of `init` depends on the platform, and `init` goes on after it.
-            stacks.Paceline().set_up(lab, "default")
-            stray = "while pkill -o -f '[/]paceline-api$|^paceline-api'; do sleep 0.5; done"
-            lab.shell_everywhere(f"{stray}; systemctl start paceline-api")
+            begin_as_bare_metal(lab, names)
         first.write_text("/root/password", PASSWORD)
         first.write_text("/root/bmc", controller.PASSWORD)
         bmcs = ",".join(f"{name}={controller_of(name)}" for name in names)
@@ -69,6 +66,13 @@ class Paceline:
 
 
 Product = Keepalived | Paceline
+
+
+def begin_as_bare_metal(lab: Lab, names: Sequence[str]) -> None:
+    """Take the only step of `init` that depends on the platform. `init` goes on after it."""
+    stacks.Paceline().set_up(lab, "default", Shape(names={name: name for name in names}))
+    stray = "while pkill -o -f '[/]paceline-api$|^paceline-api'; do sleep 0.5; done"
+    lab.shell_everywhere(f"{stray}; systemctl start paceline-api")
 
 
 def init_without_fencing(lab: Lab) -> None:

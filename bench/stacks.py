@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 
 from paceline.lab import Lab, Member, pacemaker
-from paceline.lab.cluster import allow_real_time, set_password, set_up_commands
+from paceline.lab.cluster import Shape, allow_real_time, set_password, set_up_commands
 from paceline.lab.pacemaker import COROSYNC_CONF
 
 SOURCE = Path(__file__).resolve().parents[1] / "src"
@@ -27,10 +27,10 @@ class Paceline:
     name = "paceline"
     stop_signal = "kill -TERM $(cat /run/paceline/daemon.lock)"
 
-    def set_up(self, lab: Lab, timers: str) -> None:
-        """Make and start a cluster of all nodes."""
+    def set_up(self, lab: Lab, timers: str, shape: Shape | None = None) -> None:
+        """Make and start a cluster, by default of all nodes."""
         set_password(lab)
-        commands = set_up_commands(lab)
+        commands = set_up_commands(lab, shape)
         if timers != "token":
             allow_real_time(lab)
             commands = tuple(c[: c.index("totem")] if "totem" in c else c for c in commands)
