@@ -10,7 +10,7 @@ from typing import TypeVar
 from paceline.display.problems import ALL_IS_WELL
 from paceline.lab import cluster
 from paceline.lab.lab import Lab, LabError
-from paceline.lab.layout import PUBLIC
+from paceline.lab.layout import NETWORKS, PUBLIC, address
 from paceline.lab.postgresql.judge import Term, find_silent, find_terms, find_violations
 
 SERVICE = "db"
@@ -90,12 +90,12 @@ class Database:
         self.nodes[0].run(words).check()
 
     def init(self, *options: str) -> None:
-        """Make a cluster that has a witness, with the guide's command."""
+        """Make a cluster that has a witness. With two links, replication can be cut alone."""
         self.lab.wait_for_node_services()
         cluster.set_password(self.lab)
-        self.shell(self.witness, "pcs qdevice setup model net --enable --start")
         self.nodes[0].write_text(_PASSWORD_FILE, cluster.PASSWORD)
-        words = ["paceline", "init", *self.names, f"--password-file={_PASSWORD_FILE}"]
+        nodes = (x for n in self.names for x in (n, *(f"addr={address(n, y)}" for y in NETWORKS)))
+        words = ["paceline", "init", *nodes, f"--password-file={_PASSWORD_FILE}"]
         self.nodes[0].run([*words, f"--qdevice={self.witness}", *options], timeout_s=WAIT_S).check()
 
     def add(self, *options: str) -> str:

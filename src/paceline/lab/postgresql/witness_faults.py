@@ -1,5 +1,6 @@
 """Faults of the witness and of the switch. No node may be reset for them."""
 
+import re
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
@@ -7,6 +8,7 @@ from functools import partial
 
 from paceline.lab.postgresql.chores import Chore, Scene
 from paceline.lab.postgresql.database import wait_for
+from paceline.lab.postgresql.power_cuts import OFF_S, cut_all
 
 OUTAGE_S = 45
 """Longer than a node needs to notice the loss of quorum, and to be reset by its watchdog."""
@@ -15,19 +17,22 @@ SWITCH_RESTART_S = 15
 
 @contextmanager
 def _without_resets(scene: Scene, found: list[str]) -> Iterator[None]:
-    """Add to `found` each node that is reset before the database is whole again."""
-    lab = scene.database.lab
-    known = len(lab.watchdog_resets())
+    """Add to `found` each node that is reset before the database and the votes are whole again."""
+    database, known = scene.database, len(scene.database.lab.watchdog_resets())
     yield
-    scene.database.wait_until_whole()
-    found += [f"{node} was reset by its watchdog" for node in lab.watchdog_resets()[known:]]
+    for node in database.names:
+        wait_for(f"three votes on {node}", partial(_has_all_votes, scene, node))
+    database.wait_until_whole()
+    found += [f"{x} was reset by its watchdog" for x in database.lab.watchdog_resets()[known:]]
+
+
+def _has_all_votes(scene: Scene, node: str) -> bool:
+    return bool(re.search(r"Total votes:\s+3\b", scene.run(node, "pcs quorum status")))
 
 
 def _repair_witness(scene: Scene) -> None:
     database = scene.database
     database.lab.heal()
-    if database.lab.state.power(database.witness) == "frozen":
-        database.lab.thaw(database.witness)
     database.boot(database.witness)
 
 
@@ -56,6 +61,27 @@ def _stop_switch(scene: Scene, *, outage_s: int) -> list[str]:
     return found
 
 
+def _part_nodes(scene: Scene) -> list[str]:
+    """Both still reach the witness, which has to choose one."""
+    found: list[str] = []
+    with _without_resets(scene, found):
+        scene.database.strike(lambda: scene.database.lab.cut(scene.primary, scene.standby))
+    return found
+
+
+def _cut_all_power(scene: Scene) -> list[str]:
+    """The witness returns last."""
+    database, found = scene.database, list[str]()
+    with _without_resets(scene, found):
+        database.lab.freeze(database.witness)
+        cut_all(database)
+        database.lab.crash(database.witness)
+        for node in database.names:
+            database.boot(node)
+        database.boot(database.witness, after_s=OFF_S)
+    return found
+
+
 def _lose_witness_and_node(scene: Scene, *, is_primary: bool) -> list[str]:
     """The survivor has one vote of three. It must not write until another machine is back."""
     database, found = scene.database, list[str]()
@@ -76,12 +102,13 @@ def _lose_witness_and_node(scene: Scene, *, is_primary: bool) -> list[str]:
 
 WITNESS_FAULTS: Mapping[str, Chore] = {
     "the witness loses power": _lose_witness(lambda x: x.database.lab.crash(x.database.witness)),
-    "the witness hangs": _lose_witness(lambda x: x.database.lab.freeze(x.database.witness)),
     "the witness is cut off from the primary": _lose_witness(
         lambda x: x.database.lab.cut(x.primary, x.database.witness)
     ),
     "the witness and the primary lose power": partial(_lose_witness_and_node, is_primary=True),
     "the witness and the standby lose power": partial(_lose_witness_and_node, is_primary=False),
+    "the witness and both nodes lose power": _cut_all_power,
+    "the nodes lose each other, and not the witness": _part_nodes,
     "the switch restarts": partial(_stop_switch, outage_s=SWITCH_RESTART_S),
     "the switch is down for longer": partial(_stop_switch, outage_s=2 * OUTAGE_S),
 }
