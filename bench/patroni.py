@@ -246,7 +246,7 @@ class PacelineWithWitness(Paceline):
             begin_as_bare_metal(lab, database.names)
         database.init(*fencing)
         if self._is_tuned:
-            stacks.Paceline().tune(lab)
+            database.shell(database.names[0], f"{stacks.TUNE} --stop-time 4")
         database.add("--rejoin=auto", "--mode=adaptive")
 
     def rejoin(self, lab: Lab, node: Member) -> None:
@@ -496,7 +496,7 @@ COMPARISON = Comparison(
             ),
             (
                 "paceline-witness-tuned",
-                "Paceline with a witness, after `tune`",
+                "Paceline with a witness, after `tune --stop-time 4`",
                 PacelineWithWitness(is_tuned=True),
             ),
             (

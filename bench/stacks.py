@@ -19,6 +19,7 @@ for node in DaemonClient().ask({"do": "state", "parts": ["status"]})["status"]["
         if (node["name"], entry["resource"], entry["task"]) == (sys.argv[1], sys.argv[2], "start"):
             print(entry["last_run_ms"])
 """
+TUNE = "paceline tune --apply --watch 15 --force --without-fencing"
 
 
 class Paceline:
@@ -44,7 +45,7 @@ class Paceline:
 
     def tune(self, lab: Lab) -> None:
         """Set the shortest timers that the measurements allow."""
-        lab.nodes[0].shell("paceline tune --apply --watch 15 --force --without-fencing").check()
+        lab.nodes[0].shell(TUNE).check()
 
     def fence_options(self, victim: str, timers: str) -> str:
         """Return further options for a node's fence device: only the delay that Pacemaker gets."""
