@@ -83,7 +83,10 @@ def _cut_all_power(scene: Scene) -> list[str]:
 
 
 def _lose_witness_and_node(scene: Scene, *, is_primary: bool) -> list[str]:
-    """The survivor has one vote of three. It must not write until another machine is back."""
+    """The survivor has one vote of three, and must not write.
+
+    The witness's return is not enough: the other node might have gone on with its vote meanwhile.
+    """
     database, found = scene.database, list[str]()
     victim = scene.primary if is_primary else scene.standby
     database.may_lose = True
@@ -94,8 +97,6 @@ def _lose_witness_and_node(scene: Scene, *, is_primary: bool) -> list[str]:
         if database.acknowledges_commit():
             found.append("a commit was acknowledged without quorum")
         _repair_witness(scene)
-        if database.mode != "synchronous":
-            wait_for("a commit of the last node", database.acknowledges_commit)
         database.boot(victim)
     return found
 
