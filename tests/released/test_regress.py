@@ -1,5 +1,6 @@
 """`./dev regress`: this checkout beside the last release, and beside itself with a bug."""
 
+import re
 import shutil
 from pathlib import Path
 
@@ -19,6 +20,9 @@ pytestmark = [
 ]
 
 SAMPLE = "1..8"
+ACCEPTED = [("4: seconds down while a node could serve", "the switch is down for 5.232 s")]
+"""Each is in the changelog. With a witness, a node now notices the loss of its vote within seconds,
+so a short outage of the switch restarts its services."""
 SEEDS = range(5001, 5151)
 BUGS = {
     "an address starts although it answers": (
@@ -89,10 +93,16 @@ def with_bug(tmp_path, name):
     return folder
 
 
-def test_no_story_of_the_sample_is_worse_than_with_the_last_release(tmp_path, capsys):
+def test_only_accepted_stories_of_the_sample_are_worse_than_with_the_last_release(tmp_path, capsys):
     old_release(RELEASES[-1])
-    assert regress(tmp_path, "--seeds", SAMPLE) == 0
+    assert regress(tmp_path, "--seeds", SAMPLE) == bool(ACCEPTED)
     report = capsys.readouterr().out
+    assert (
+        re.findall(r"(?m)^Worse in seed (.*)\n.*\n.*\n +\S+ s  (.*)\n  timelines", report)
+        == ACCEPTED
+    )
+    assert len(re.findall(r"(?m)^(?:Worse in seed|Seed \d+:)", report)) == len(ACCEPTED)
+    assert not re.search(r"(?m)  worse$", report)
     assert "healthy nodes reset" in report
     assert "not compared" not in report
 

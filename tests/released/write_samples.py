@@ -24,8 +24,11 @@ from places import find
 PackedPlan = find("paceline.replica", "PackedPlan")
 pack_plan = find("paceline.replica", "pack_plan")
 Plan = find("paceline.model", "Plan")
-ASKED_ALONE = ("daemon settings", "web certificate")
-"""Newer names of files. Each goes in a request of its own, which an old node may refuse."""
+ASKED_ALONE = (
+    "daemon settings", "web certificate", "paceline-watchdog", "restart-in-place", "set-up",
+    "clients",
+)  # fmt: skip
+"""Newer files, services and steps. Each has a request of its own, which an old node may refuse."""
 
 
 def sample(kind: Any, numbers: Iterator[int]) -> Any:
