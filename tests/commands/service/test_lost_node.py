@@ -102,7 +102,7 @@ def test_commands_for_a_stateless_service_work(tmp_path, holder):
 def test_service_on_the_survivor_is_not_stopped_if_it_could_not_start_again(tmp_path, kind):
     admin = pair(tmp_path, WITH_DATA[kind])
     admin.unplug()
-    for line in ("service restart web --force", "resource restart web", "cluster stop --all"):
+    for line in ("service restart web --force", "resource restart web"):
         assert CONFIRM in admin.refused(line)
     admin.refused("service move web")
     admin.run("resource cleanup web")
@@ -119,6 +119,16 @@ def test_service_on_the_survivor_is_not_stopped_if_it_could_not_start_again(tmp_
     admin.run(f"{CONFIRM} --force")
     admin.run("service start web")
     admin.run("resource restart web")
+
+
+@pytest.mark.parametrize("kind", WITH_DATA)
+def test_survivor_stops_and_says_what_its_next_start_needs(tmp_path, kind):
+    admin = pair(tmp_path, WITH_DATA[kind])
+    admin.unplug()
+    said = admin.run("cluster stop --all", 1)  # The lost node cannot be told.
+    assert "cannot start again until node2 is fenced" in said
+    assert CONFIRM in said
+    assert not admin.running()
 
 
 def test_service_on_the_lost_node_is_left_as_it_is(tmp_path):

@@ -12,7 +12,7 @@ from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.running_votes import find_running_here, with_daemons
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.snapshots import cluster_of, timings_of
-from paceline.commands.request.unfenced import check_can_finish
+from paceline.commands.request.unfenced import NEEDS_FENCING, check_can_finish, last_stop_warnings
 from paceline.model.corosync.corosync_conf import Section
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.reports import Report
@@ -63,6 +63,8 @@ def check_can_leave(request: Request, ports: Ports, names: Sequence[str]) -> Non
     with suppress(UnreachableError):  # The cluster is not running on this node.
         otherwise = "To stop the resources anyway, and then wait, add --force."
         check_can_finish(ports, request.waits, [leave], otherwise=otherwise)
+        for text in last_stop_warnings(ports, names):
+            request.findings.warn(NEEDS_FENCING, text)
 
 
 def deed(verb: str, what: str, names: Sequence[str]) -> str:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Protocol
 from paceline.cib.tree import Element, has_id, parse_cib
 from paceline.commands.request.snapshots import cluster_of, with_configuration
 from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.values.node_name import find_name
 from paceline.ports.cib_store import CibSnapshot, CibStore
 from paceline.ports.daemon import DaemonAnswer
 from paceline.ports.waits import Waits
@@ -118,6 +119,22 @@ def unfenced_warnings(before: CibSnapshot, after: bytes) -> list[str]:
         return []
     found = found._replace(waiting=tuple(x for x in found.waiting if has_id(new, x.subject)))
     return [f"After this change, {_reason(found)}.\n{_advice(found)}"] if found.waiting else []
+
+
+def last_stop_warnings(ports: ClusterPorts, leaving: Sequence[str]) -> list[str]:
+    """Return a warning if all nodes stop, and their next start needs a fencing that has failed."""
+    if not may_need_fencing(read := ports.cib.read()):
+        return []
+    from paceline.foresight.fence_waits import find_fence_waits
+    from paceline.model.stateless import find_needing_fencing
+
+    now = cluster_of(read, ports.now_ms())
+    stays = any(each.is_online and not find_name(each.name, leaving) for each in now.status.nodes)
+    found = find_fence_waits(now)
+    if stays or not found.failed or not find_needing_fencing(now.configuration):
+        return []
+    reason = f"services with data cannot start again until {_node(found)} is fenced"
+    return [f"After this stop, {reason}, and that has failed.\n{_advice(found)}"]
 
 
 def find_end_of_wait(
