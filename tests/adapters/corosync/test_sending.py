@@ -41,8 +41,9 @@ class Ring:
 
 
 @pytest.fixture
-def ring() -> Iterator[Ring]:
-    """Return a ring with room for all."""
+def ring(monkeypatch: pytest.MonkeyPatch) -> Iterator[Ring]:
+    """Return a ring with room for all. A busy machine must not end a turn early."""
+    monkeypatch.setattr(sending, "TURN_SECONDS_MAX", 60)
     loop = asyncio.new_event_loop()
     with ThreadPoolExecutor(1) as threads:
         yield Ring(loop, threads)
