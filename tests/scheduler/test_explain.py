@@ -192,6 +192,13 @@ def _restarting() -> Snapshot:
     return replace(snapshot, status=replace(snapshot.status, nodes=nodes))
 
 
+def _started_alone() -> Snapshot:
+    """Only a running cluster knows that it has never seen a node's watchdog."""
+    snapshot = _snapshot("watchdog-fencing")
+    nodes = tuple(replace(x, boot_id="1") for x in snapshot.status.nodes if x.is_online)
+    return replace(snapshot, status=replace(snapshot.status, nodes=nodes))
+
+
 def _awaiting_failback(node: str = "a2", score: str = "9") -> Snapshot:
     """Two addresses prefer a2. It has no server for one, and no host has heard it for the other."""
 
@@ -229,6 +236,7 @@ def _codes() -> Iterator[str]:
     for resource in (each for snapshot in snapshots for each in explain_all(snapshot)):
         assert why_text(resource, resource.resource)
         yield from (cause.code for cause in resource.causes)
+    yield from (cause.code for node in explain_nodes(_started_alone()) for cause in node.causes)
     for folder in CASES.iterdir():
         if folder.is_dir():
             snapshot = _snapshot(folder.name)
