@@ -19,7 +19,7 @@ FOUND_BY = {
     "deaf-quorum": ("S2", 3),
     "down-not-unclean": ("S8", 4),
     "early-sync": ("S4", 76),
-    "failed-fence": ("S8", 35),
+    "failed-fence": ("S3", 35),
     "forgetful-remote": ("S1", 2),
     "hasty-return": ("S4", 2),
     "hushed-damage": ("S7", 1),
