@@ -1,4 +1,8 @@
-"""The past as a user may read it, and that of another node."""
+"""Access to the history: filtered by a user's permissions, or fetched from another node.
+
+An *episode* is what the manual calls an incident. A *moment* is the cluster's configuration and
+status at one time in the past.
+"""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import takewhile
@@ -15,18 +19,23 @@ from paceline.ports.node_calls import PastPart, PastRead, ReadPast
 from paceline.ports.peers import PeerProblem, Peers
 
 PEER_MS_MAX = 5_000
+"""Timeout for a request to another node. It is short, because a user is waiting for the output."""
 T = TypeVar("T")
 
 
 class ReadableEpisodes:
-    """The episodes and moments that a user may read (`cib.access.history`)."""
+    """A view of the episodes and moments without the parts that a user may not read.
+
+    `cib.access.history` has the rules, which use both the user's current and earlier roles.
+    """
 
     def __init__(
         self, past: Episodes, rights: Rights, user: str, versions: Callable[[], Iterable[Version]]
     ) -> None:
-        """`versions` yields this node's old configurations, which hold the roles of their time.
+        """Wrap `past` for this user.
 
-        Raises InvalidRequestError if the user may not read the status.
+        `versions` yields this node's old configurations, newest first. They show which roles the
+        user had at each time. Raises InvalidRequestError if the user may not read the status.
         """
         if not rights.reading_of(user).has_status:
             raise refusal("not-permitted", f"user '{user}' has no permission to read the status")
@@ -50,6 +59,7 @@ class ReadableEpisodes:
         return self._moment(self._episodes.decided_on(moment))
 
     def _readable(self, episodes: Sequence[Episode]) -> tuple[Episode, ...]:
+        """Mask the hidden names in each episode, and drop episodes that are hidden entirely."""
         causes = [cause for each in episodes for cause in each.causes]
         times_ms = {each.began_ms for each in episodes}
         hidden = self._rights.hidden_at(times_ms, causes, self._versions())
@@ -57,6 +67,7 @@ class ReadableEpisodes:
         return tuple(then.episode(each) for then, each in pairs if not then.is_all)
 
     def _moment(self, moment: Moment | None) -> Moment | None:
+        """Filter a moment. Raises InvalidRequestError if the user may read none of it."""
         if moment is None:
             return None
         since = takewhile(lambda each: each.time_ms >= moment.status.now_ms, self._versions())
@@ -68,7 +79,7 @@ class ReadableEpisodes:
 
 
 class ReadableHistory(ReadableEpisodes):
-    """The same of all that this node keeps."""
+    """The same filtered view for this node's whole history, including events and timings."""
 
     def __init__(self, past: HistoryStore, rights: Rights, user: str) -> None:
         super().__init__(past, rights, user, past.versions)
@@ -95,7 +106,10 @@ class ReadableHistory(ReadableEpisodes):
 
 
 class PeerEpisodes:
-    """What another member keeps, by its node service."""
+    """The episodes and moments that another node has stored, read through its API service.
+
+    Every method raises InvalidRequestError if that node cannot be reached or refuses the request.
+    """
 
     def __init__(self, peers: Peers, node: str) -> None:
         self._peers, self._node = peers, node
@@ -126,7 +140,7 @@ class PeerEpisodes:
 
 
 def answer_peer(asked: ReadPast, past: Episodes) -> PastRead:
-    """Return what `PeerEpisodes` asks for. Raises InvalidRequestError."""
+    """Answer a request from `PeerEpisodes` on another node. Raises InvalidRequestError."""
     found: object
     match asked.part:
         case PastPart.EPISODES:

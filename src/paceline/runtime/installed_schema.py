@@ -17,7 +17,10 @@ SCHEMA_FOLDER = "/usr/share/pacemaker/api"
 def answer_pcs_in_its_version(
     words: Sequence[str], environment: MutableMapping[str, str], folder: str = SCHEMA_FOLDER
 ) -> None:
-    """If this is the request of pcs, select the API version of the installed schema."""
+    """If the arguments are those that pcs uses, select the API version of the installed schema.
+
+    The version is stored in `environment`, unless the caller has already set one there.
+    """
     if tuple(words) != PCS_ARGUMENTS:
         return
     try:

@@ -1,4 +1,9 @@
-"""What one node does to itself when asked: by a command here, or by another node's service."""
+"""Carry out a typed request (`ports.node_calls`) on this node.
+
+The request comes from another node over HTTPS, or from a local command whose list of target nodes
+includes this one. The caller has already checked that the sender may make it. This module validates
+the arguments, calls the node's ports, and turns expected failures into refusals.
+"""
 
 from collections.abc import Iterable
 from ipaddress import ip_address
@@ -70,10 +75,10 @@ HERE = "this node"
 
 
 def perform(request: NodeRequest, node: Node, *, source: str = HERE) -> NodeAnswer:
-    """Do what is asked and return the answer that is listed for it.
+    """Carry out a request, and return the answer type that `node_calls.CALLS` lists for it.
 
-    `source` is the address of who asks, for the limit on wrong passwords.
-    Raises InvalidRequestError with one report where it cannot be done.
+    `source` is the sender's address, which is used to rate-limit wrong passwords. Raises
+    InvalidRequestError with one report if the request cannot be carried out.
     """
     match request:
         case SayHello():
@@ -193,7 +198,7 @@ def _check_address(address: str) -> None:
 
 
 def _authenticate(request: Authenticate, node: Node, source: str) -> Authenticated:
-    # A token opens everything that a node service does.
+    # A token gives access to every request of the API service, so the user needs full rights.
     check_login(node, request.user, request.password, Right.EVERYTHING, source=source)
     if node.rights.remote_hosts([request.holder]):
         raise refusal("remote-node", no_token_for(request.holder))
@@ -201,7 +206,10 @@ def _authenticate(request: Authenticate, node: Node, source: str) -> Authenticat
 
 
 def check_login(node: Node, user: str, password: str, right: Right, *, source: str) -> None:
-    """Raise InvalidRequestError unless it is the password of a cluster user who has the right."""
+    """Check a user's password, and that the user has this right in the cluster.
+
+    Raises InvalidRequestError with the reason if the login is refused.
+    """
     answer = node.login.check(user, password, source=source)
     match answer.verdict:
         case LoginVerdict.ACCEPTED:
@@ -228,11 +236,12 @@ def check_login(node: Node, user: str, password: str, right: Right, *, source: s
 
 
 def _put_files(request: PutFiles, node: Node) -> Done:
+    """Write the files. With `instead_of`, first check that corosync.conf is still that version."""
     if len(request.files) > FILES_MAX:
         raise refusal("too-many", f"more than {FILES_MAX} files in one request")
     if any(len(file.content) > FILE_BYTES_MAX for file in request.files):
         raise refusal("too-large", f"a file can be at most {FILE_BYTES_MAX} bytes long")
-    if request.instead_of and not _says_the_same(request.instead_of, node):
+    if request.instead_of and not _matches_corosync_conf(request.instead_of, node):
         raise refusal(
             "changed-meanwhile",
             "its corosync.conf is not the expected version: someone else changed it at the same "
@@ -243,22 +252,27 @@ def _put_files(request: PutFiles, node: Node) -> Done:
             node.files.write(file.name, file.content, file.instance)
         except (OSError, ValueError) as error:
             raise refusal(
-                "file-not-written", f"'{file.name.value}' cannot be written: {_words(error)}"
+                "file-not-written", f"'{file.name.value}' cannot be written: {_error_text(error)}"
             ) from error
     if any(file.name is FileName.COROSYNC_CONF for file in request.files):
-        _bind_members(node)
+        _require_certificates(node)
     return Done()
 
 
-def _bind_members(node: Node) -> None:
-    """Let the members' tokens count with their certificates only, which they have by now."""
+def _require_certificates(node: Node) -> None:
+    """Accept the tokens of cluster nodes only together with their certificates from now on.
+
+    This is safe once corosync.conf and the cluster's CA are here: the nodes that corosync.conf
+    lists have received their certificates by then.
+    """
     conf = node.files.read(FileName.COROSYNC_CONF)
     if conf is not None and node.files.read(FileName.CLUSTER_CA) is not None:
         _, names = read_names(conf.decode(errors="replace"))
         node.tokens.bind_hosts(names)
 
 
-def _says_the_same(text: bytes, node: Node) -> bool:
+def _matches_corosync_conf(text: bytes, node: Node) -> bool:
+    """Return whether `text` has the same settings as the local corosync.conf."""
     try:
         own = node.files.read(FileName.COROSYNC_CONF) or b""
         return parse_corosync_conf(own.decode()) == parse_corosync_conf(text.decode())
@@ -271,12 +285,12 @@ def _remove_files(request: RemoveFiles, node: Node) -> Done:
         try:
             node.files.remove(name, request.instance)
         except (OSError, ValueError) as error:
-            message = f"'{name.value}' cannot be removed: {_words(error)}"
+            message = f"'{name.value}' cannot be removed: {_error_text(error)}"
             raise refusal("file-not-removed", message) from error
     return Done()
 
 
-def _words(error: OSError | ValueError) -> str:
+def _error_text(error: OSError | ValueError) -> str:
     return (error.strerror if isinstance(error, OSError) else None) or str(error)
 
 
@@ -286,7 +300,7 @@ def _get_files(request: GetFiles, node: Node) -> FilesRead:
         try:
             content = node.files.read(name, request.instance)
         except (OSError, ValueError) as error:
-            message = f"'{name.value}' cannot be read: {_words(error)}"
+            message = f"'{name.value}' cannot be read: {_error_text(error)}"
             raise refusal("file-not-read", message) from error
         if content is not None:
             found.append(File(name=name, content=content, instance=request.instance))
@@ -332,8 +346,8 @@ def _handle_device_keys(request: HandleDeviceKeys, tools: QuorumDeviceTools) -> 
             case _:
                 assert_never(request.step)
     except (OSError, ValueError, UnreachableError) as error:
-        words = (error.strerror if isinstance(error, OSError) else None) or str(error)
-        raise refusal("device-keys-failed", f"quorum device certificates: {words}") from error
+        message = (error.strerror if isinstance(error, OSError) else None) or str(error)
+        raise refusal("device-keys-failed", f"quorum device certificates: {message}") from error
     return DeviceKeysHandled()
 
 
@@ -353,8 +367,8 @@ def _read_ring(request: ReadRing, node: Node) -> RingRead:
     try:
         return node.look.read_ring(request.days)
     except UnreachableError as error:
-        words = "Corosync is not running there; start it:  pcs cluster start --all"
-        raise refusal("no-ring", words) from error
+        message = "Corosync is not running there; start it:  pcs cluster start --all"
+        raise refusal("no-ring", message) from error
 
 
 def _read_sbd(request: ReadSbd, node: Node) -> SbdRead:
@@ -374,7 +388,10 @@ def _read_sbd(request: ReadSbd, node: Node) -> SbdRead:
 
 
 def _services_to_destroy(node: Node) -> list[Service]:
-    """Leave out what is off for sure: to disable one, systemd reads all its units anew."""
+    """Return the cluster's systemd units, except those that are already stopped and disabled.
+
+    Skipping those saves time, because systemd reloads all unit files whenever one is disabled.
+    """
     states = node.services.states((Service.PACELINE, Service.QDEVICE, Service.COROSYNC))
     return [
         each.service for each in states if (each.active, each.enabled) != ("inactive", "disabled")
@@ -382,7 +399,10 @@ def _services_to_destroy(node: Node) -> list[Service]:
 
 
 def _destroy(request: DestroyCluster, node: Node) -> Done:
-    """Stop, disable, remove. A service that cannot be stopped is killed: destroying is for that."""
+    """Stop and disable the cluster's units, then remove the cluster's files from this node.
+
+    A unit that fails to stop is killed, because destroying must also work on a broken cluster.
+    """
     for service in _services_to_destroy(node):
         if node.services.act(ServiceAction.STOP, service):
             node.services.act(ServiceAction.KILL, service)
@@ -394,6 +414,6 @@ def _destroy(request: DestroyCluster, node: Node) -> Done:
         node.files.remove_cluster()
     except OSError as error:
         where = f" ({error.filename})" if error.filename else ""
-        words = f"the cluster's files cannot be removed: {error.strerror or error}{where}"
-        raise refusal("file-not-removed", words) from error
+        message = f"the cluster's files cannot be removed: {error.strerror or error}{where}"
+        raise refusal("file-not-removed", message) from error
     return Done()

@@ -1,7 +1,12 @@
-"""One user who watches the cluster and acts on it: what is behind the page and `paceline top`.
+"""The client behind the web UI and `paceline top`: watch the cluster and run commands as a user.
 
-All that he sees and does is a command, run by the node service in his name. So he meets the same
-door as on the command line, and the scheduler never runs in the process that serves other nodes.
+Everything that the user sees or does is a command, which the API service runs in their name. So the
+same access checks apply as on the command line, and the scheduler never runs in the process that
+serves other nodes.
+
+A *picture* is one result of the `overview` command. A *mark* is a string from the daemon that
+changes whenever the cluster's state does, so it shows when a cached picture is out of date.
+
 Every method blocks, and may be called from several threads.
 """
 
@@ -27,33 +32,40 @@ from paceline.ports.daemon import Daemon
 from paceline.ports.waits import PREFIX
 
 WATCH_MS = 1000
-"""How long a look waits for a change: so often a watcher hears that his picture still holds."""
+"""How long `Onlooker.look` waits for a change. A client hears this often that it is up to date."""
 SETTLE_S = 1.5
-"""After a change the picture is made once more: the history is written a moment later."""
+"""The overview is refreshed once more this long after a change, as the history is written later."""
 FRESH_S = 15.0
-"""And this often without a change: rules with dates, and groups of users, tell nobody."""
+"""The overview is refreshed this often even if the mark is unchanged.
+
+Date rules and changes to a user's groups affect the overview without changing the mark.
+"""
 PAUSE_S_MIN, PAUSE_S_MAX = 0.1, 1.0
-"""Between two pictures lies as much time as the last one took, within these bounds: a fail-over
-needs the processors more."""
+"""Limits for the pause between two refreshes, which is as long as the last refresh took.
+
+The pause leaves processor time for a failover, during which the state changes constantly.
+"""
 COMMAND_S_MAX = 3900.0
-"""Longer than a move waits by itself: only then it takes its constraint away."""
+"""Timeout for a command. It is longer than a move's own timeout, after which the move still has to
+remove its constraint.
+"""
 AS_JSON = "--output-format=json"
 _LEFT_OUT = ("--- now", PREFIX)
-"""How the XML begins that `--dry-run` shows first, and what was said of waits that are over."""
+"""Prefixes of output that is not shown: the XML diff of `--dry-run`, and old progress messages."""
 
 
 class Said(Struct, frozen=True, kw_only=True):
-    """What came of a command: what it printed, piece by piece."""
+    """The result of a command: whether it succeeded, and its output in the chunks that arrived."""
 
     is_ok: bool
     out: tuple[str, ...] = ()
     err: tuple[str, ...] = ()
     is_declined: bool = False
-    """The service did not run it, because it is restarting or has no place for it."""
+    """The API service did not run the command, because it is restarting or busy."""
 
     @property
     def lines(self) -> list[str]:
-        """All of it that is meant for people."""
+        """The lines of both output streams that are meant for the user, as plain text."""
         pieces = (each for each in (*self.out, *self.err) if not each.startswith(_LEFT_OUT))
         return as_plain_text("".join(pieces)).splitlines()
 
@@ -63,12 +75,12 @@ Listener = Callable[[str], None]
 
 
 class Converse(Protocol):
-    """Runs a command. `answers` are for its prompts, and `listener` gets its output as it comes."""
+    """A function that runs a command, answers its prompts, and streams its output."""
 
     def __call__(
         self, words: Sequence[str], answers: Sequence[str] = (), listener: Listener | None = None
     ) -> Said:
-        """Return when it has ended."""
+        """Run the command to its end. `listener` receives each chunk of output as it arrives."""
         ...
 
 
@@ -79,10 +91,14 @@ def run_in_service(
     answers: Sequence[str] = (),
     listener: Listener | None = None,
 ) -> Said:
-    """Have the node service run a command; root may name the `user` for whom, "" is oneself."""
+    """Run a command in the API service. A failure to connect is returned as a failed result.
+
+    `user` is the user to run it as, which only root may set; "" means the calling user. `answers`
+    are the replies to the command's prompts, in order.
+    """
     out: list[str] = []
     err: list[str] = []
-    unasked = iter(answers)
+    unused_answers = iter(answers)
 
     def keep(pieces: list[str], text: str) -> None:
         pieces.append(text)
@@ -105,7 +121,7 @@ def run_in_service(
             request,
             out=partial(keep, out),
             err=partial(keep, err),
-            ask=lambda *_: next(unasked, None),
+            ask=lambda *_: next(unused_answers, None),
         )
         if status is None:
             keep(err, "Error: the API service is restarting or busy, and did nothing; try again")
@@ -123,44 +139,51 @@ def run_in_service(
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Picture:
-    """An `Overview` as JSON, or why there is none. Equal ones have the same `id`."""
+    """The overview as JSON, or the error that prevented it. Equal output gives an equal `id`."""
 
     id: str
     said: Said
 
 
 class Pictures:
-    """Keeps the newest picture for all windows that would be shown the same."""
+    """A cache of the newest overview, shared by all windows whose users would see the same one."""
 
     def __init__(self) -> None:
-        """Begin with none."""
+        """Start with an empty cache."""
         self.newest: Picture | None = None
         self.mark = ""
+        """The daemon's mark for which `newest` was made; "" if the daemon gave none."""
         self._lock = threading.Lock()
-        self._begun_s = self._rested_s = self._stale_s = 0.0
+        self._begun_s = self._pause_ends_s = self._stale_s = 0.0
+        """Monotonic times, set by each refresh: when it began, when the next one may begin, and
+        when its result expires even if the mark is unchanged.
+        """
 
     def get(self, mark: str, run: Run) -> Picture:
-        """Return the picture for the daemon's `mark`; it is made by `run` if that is due."""
+        """Return the overview for the daemon's `mark`, and refresh it with `run` if it is stale.
+
+        A refresh that began while this call waited for the lock is recent enough, and is reused.
+        """
         asked_s = time.monotonic()
         with self._lock:
             is_due = not mark or mark != self.mark or asked_s >= self._stale_s
             if self.newest is None or (is_due and self._begun_s < asked_s):
-                self.newest = self._make(mark, run)
+                self.newest = self._refresh(mark, run)
             return self.newest
 
-    def _make(self, mark: str, run: Run) -> Picture:
-        time.sleep(max(0.0, self._rested_s - time.monotonic()))
+    def _refresh(self, mark: str, run: Run) -> Picture:
+        time.sleep(max(0.0, self._pause_ends_s - time.monotonic()))
         self._begun_s = time.monotonic()
         said = run(("overview", AS_JSON))
         ended_s = time.monotonic()
-        self._rested_s = ended_s + min(max(PAUSE_S_MIN, ended_s - self._begun_s), PAUSE_S_MAX)
+        self._pause_ends_s = ended_s + min(max(PAUSE_S_MIN, ended_s - self._begun_s), PAUSE_S_MAX)
         self._stale_s = ended_s + (FRESH_S if mark == self.mark and said.is_ok else SETTLE_S)
         self.mark = mark
         return Picture(id=hashlib.sha256("".join(said.lines).encode()).hexdigest(), said=said)
 
 
 class Onlooker:
-    """One user, for all of their windows."""
+    """One user's view of the cluster, shared by all of their windows."""
 
     def __init__(
         self,
@@ -168,17 +191,22 @@ class Onlooker:
         daemon: Daemon,
         find_shared: Callable[[], Pictures | None] = lambda: None,
     ) -> None:
-        """Run the user's commands by `run`; `daemon` is asked for changes and secrets.
+        """Use `run` for the user's commands, and `daemon` to watch for changes and read secrets.
 
-        `find_shared` returns the pictures of all users with full rights, if this is one of them.
-        It is asked again whenever the cluster has changed, and every `FRESH_S`.
+        `find_shared` returns the cache that all users with full rights share, or None if this user
+        does not have full rights. Rights can change, so it is called again whenever the cluster's
+        state has changed, and every `FRESH_S`.
         """
         self.run, self._daemon, self._find_shared = run, daemon, find_shared
         self._own = self._pictures = Pictures()
         self._chosen_mark, self._chosen_until_s = "", 0.0
 
     def look(self, seen: str) -> Picture:
-        """Return the picture of now: as soon as it is not the one `seen`, or after `WATCH_MS`."""
+        """Return the current overview.
+
+        `seen` is the id of the picture that the caller already has. If that is still the newest,
+        wait up to `WATCH_MS` for a change first.
+        """
         last = self._pictures
         is_seen = last.newest is not None and last.newest.id == seen
         mark = watch(self._daemon, last.mark, WATCH_MS if is_seen else 0)
@@ -207,17 +235,21 @@ class Onlooker:
         return secrets.mask_record(self.run(words, answers, masking))
 
     def detail(self, subject: Subject) -> Said:
-        """Return a `Detail` as JSON."""
+        """Return the details of one subject of the overview, as the JSON of a `Detail`."""
         return self.run(("overview", AS_JSON, "--", subject.kind, *filter(None, [subject.name])))
 
     def foresee(self, words: Sequence[str]) -> Said:
         """Return what the cluster would do after a command, and how long that takes."""
-        # At the end, the option could be taken for an argument.
+        # The option goes first, because at the end it could be mistaken for an argument.
         return self.run_masked(("--dry-run", *words))
 
 
 def watch(daemon: Daemon, seen: str, wait_ms: int) -> str:
-    """Return the daemon's mark once it is not `seen`, or after the time; "" where it gives none."""
+    """Wait up to `wait_ms` for the daemon's mark to differ from `seen`, and return the mark.
+
+    Returns "" if the daemon is down or refuses. If that was already so at the last call, this
+    sleeps for `wait_ms`, so that a caller's loop does not spin.
+    """
     try:
         mark = daemon.watch(seen, timeout_ms=wait_ms)
     except UnreachableError:

@@ -1,4 +1,11 @@
-"""Calls to other nodes' services: whom to trust, with which token, all nodes at once."""
+"""Send requests to the API services of other nodes, in parallel and over verified HTTPS.
+
+A request goes to a node only if the node presents the key that was pinned for it, or a certificate
+for its name from the cluster's CA. It carries the token which that node has issued to this one. A
+request to the local node is a plain function call. ADR 6 explains the trust model.
+
+A failure on one node is returned as a `PeerProblem`, so the answers of the others are not lost.
+"""
 
 import hmac
 import ssl
@@ -56,11 +63,11 @@ CALL_NAMES = {request: name for name, request, _, _ in CALLS}
 AnswerT = TypeVar("AnswerT", bound=NodeAnswer)
 ResultT = TypeVar("ResultT")
 Perform = Callable[[NodeRequest], NodeAnswer]
-"""Does a call of the local node in place; raises InvalidRequestError with the reason."""
+"""Carries out a request on the local node. Raises InvalidRequestError if it is refused."""
 
 
 class NodePeers:
-    """The other nodes, over HTTPS; the local one in place."""
+    """The `Peers` port: reaches other nodes over HTTPS, and the local node in this process."""
 
     def __init__(
         self,
@@ -74,10 +81,11 @@ class NodePeers:
         waits: Waits = SILENT,
         request_timeout_ms: int = 0,
     ) -> None:
-        """Keep what is needed; nothing is opened yet.
+        """Store the arguments; no connection is opened yet.
 
-        `local_name` is what the cluster calls this node, `host_name` what the machine is called.
-        `request_timeout_ms` is the user's `--request-timeout`: it replaces each call's own timeout.
+        `local_name` is this node's name in the cluster, and `host_name` is the machine's host name.
+        `request_timeout_ms` is the user's `--request-timeout`. If it is not 0, it replaces each
+        request's own timeout.
         """
         self._local_name, self._host_name = local_name, host_name or local_name
         self._paths, self._files, self._tokens = paths, files, tokens
@@ -90,22 +98,22 @@ class NodePeers:
         return self._local_name
 
     def is_local(self, name: str) -> bool:
-        """Say whether the name is ours, or was given to the host with our key."""
+        """Return whether this is one of our names, or a known host that has this node's key."""
         if find_name(name, (self._local_name, self._host_name)) is not None:
             return True
         host = _find_host(name, self.known_hosts())
         return host is not None and host.fingerprint == self._own_key()
 
     def known_hosts(self) -> tuple[KnownHost, ...]:
-        """Return the hosts that this node may drive."""
+        """Return the hosts that this node has authenticated to, and so may send requests to."""
         return tuple(self._tokens.known_hosts().values())
 
     def forget_hosts(self, names: Sequence[str]) -> None:
-        """Drop hosts from those that this node may drive."""
+        """Remove these hosts from the known hosts, together with the tokens that they issued."""
         self._tokens.forget(names)
 
     def greet(self, places: Sequence[Place]) -> Iterator[tuple[Place, Greeting | PeerProblem]]:
-        """Ask each for its name, all at once."""
+        """Contact all addresses in parallel, without a token, and return each one's greeting."""
         limit_ms = self._request_timeout_ms or HANDSHAKE_MS_MAX
         futures = [(place, self._pool.submit(_greet, place, limit_ms)) for place in places]
         return (
@@ -116,7 +124,7 @@ class NodePeers:
     def authenticate(
         self, greetings: Sequence[Greeting], *, user: str, password: str, holder: str
     ) -> Iterator[tuple[Greeting, KnownHost | PeerProblem]]:
-        """Ask each greeted node for a token, all at once."""
+        """Log in to all greeted nodes in parallel, and return the token that each one issues."""
         wanted = Authenticate(user=user, password=password, holder=holder, key=self._own_key())
         limit_ms = self._request_timeout_ms or CALL_MS_MAX
         futures = [
@@ -129,9 +137,10 @@ class NodePeers:
         )
 
     def trade_tokens(self, lent: Sequence[KnownHost]) -> dict[str, KnownHost | PeerProblem]:
-        """Buy a token for this node at each host, with one that somebody else has there.
+        """Get a token for this node from each host, using a token that another client has there.
 
-        The key that greets is believed, unless another is pinned for that name.
+        The key that a host presents is trusted on first use. If a different key is already pinned
+        for its name, the host is reported as a problem and is sent no token.
         """
         places = [Place(name=host.name, address=host.address, port=host.port) for host in lent]
         greeted = {place.name: found for place, found in self.greet(places)}
@@ -172,7 +181,11 @@ class NodePeers:
         wait_ms_max: int = CALL_MS_MAX,
         meanwhile: Callable[[], None] | None = None,
     ) -> Iterator[tuple[str, AnswerT | PeerProblem]]:
-        """Send each named node its request, all at once; answers come in the order asked."""
+        """Send each named node its request in parallel, and yield the answers in the same order.
+
+        `hosts` take precedence over the stored known hosts. `meanwhile` is called every
+        `MEANWHILE_S` while an answer is outstanding.
+        """
         wait_ms_max = self._request_timeout_ms or wait_ms_max
         known, own_key = (*hosts, *self.known_hosts()), self._own_key()
         futures: list[tuple[str, str, Future[AnswerT | PeerProblem]]] = []
@@ -180,22 +193,22 @@ class NodePeers:
             host = _find_host(name, known)
             is_own = host is not None and host.fingerprint == own_key
             if is_own or find_name(name, (self._local_name, self._host_name)) is not None:
-                future = self._pool.submit(self._ask_here, request, answer)
+                future = self._pool.submit(self._ask_locally, request, answer)
             else:
-                future = self._pool.submit(self._ask_there, host, request, answer, wait_ms_max)
-            futures.append((name, _awaited(name, request), future))
+                future = self._pool.submit(self._ask_over_https, host, request, answer, wait_ms_max)
+            futures.append((name, _progress_text(name, request), future))
         return ((name, self._wait_for(future, what, meanwhile)) for name, what, future in futures)
 
     def _wait_for(
         self, future: "Future[ResultT]", what: str, meanwhile: Callable[[], None] | None = None
     ) -> ResultT:
-        """Return the answer; until it is there, say so, and do something else now and then."""
+        """Wait for a result. Show `what` as progress, and call `meanwhile` at intervals."""
         with self._waits.saying(what):
             while meanwhile is not None and not wait((future,), MEANWHILE_S).done:
                 meanwhile()
             return future.result()
 
-    def _ask_here(self, request: NodeRequest, answer: type[AnswerT]) -> AnswerT | PeerProblem:
+    def _ask_locally(self, request: NodeRequest, answer: type[AnswerT]) -> AnswerT | PeerProblem:
         try:
             given = self._perform(request)
         except InvalidRequestError as error:
@@ -204,7 +217,7 @@ class NodePeers:
         check(isinstance(given, answer), "a call gets the answer that is listed for it")
         return given  # type: ignore[return-value]  # checked above
 
-    def _ask_there(
+    def _ask_over_https(
         self,
         host: KnownHost | None,
         request: NodeRequest,
@@ -224,7 +237,8 @@ class NodePeers:
             except LinkError as error:
                 if not error.is_handshake:
                     raise
-            # It does not know our cluster's authority (any more): then without a certificate.
+            # The handshake failed, so the node may not trust our cluster's CA, or no longer does.
+            # Retry without a client certificate.
             context, is_certified = client_context(), False
             return self._call(
                 host, place, request, body, answer, wait_ms_max, context, is_certified
@@ -257,7 +271,7 @@ class NodePeers:
             link.close()
 
     def _is_certified(self, link: NodeLink, name: str) -> bool:
-        """Say whether our cluster's authority vouches for that node."""
+        """Return whether the peer's certificate is for this name and signed by the cluster's CA."""
         authority = self._files.read(FileName.CLUSTER_CA)
         if authority is None:
             return False
@@ -265,12 +279,15 @@ class NodePeers:
         return is_signed_by(pem, authority) and is_same_name(name_of(pem), name)
 
     def _own_key(self) -> str:
-        """Return the fingerprint of this node's key, "" before it has one."""
+        """Return the fingerprint of this node's key, or "" if it has no key yet."""
         pem = read_if_there(self._paths.node_certificate, size_max=PEM_SIZE_MAX)
         return fingerprint(ssl.PEM_cert_to_DER_cert(pem.decode())) if pem else ""
 
     def _context(self) -> tuple[ssl.SSLContext, bool]:
-        """Return a context that shows our certificate where we are in a cluster; say if it does."""
+        """Return a TLS context, and whether it presents a client certificate.
+
+        It does so if this node has a certificate from a cluster's CA.
+        """
         context = client_context()
         certificate = self._paths.cluster / "node.crt"
         if not certificate.exists():
@@ -280,9 +297,9 @@ class NodePeers:
 
 
 def _find_host(name: str, hosts: Sequence[KnownHost]) -> KnownHost | None:
-    """Return the first host that is called so, or has the address that the name is.
+    """Return the first host with this name or, if `name` is an IP address, with that address.
 
-    By addresses nodes are called whose corosync.conf has no names for them.
+    Nodes that have no name in corosync.conf are known by their addresses.
     """
     found = find_name(name, (host.name for host in hosts))
     if found is None and is_address(name):
@@ -299,11 +316,11 @@ _SLOW_CALLS = {
     "fence-plugs": "asking the fence device for its list of machines",
     "fence-status": "asking the fence device for a power status",
 }
-"""Calls that take a while even on a healthy node."""
+"""Progress texts for the requests that take a while even on a healthy node."""
 
 
-def _awaited(name: str, request: NodeRequest) -> str:
-    """Return what is waited for, as a sentence."""
+def _progress_text(name: str, request: NodeRequest) -> str:
+    """Return the progress message to show while this request is unanswered."""
     if isinstance(request, ControlServices):
         units = " ".join(each.value for each in request.services)
         return f"{name}: `systemctl {request.action.value} {units}` is still running."
@@ -330,7 +347,7 @@ def _ask_greeted(
     token: str = "",
     wait_ms_max: int = CALL_MS_MAX,
 ) -> AnswerT | PeerProblem:
-    """Ask without our certificate. The request goes to the key that greeted, and to no other."""
+    """Send a request without a client certificate, and only to the key seen in the greeting."""
     place = Place(name=greeting.name, address=greeting.address, port=greeting.port)
     name, body = CALL_NAMES[type(request)], msgspec.json.encode(request)
     try:

@@ -1,4 +1,4 @@
-"""The program behind `ocf:paceline:postgresql`: connects the agent to a real node."""
+"""The entry point of `ocf:paceline:postgresql`, which connects the agent to its adapters."""
 
 import os
 from collections.abc import Mapping

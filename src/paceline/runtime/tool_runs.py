@@ -1,7 +1,8 @@
-"""The low-level tools (`crm_mon`, `cibadmin`, ...) run in the node service, where all is loaded.
+"""Run Pacemaker's tools (`crm_mon`, `cibadmin`, ...) in the API service, to save start-up time.
 
-Only for root: the daemon would take what the service asks as root's word. What needs a file, the
-input or the terminal of the user is refused before anything is done, and then runs in place.
+This is only done for root, because the daemon treats every request from the API service as root's.
+A tool that needs the user's files, standard input or terminal raises InPlaceError before it changes
+anything. The client then runs the tool in its own process.
 """
 
 import time
@@ -23,7 +24,7 @@ from paceline.runtime.progress import SpeakingTerminal, tool_daemon
 from paceline.runtime.wiring import make_engine_tools, make_node, make_peers
 
 AGENT_PREFIXES = ("OCF_RES", "PACELINE_STYLE", "PACELINE_XML_API")
-"""What agents say to their tools: which resource they act for, on which node."""
+"""The variables of the caller's environment that a tool sees, such as an agent's resource name."""
 
 
 def run_served_tool(
@@ -36,7 +37,11 @@ def run_served_tool(
     is_root: bool,
     columns: int,
 ) -> Mapping[str, str | int | bool]:
-    """Run the tool, show what it says, and return the last line of the conversation."""
+    """Run a tool, print its output, and return the final message for the client.
+
+    That message has the exit status, or `in_place` if the client must run the tool itself. `ours`
+    is the API service's environment, and `theirs` is the client's.
+    """
     if not is_root or TOOLS[name].runs is Runs.ALONE:
         return {"in_place": True}
     speaking = SpeakingTerminal(terminal, program="pcs", columns=columns)
@@ -59,7 +64,7 @@ def run_served_tool(
 
 
 def show(said: Said, terminal: Terminal) -> int:
-    """Print what a tool said, and return its exit status."""
+    """Print a tool's output, and return its exit status."""
     if said.out:
         terminal.out(f"{said.out}\n")
     if said.err:

@@ -1,4 +1,8 @@
-"""The outside of a command whose user is not root: only what he has the right to."""
+"""The ports of a command that a user other than root runs in the API service.
+
+The service runs as root. So each port that could exceed the user's rights is wrapped: files are
+accessed with the user's ids, and agents, history and requests to nodes get a permission check.
+"""
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
@@ -19,11 +23,11 @@ from paceline.runtime.history_ports import ReadableEpisodes, ReadableHistory
 from paceline.runtime.wiring import make_ports
 
 Check = Callable[[Right], None]
-"""Raises InvalidRequestError where the user has not this right."""
+"""Raises InvalidRequestError if the user does not have this right."""
 
 
 def make_user_ports(places: Places, ids: UserIds) -> Ports:
-    """Return the ports of a command. Raises InvalidRequestError where its user may not run it."""
+    """Return the user's ports. Raises InvalidRequestError if they may not run the command."""
     ports, user = make_ports(places), places.session.user
     rights = ports.open_node().rights
 
@@ -33,7 +37,7 @@ def make_user_ports(places: Places, ids: UserIds) -> Ports:
             raise refusal("not-permitted", problem)
 
     def open_agent_runner() -> AgentRunner:
-        check(Right.EVERYTHING)  # agents run as root, with what the user says
+        check(Right.EVERYTHING)  # agents run as root, with parameters from the user
         return ports.open_agent_runner()
 
     check(places.command.right)
@@ -59,9 +63,10 @@ def make_user_ports(places: Places, ids: UserIds) -> Ports:
 
 
 class ReadableCheckpoints:
-    """Older versions of the configuration, as far as the user may read them.
+    """Old versions of the configuration, without the parts that the user may not read.
 
-    A command that restores one `needs_whole`: it would delete what was left out.
+    With `needs_whole`, a version is refused unless the user may read all of it. Commands that
+    restore a version need this, because restoring a filtered copy would delete the hidden parts.
     """
 
     def __init__(self, kept: Checkpoints, rights: Rights, user: str, *, needs_whole: bool) -> None:
@@ -88,7 +93,7 @@ class ReadableCheckpoints:
 
 
 class CheckedPeers:
-    """All nodes' services, as far as the user has the right that each call needs."""
+    """A wrapper of `Peers` that checks the user's right to make each request before it is sent."""
 
     def __init__(self, peers: Peers, check: Check) -> None:
         self._peers, self._check = peers, check

@@ -1,6 +1,8 @@
-"""The outside of a command, put together: the one place where ports meet adapters.
+"""Create the real adapter behind each port of a command.
 
-The node service and the command line (where it runs in place) both call `make_ports`.
+Both the API service and the command line call `make_ports`; the latter does so when it runs a
+command in its own process. Most adapters are imported only when a command first opens their port,
+to keep the start fast.
 """
 
 import os
@@ -87,6 +89,11 @@ def make_ports(places: Places) -> Ports:
 
 
 def _read_during_restart(environment: Mapping[str, str]) -> CibSnapshot | None:
+    """Return the cluster's state without waiting for a daemon that is restarting for an upgrade.
+
+    That is the daemon's answer if it is already back, and otherwise the state that it saved before
+    it exited. Returns None if no such restart is in progress.
+    """
     last = RestartFile(runtime_dir(environment)).read()
     if last is None:
         return None
@@ -98,7 +105,7 @@ def _read_during_restart(environment: Mapping[str, str]) -> CibSnapshot | None:
 
 
 def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
-    """Return this node: services, files, accounts, keys."""
+    """Return the ports for this node's systemd units, files, accounts and keys."""
     from paceline.adapters.auth.acl_lookup import ClusterRights
     from paceline.adapters.auth.pam_login import PamLogin
     from paceline.adapters.auth.token_store import FileTokenBook
@@ -139,7 +146,7 @@ def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
 
 
 class _CertificatesOnDemand:
-    """Stands for `NodeCertificates`. Few commands use it, and its library needs 10 MiB."""
+    """A lazy proxy for `NodeCertificates`: few commands use it, and its library needs 10 MiB."""
 
     def __init__(self, paths: "NodePaths", name: str) -> None:
         self._paths, self._name = paths, name
@@ -151,14 +158,14 @@ class _CertificatesOnDemand:
 
 
 def make_setup(environment: Mapping[str, str]) -> "MachineSetup":
-    """Return what `init` examines and prepares on this machine."""
+    """Return the port with which `init` examines and prepares this machine."""
     from paceline.adapters.setup.machine import LocalMachineSetup
 
     return LocalMachineSetup(environment)
 
 
 def make_service_files(environment: Mapping[str, str]) -> "ServiceFiles":
-    """Return the files of this node's services."""
+    """Return the port with which `service sync` reads and replaces files on this node."""
     from paceline.adapters.host.system import LocalSystem
     from paceline.adapters.node_paths import node_paths
     from paceline.adapters.service_files.requests import LocalServiceFiles
@@ -167,21 +174,21 @@ def make_service_files(environment: Mapping[str, str]) -> "ServiceFiles":
 
 
 def make_ssh(environment: Mapping[str, str], waits: Waits) -> "Ssh":
-    """Return the user's ssh client, for commands that run in place."""
+    """Return the user's ssh client. Only for commands that run in the user's process."""
     from paceline.adapters.setup.ssh import SshClient
 
     return SshClient(environment, waits)
 
 
 def make_checkpoints(environment: Mapping[str, str]) -> "Checkpoints":
-    """Return the older versions of the configuration."""
+    """Return the store of old versions of the configuration."""
     from paceline.adapters.storage.checkpoints import KeptCheckpoints
 
     return KeptCheckpoints(environment)
 
 
 def make_history(environment: Mapping[str, str]) -> "HistoryStore":
-    """Return what this node keeps of the past, as root may read it."""
+    """Return this node's history, not filtered by any user's permissions."""
     from paceline.adapters.history.reader import HistoryFileReader
     from paceline.adapters.node_paths import node_paths
 
@@ -189,21 +196,21 @@ def make_history(environment: Mapping[str, str]) -> "HistoryStore":
 
 
 def make_past_of(node: str, environment: Mapping[str, str], waits: Waits) -> "Episodes":
-    """Return what another member keeps of the past."""
+    """Return the history that another node has stored."""
     from paceline.runtime.history_ports import PeerEpisodes
 
     return PeerEpisodes(make_peers(environment, waits), node)
 
 
 def make_editor(environment: Mapping[str, str]) -> "Editor":
-    """Return the user's editor, for commands that run in place."""
+    """Return the user's editor. Only for commands that run in the user's process."""
     from paceline.adapters.terminal.editor import UserEditor
 
     return UserEditor(environment)
 
 
 def make_managers(environment: Mapping[str, str], waits: Waits) -> "Managers":
-    """Return Pacemaker and Paceline on this machine, for commands that run in place."""
+    """Return the port that controls Pacemaker and Paceline here. Only in the user's process."""
     from paceline.adapters.adoption.machine import LocalManagers
     from paceline.adapters.adoption.system import run_program
 
@@ -211,42 +218,42 @@ def make_managers(environment: Mapping[str, str], waits: Waits) -> "Managers":
 
 
 def make_processors() -> "Processors":
-    """Return all processors, for commands that run in place."""
+    """Return a function that spreads work over all processors. Only in the user's process."""
     from paceline.adapters.process.process_pool import on_all_processors
 
     return on_all_processors
 
 
 def make_agent_runner(environment: Mapping[str, str], waits: Waits) -> "AgentRunner":
-    """Return what runs agents by hand."""
+    """Return the port that runs an agent directly, outside the cluster's control."""
     from paceline.adapters.agents.manual_run import AgentsByHand
 
     return AgentsByHand(environment, waits)
 
 
 def make_engine_tools(environment: Mapping[str, str], waits: Waits) -> "EngineTools":
-    """Return Corosync's own tools."""
+    """Return the port that runs Corosync's command-line tools."""
     from paceline.adapters.programs.quorumtool import QuorumTool
 
     return QuorumTool(environment, waits)
 
 
 def make_alerts() -> "Alerts":
-    """Return what tells people."""
+    """Return the port that sends alerts."""
     from paceline.adapters.alerts.sender import LocalAlerts
 
     return LocalAlerts()
 
 
 def make_drbd(environment: Mapping[str, str]) -> "Drbd":
-    """Return DRBD on this machine."""
+    """Return the port for DRBD on this machine."""
     from paceline.adapters.programs.drbd import DrbdProgram
 
     return DrbdProgram(environment)
 
 
 def make_report_files(environment: Mapping[str, str]) -> "ReportFiles":
-    """Return what a report on this node is made of."""
+    """Return the port that collects this node's files and logs for a cluster report."""
     from paceline.adapters.host.report_files import LocalReportFiles
 
     return LocalReportFiles(environment)
@@ -255,7 +262,7 @@ def make_report_files(environment: Mapping[str, str]) -> "ReportFiles":
 def make_peers(
     environment: Mapping[str, str], waits: Waits = SILENT, *, request_timeout_ms: int = 0
 ) -> "NodePeers":
-    """Return the other nodes, and this one in place."""
+    """Return the port that sends requests to any node, including this one."""
     from paceline.adapters.host.node_name import own_name
     from paceline.adapters.node_paths import node_paths
     from paceline.ports.node_calls import FileName
