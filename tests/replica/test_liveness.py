@@ -7,7 +7,7 @@ from replica_stories import started
 
 from paceline.model.identifiers import NodeId
 from paceline.replica.events import MemberAddress
-from paceline.replica.member.liveness import ALIVE_MS, DIGESTS_MAX, SILENT_MS, Liveness
+from paceline.replica.member.liveness import DIGESTS_MAX, HEARTBEAT_MS, SILENT_MS, Liveness
 from paceline.replica.requests import Shutdown
 
 A, B, C = (MemberAddress(NodeId(number), 10) for number in (1, 2, 3))
@@ -16,7 +16,7 @@ A, B, C = (MemberAddress(NodeId(number), 10) for number in (1, 2, 3))
 def test_member_is_silent_when_nothing_was_heard_for_too_long() -> None:
     liveness = Liveness()
     liveness.begin_view((A, B), 0)
-    liveness.heard(A, SILENT_MS - ALIVE_MS)
+    liveness.heard(A, SILENT_MS - HEARTBEAT_MS)
     assert liveness.silent(A, SILENT_MS - 1) == ()
     assert liveness.silent(A, SILENT_MS) == (B,)
     liveness.heard(B, SILENT_MS)
@@ -26,7 +26,7 @@ def test_member_is_silent_when_nothing_was_heard_for_too_long() -> None:
 def test_own_stall_says_nothing_about_others() -> None:
     liveness = Liveness()
     liveness.begin_view((A, B), 0)
-    liveness.forgive(SILENT_MS)
+    liveness.reset_after_stall(SILENT_MS)
     assert liveness.silent(A, SILENT_MS) == ()
 
 
@@ -35,9 +35,9 @@ def test_who_differs_from_most_is_alone_when_all_have_spoken() -> None:
     liveness.begin_view((A, B, C), 0)
     liveness.note_digest(A, 1000, "x")
     liveness.note_digest(B, 1000, "y")
-    assert not liveness.is_alone(A, 1000, A)
+    assert not liveness.has_diverged(A, 1000, A)
     liveness.note_digest(C, 1000, "y")
-    assert liveness.is_alone(A, 1000, A) and not liveness.is_alone(B, 1000, A)
+    assert liveness.has_diverged(A, 1000, A) and not liveness.has_diverged(B, 1000, A)
 
 
 def test_coordinator_is_right_when_two_differ() -> None:
@@ -45,7 +45,7 @@ def test_coordinator_is_right_when_two_differ() -> None:
     liveness.begin_view((A, B), 0)
     liveness.note_digest(A, 1000, "x")
     liveness.note_digest(B, 1000, "y")
-    assert liveness.is_alone(B, 1000, A) and not liveness.is_alone(A, 1000, A)
+    assert liveness.has_diverged(B, 1000, A) and not liveness.has_diverged(A, 1000, A)
 
 
 def test_kept_digests_are_bounded() -> None:
@@ -53,7 +53,7 @@ def test_kept_digests_are_bounded() -> None:
     liveness.begin_view((A,), 0)
     for position in range(DIGESTS_MAX + 5):
         liveness.note_digest(A, position, "x")
-    assert not liveness.is_alone(A, 0, A)
+    assert not liveness.has_diverged(A, 0, A)
 
 
 def test_hung_daemon_is_left_out_of_the_view_and_comes_back_with_a_hello() -> None:
@@ -63,7 +63,7 @@ def test_hung_daemon_is_left_out_of_the_view_and_comes_back_with_a_hello() -> No
     sleeping, hung.replica = hung.replica, None
     waiting: list[object] = []
     for _ in range(8):
-        bus.tick(ALIVE_MS)
+        bus.tick(HEARTBEAT_MS)
         waiting.extend(hung.inbox)
     assert bus.replica("worker2").status().coordinator == "worker2"
     assert bus.replica("worker3").internals()["view-members"] == "worker2, worker3"
@@ -76,7 +76,7 @@ def test_view_without_a_hung_member_has_an_epoch_of_its_own() -> None:
     started(bus, "worker1", "worker2", "worker3")
     before = bus.replica("worker2").internals()
     bus["worker1"].replica = None
-    bus.tick(8 * ALIVE_MS)
+    bus.tick(8 * HEARTBEAT_MS)
     after = bus.replica("worker3").internals()
     assert after["view-members"] == "worker2, worker3"
     assert epoch(after) > epoch(before)

@@ -29,9 +29,9 @@ from paceline.replica.log.entries import (
     Vouched,
     encode_entry,
 )
-from paceline.replica.member.answering import DURABLE_LOOK_MS
+from paceline.replica.member.answering import DURABLE_POLL_MS
 from paceline.replica.member.history_feed import ActionsSeen, FlightsSeen, Glance, RowsSeen
-from paceline.replica.member.liveness import ALIVE_MS
+from paceline.replica.member.liveness import HEARTBEAT_MS
 from paceline.replica.member.membership import STALL_MS_MIN
 from paceline.replica.member.pending_requests import DISKS_WAIT_MS, REQUEST_WAIT_MS
 from paceline.replica.requests import (
@@ -49,11 +49,11 @@ from paceline.replica.requests import (
 
 def test_idle_members_send_one_heartbeat_per_interval_and_suspect_nobody():
     bus = Script()
-    bus.tick(5 * ALIVE_MS)
+    bus.tick(5 * HEARTBEAT_MS)
     assert (len(bus.said(Ping, "worker2")), bus.said(Pong), bus.said(Suspect)) == (5, [], [])
     bus.tick(1)
     bus.replan()
-    bus.tick(ALIVE_MS - 1)
+    bus.tick(HEARTBEAT_MS - 1)
     assert len(bus.said(Ping, "worker1")) == 5, "any entry is a heartbeat"
 
 
@@ -351,7 +351,7 @@ def test_survivor_of_two_says_that_no_wait_helps_only_when_nobody_will_be_fenced
     bus["worker1"].is_disk_slow = True
     assert bus.request(replace(unchanged(bus), wants_durable=True), request_id="asked") is None
     bus.give("worker1", JournalWritten(sequence=bus["worker1"].written[-1]))
-    bus.tick(DURABLE_LOOK_MS)
+    bus.tick(DURABLE_POLL_MS)
     answer = bus["worker1"].replies.get("asked")
     assert (answer and answer.code, bus.figure("change-pending")) == (
         (None, "yes") if fencing == "true" else (SURVIVORS_ONLY, "")
@@ -406,7 +406,7 @@ def test_witness_is_told_each_change_once_and_nothing_while_nothing_happens():
         ("A", None)
     ]
     assert not any(node.activations or node.history for node in first[Glance].outline.status.nodes)
-    bus.tick(ALIVE_MS)
+    bus.tick(HEARTBEAT_MS)
     assert look() == {}
     assert list(look(WALL_MS + SIGN_MS)) == [Glance]
     bus.answers["stop"] = None

@@ -5,7 +5,7 @@ from replica_stories import started
 
 from paceline.model.plan import Plan
 from paceline.model.status import ClusterStatus
-from paceline.replica.member.liveness import ALIVE_MS
+from paceline.replica.member.liveness import HEARTBEAT_MS
 
 LATER_MS = WALL_MS + 600_000
 
@@ -27,5 +27,5 @@ def test_plan_comes_soon_when_the_clock_is_set_forward() -> None:
     bus = started(Bus("worker1", scheduler=look_later), "worker1")
     before = len(bus["worker1"].computations)
     bus.clock_ahead_ms = 3_600_000
-    bus.tick(2 * ALIVE_MS)
+    bus.tick(2 * HEARTBEAT_MS)
     assert len(bus["worker1"].computations) == before + 1

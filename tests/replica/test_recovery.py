@@ -80,7 +80,7 @@ def test_superseded_copy_outlives_a_restart_and_a_checkpoint():
     keeper = JournalKeeper(
         is_empty=False, superseded=recover(Stored(records=write.records)).superseded
     )
-    assert keeper.superseded_in_words() == "1, newest lost: a fork"
+    assert keeper.describe_superseded() == "1, newest lost: a fork"
     for _ in range(SUPERSEDED_MAX + 1):
         keeper.write_state(STATE, STATE, "again")
     assert len(keeper.write_again().records) == SUPERSEDED_MAX

@@ -6,7 +6,7 @@ from paceline.model.identifiers import ActionId, NodeName, OperationId, Resource
 from paceline.model.operation import Operation
 from paceline.model.plan import ActionKind, Agent, PlannedAction
 from paceline.model.status import OperationOutcome
-from paceline.replica.member.remote_results import is_possible
+from paceline.replica.member.remote_results import is_plausible
 from paceline.replica.remote.messages import Deed, plain_result
 
 
@@ -28,4 +28,4 @@ def test_remote_node_cannot_claim_that_a_path_migrated_to_another_node(
     )  # fmt: skip
     operation = Operation(operation_id=OperationId("1"), action=action, call_id=1, node=far)
     result = plain_result(operation, OperationOutcome.DONE, 0, wall_ms=0)
-    assert is_possible(Deed(action=action, result=result)) is is_believed
+    assert is_plausible(Deed(action=action, result=result)) is is_believed

@@ -13,7 +13,7 @@ from paceline.model.status import OperationOutcome, Reach
 from paceline.replica.events import LineClosed, LineHeard
 from paceline.replica.log.entries import Hello, Results
 from paceline.replica.member.remote_links import TOO_OLD
-from paceline.replica.member.remote_results import NUMBER_MAX, as_ordered, is_possible
+from paceline.replica.member.remote_results import NUMBER_MAX, is_plausible, sanitize_result
 from paceline.replica.remote.messages import (
     CONNECTION_AGENT,
     Cancel,
@@ -336,7 +336,7 @@ def test_remote_node_is_believed_only_within_limits():
         queue_ms=2**60,
         last_rc_change_ms=7,
     )
-    entry = as_ordered(operation, replace(result, entry=said)).entry
+    entry = sanitize_result(operation, replace(result, entry=said)).entry
     assert (
         entry.resource,
         entry.outcome,
@@ -344,7 +344,7 @@ def test_remote_node_is_believed_only_within_limits():
         entry.queue_ms,
         entry.last_rc_change_ms,
     ) == ("A", "unknown", 0, NUMBER_MAX, 7)
-    assert is_possible(Deed(action=operation.action, result=result))
+    assert is_plausible(Deed(action=operation.action, result=result))
     for change in (
         {"agent": None},
         {"agent": CONNECTION_AGENT},
@@ -352,7 +352,7 @@ def test_remote_node_is_believed_only_within_limits():
         {"interval_ms": 5},
         {"resource": "A\x1b"},
     ):
-        assert not is_possible(Deed(action=replace(operation.action, **change), result=result))
+        assert not is_plausible(Deed(action=replace(operation.action, **change), result=result))
 
 
 @pytest.mark.parametrize(("level", "rows"), [(3, []), (2, [("start", "unknown")])])

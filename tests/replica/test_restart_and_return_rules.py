@@ -20,7 +20,7 @@ from paceline.replica.log.interlock import Limits
 from paceline.replica.log.kept_failures import rows_to_keep
 from paceline.replica.member.needed_votes import find_need_for_vote
 from paceline.replica.member.presumed import with_presumed_rows
-from paceline.replica.member.side_by_side import find_news
+from paceline.replica.member.side_by_side import find_new_neighbours
 from paceline.replica.requests import ConfirmOff
 
 FAILURE = history_row(
@@ -63,14 +63,14 @@ def test_neighbours_are_forgotten_when_an_older_release_joins():
 @pytest.mark.parametrize("role", [ActiveRole.STARTED, ActiveRole.PROMOTED])
 def test_neighbour_may_be_promoted_only_if_it_was_promoted_beside_the_leftover(role):
     leftover, neighbour = record("A", role=ActiveRole.PROMOTED), record("B", role=role)
-    known, _ = find_news([leftover, neighbour], [leftover], lambda *_: True)
+    known, _ = find_new_neighbours([leftover, neighbour], [leftover], lambda *_: True)
     assert not known.may_be("B", neighbour.service, is_promotion=False)
     assert known.may_be("B", neighbour.service, is_promotion=True) == (role is ActiveRole.STARTED)
 
 
 def test_successor_that_a_probe_finds_beside_the_leftover_is_no_neighbour():
     leftover, successor = record("A"), record("B")
-    assert find_news([leftover, successor], [leftover], lambda *_: False) == ()
+    assert find_new_neighbours([leftover, successor], [leftover], lambda *_: False) == ()
 
 
 @pytest.mark.parametrize(

@@ -48,7 +48,7 @@ from paceline.replica.log.tables import (
     decode_photograph,
     encode_photograph,
 )
-from paceline.replica.member.local_word import LocalWord
+from paceline.replica.member.local_word import CorosyncCallbacks
 
 ALL = tuple(IDS)
 MEMBERS = tuple(map(address, ALL))
@@ -456,13 +456,13 @@ def quorum(sequence):
 
 
 def settled_word():
-    word = LocalWord()
+    word = CorosyncCallbacks()
     word.connect(address("n1"))
     word.take_group(GroupChanged(members=MEMBERS[:2]))
     word.take_ring(ring(8, 1, 2))
     word.take_quorum(quorum(8))
     word.settle()
-    assert word.find_word()
+    assert word.find_report()
     return word
 
 
@@ -484,12 +484,12 @@ def test_one_new_callback_is_not_said_until_the_others_fit_or_have_had_their_tim
 ):
     word = settled_word()
     getattr(word, method)(event)
-    assert word.find_word() is None
+    assert word.find_report() is None
     word.settle()
-    assert word.find_word().ring_id.sequence == ring_sequence
+    assert word.find_report().ring_id.sequence == ring_sequence
     word.take_ring(ring(16, 1, 2, 3))
     word.take_quorum(quorum(16))
-    assert word.find_word()
+    assert word.find_report()
 
 
 @pytest.mark.parametrize(
@@ -503,14 +503,14 @@ def test_one_new_callback_is_not_said_until_the_others_fit_or_have_had_their_tim
 def test_loss_of_a_node_is_said_at_once_when_the_ring_fits_already(event):
     word = settled_word()
     word.take_group(event)
-    assert word.find_word()
+    assert word.find_report()
 
 
 @pytest.mark.parametrize("missing", ["group", "ring", "quorum"])
 def test_nothing_of_the_old_connection_is_said_after_a_reconnect(missing):
     word = settled_word()
     word.connect(address("n1"))
-    assert word.find_word() is None and not word.is_quorate
+    assert word.find_report() is None and not word.is_quorate
     for kind, event in {
         "group": GroupChanged(members=MEMBERS[:2]),
         "ring": ring(8, 1, 2),
@@ -519,4 +519,4 @@ def test_nothing_of_the_old_connection_is_said_after_a_reconnect(missing):
         if kind != missing:
             getattr(word, f"take_{kind}")(event)
     word.settle()
-    assert word.find_word() is None
+    assert word.find_report() is None

@@ -11,7 +11,7 @@ from paceline.replica.events import (
 )
 from paceline.replica.log.entries import Hello, Lineage, Suspect, Vouched
 from paceline.replica.log.views import Hellos
-from paceline.replica.member.local_word import LocalWord
+from paceline.replica.member.local_word import CorosyncCallbacks
 
 A, B, C = (MemberAddress(NodeId(number), 10) for number in (1, 2, 3))
 
@@ -27,8 +27,8 @@ def quorum(sequence: int, *, quorate: bool = True) -> QuorumChanged:
     )
 
 
-def word_of(*events: GroupChanged | RingChanged | QuorumChanged) -> LocalWord:
-    word = LocalWord()
+def word_of(*events: GroupChanged | RingChanged | QuorumChanged) -> CorosyncCallbacks:
+    word = CorosyncCallbacks()
     word.connect(A)
     for event in events:
         match event:
@@ -43,9 +43,9 @@ def word_of(*events: GroupChanged | RingChanged | QuorumChanged) -> LocalWord:
 
 def test_nothing_is_said_until_all_three_callbacks_fit() -> None:
     group = GroupChanged(members=(A, B))
-    assert word_of(group).find_word() is None
-    assert word_of(group, ring(8, 1, 2)).find_word() is None
-    said = word_of(group, ring(8, 1, 2), quorum(8)).find_word()
+    assert word_of(group).find_report() is None
+    assert word_of(group, ring(8, 1, 2)).find_report() is None
+    said = word_of(group, ring(8, 1, 2), quorum(8)).find_report()
     assert said is not None and said.ring_id == RingId(1, 8) and said.is_quorate
 
 
@@ -53,17 +53,17 @@ def test_old_quorum_is_not_said_when_a_node_was_lost() -> None:
     before = (GroupChanged(members=(A, B, C)), ring(8, 1, 2, 3), quorum(8))
     lost = GroupChanged(members=(A, B), left=((C, Departure.NODE_DOWN),))
     word = word_of(*before, lost)
-    assert word.find_word() is None
+    assert word.find_report() is None
     word.take_ring(ring(12, 1, 2))
-    assert word.find_word() is None
+    assert word.find_report() is None
     word.take_quorum(quorum(12))
-    assert word.find_word() is not None
+    assert word.find_report() is not None
 
 
 def test_lost_daemon_on_a_living_node_is_said_at_once() -> None:
     before = (GroupChanged(members=(A, B, C)), ring(8, 1, 2, 3), quorum(8))
     lost = GroupChanged(members=(A, B), left=((C, Departure.PROCESS_DOWN),))
-    said = word_of(*before, lost).find_word()
+    said = word_of(*before, lost).find_report()
     assert said is not None and said.ring_nodes == (1, 2, 3)
 
 
@@ -71,17 +71,17 @@ def test_quorum_callback_may_come_before_the_group_change() -> None:
     before = (GroupChanged(members=(A, B, C)), ring(8, 1, 2, 3), quorum(8))
     lost = GroupChanged(members=(A, B), left=((C, Departure.NODE_DOWN),))
     word = word_of(*before, quorum(12), ring(12, 1, 2), lost)
-    assert word.find_word() is not None
+    assert word.find_report() is not None
 
 
 def test_newest_callbacks_count_when_they_never_fit() -> None:
     word = word_of(GroupChanged(members=(A, B)), ring(8, 1, 2), quorum(12))
-    assert word.find_word() is None
+    assert word.find_report() is None
     word.settle()
-    said = word.find_word()
+    said = word.find_report()
     assert said is not None and said.ring_id == RingId(1, 12)
     word.take_ring(ring(16, 1, 2))
-    assert word.find_word() is None, "news must fit again, or settle again"
+    assert word.find_report() is None, "news must fit again, or settle again"
 
 
 def hello(member: MemberAddress, *members: MemberAddress, **more: object) -> Hello:

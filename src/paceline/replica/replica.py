@@ -148,11 +148,11 @@ class Replica:
         self._tell_of_happenings()
         self._turns: dict[Turn, Callable[[], None]] = {
             Turn.VOLATILE_STATE: VolatileKeeper(identity, log, outlet, inherited).keep,
-            Turn.HELLO: self._membership.say_hello,
-            Turn.RESULTS: self._execution.tell_results,
+            Turn.HELLO: self._membership.send_hello,
+            Turn.RESULTS: self._execution.send_results,
             Turn.FENCINGS: self._fencing.tell_results,
             Turn.REQUESTS: self._answering.send,
-            Turn.GOODBYE: self._leaving.go_on,
+            Turn.LEAVE: self._leaving.advance,
             Turn.PLAN: self._coordinator.plan,
         }
 
@@ -210,7 +210,7 @@ class Replica:
         return Witness(self._log, self._read_shown_status, self._has_quorum, self._is_at_rest)
 
     def _has_quorum(self) -> bool:
-        return self._membership.word.is_quorate and self._outlet.is_engine_up
+        return self._membership.corosync.is_quorate and self._outlet.is_engine_up
 
     def _read_shown_status(self, rows_of: RowsOf | None) -> ClusterStatus:
         """Return the status in which quorum and remote nodes outlast a planned restart."""
@@ -283,7 +283,7 @@ class Replica:
         return read_internals(self._state, self._log.view, self._log.plans.run) | {
             "format": str(self.format),
             "on-disk": "writing" if journal.is_writing else "yes",
-            "superseded-copies": journal.superseded_in_words(),
+            "superseded-copies": journal.describe_superseded(),
             **self._coordinator.internals(),
             "operations": str(self._execution.counts()),
             "requests": str(len(self._answering.waiting)),
@@ -326,7 +326,7 @@ class Replica:
         yield from self._take_turns()
         for _ in range(LOOP_DEPTH_MAX):
             payload = self._outlet.next_to_self()
-            address = self._membership.word.address
+            address = self._membership.corosync.address
             if payload is None or address is None:
                 break
             yield from self._deliver(address, payload)
@@ -345,11 +345,11 @@ class Replica:
                 yield from self._deliver(event.sender, event.payload)
             case GroupChanged():
                 self._membership.group_changed(event)
-                self._regroup(self._membership.word.members)
+                self._regroup(self._membership.corosync.members)
             case RingChanged():
-                self._membership.callback_came(event)
+                self._membership.ring_or_quorum_changed(event)
             case QuorumChanged():
-                self._membership.callback_came(event)
+                self._membership.ring_or_quorum_changed(event)
                 self._self_fencing.quorum_changed(event)
             case EngineConnected():
                 self._outlet.switch(is_engine_up=True)
@@ -365,7 +365,7 @@ class Replica:
                 self._fencing.nodes_configured(event)
                 self._successor.token_ms = self._answering.withdrawals.token_ms = event.token_ms
             case Submitted(request=Shutdown()):
-                self._leaving.asked(event)
+                self._leaving.shutdown_requested(event)
             case Submitted():
                 self._answering.submitted(event)
             case OperationFinished():
@@ -409,11 +409,11 @@ class Replica:
     def _release(self) -> Steps[None]:
         """The inbox is empty: begin what waited, unless something says that it may be over."""
         if not self._membership.is_barred:
-            is_quorate = self._membership.word.is_quorate
+            is_quorate = self._membership.corosync.is_quorate
             self._fencing.go_on(is_quorate=is_quorate)
             yield from self._execution.release(is_quorate=is_quorate)
             self._successor.go_on(is_quorate=is_quorate)
-            self._announcer.go_on(is_quorate=is_quorate)
+            self._announcer.announce_if_due(is_quorate=is_quorate)
         self._execution.guard.unheard.tell(self._execution.activations)
         self._lifetimes.go_on()
         self._watchdog.go_on()
@@ -489,9 +489,14 @@ class Replica:
             coordinator.plan_began,
             leaving.plan_began,
             answering.withdrawals.plan_began,
-            execution.end_forgotten,
+            execution.cancel_forgotten_monitors,
         )
-        tell(happened.PlanEnded, notes.plan_ended, progress.plan_ended, execution.end_forgotten)
+        tell(
+            happened.PlanEnded,
+            notes.plan_ended,
+            progress.plan_ended,
+            execution.cancel_forgotten_monitors,
+        )
         tell(
             happened.FlightBegan,
             disk.keep_remote_records,
@@ -530,7 +535,7 @@ class Replica:
 
     def _refused(self, happening: happened.Refused) -> None:
         """An entry of ours was refused; in another view it is sent again if it is still meant."""
-        is_ours = happening.sender == self._membership.word.address
+        is_ours = happening.sender == self._membership.corosync.address
         if is_ours and happening.code != "view-moved":
             self._coordinator.refused(happening)
             self._execution.refused(happening)
@@ -538,7 +543,7 @@ class Replica:
 
     def _digest_heard(self, happening: happened.DigestHeard) -> None:
         """A member said what its state came to: if ours alone differs, it is not to be trusted."""
-        if self._membership.is_alone_with_state(happening):
+        if self._membership.has_diverged(happening):
             text = "this node's cluster state differs from that of the other nodes"
             self._outlet.note("error", "state-differs", text)
             self._leaving.leave("restarting because the cluster state differs", exit_status=1)

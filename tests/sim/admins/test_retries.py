@@ -95,7 +95,7 @@ def test_resource_made_by_hand_or_told_to_stay_stopped_is_not_retried(changes):
 
 
 def test_node_of_an_older_release_is_retried_once_a_minute(monkeypatch):
-    monkeypatch.setattr(execution, "tell_streak", lambda *_: None)
+    monkeypatch.setattr(execution, "send_streak", lambda *_: None)
     with web(2, RECORD) as cluster:
         assert len(times_of_failures_s(cluster, last_node(cluster, 99), 90)) == 2
 

@@ -74,7 +74,7 @@ class Announcer:
         self._gap = Timer(name="announcement gap", owner=lambda: None)
         self._next = Timer(name="announce addresses", owner=self._look_again)
 
-    def go_on(self, *, is_quorate: bool) -> None:
+    def announce_if_due(self, *, is_quorate: bool) -> None:
         """No event waits and nothing bars: make the most urgent announcement that is due."""
         position, now_ms = self._state.core.value.position, self._outlet.now_ms
         if position == self._position or self._outlet.has_timer(self._gap):

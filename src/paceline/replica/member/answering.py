@@ -48,7 +48,7 @@ from paceline.replica.requests import (
     RequestAnswer,
 )
 
-DURABLE_LOOK_MS = 200
+DURABLE_POLL_MS = 200
 """How often a change that waits to become durable is checked, for what no entry announces."""
 
 
@@ -278,7 +278,7 @@ class Answering:
             wait_ms := self._pending.wait_for_disks(request_id, self._outlet.now_ms)
         ):
             if is_patient:
-                self._outlet.set_timer_once(self._durable, min(wait_ms, DURABLE_LOOK_MS))
+                self._outlet.set_timer_once(self._durable, min(wait_ms, DURABLE_POLL_MS))
             else:
                 self._outlet.set_timer_once(self._disks, wait_ms)
             return None

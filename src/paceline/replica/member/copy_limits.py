@@ -28,7 +28,7 @@ from paceline.model.plan import Agent
 from paceline.model.service_identity import Service, fingerprint_of, is_redefined
 from paceline.model.stateless import STATELESS, find_stateless, find_stateless_parts
 from paceline.replica.log.interlock import Allowance, Limits
-from paceline.replica.member.side_by_side import find_news
+from paceline.replica.member.side_by_side import find_new_neighbours
 
 Layers = Sequence[tuple[AttributeSet, ...]]
 """Meta attributes in order of precedence: a resource's own, its parents', the defaults."""
@@ -74,7 +74,9 @@ class LimitsReader:
             for record in active
             if record.is_stranded or (known is not None and not known.accounts_for(record))
         )
-        news = find_news(active, leftovers, self._are_configured) if with_neighbours else ()
+        news = (
+            find_new_neighbours(active, leftovers, self._are_configured) if with_neighbours else ()
+        )
         return replace(self._recent[0].limits, leftovers=leftovers, side_by_side=news)
 
     def _are_configured(self, one: Activation, other: Activation) -> bool:

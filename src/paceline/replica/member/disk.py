@@ -54,7 +54,7 @@ class Disk:
         has_journal = recovered.state is not None and not recovered.is_from_cib
         self.journal = JournalKeeper(is_empty=not has_journal, superseded=recovered.superseded)
         if recovered.is_journal_stale:
-            self.journal.begin_anew()
+            self.journal.force_checkpoint()
         self._standing = KeepStanding(
             is_current=stored.was_current and has_journal, promised=stored.promised
         )
@@ -215,7 +215,7 @@ class Disk:
         allowed = self._settings.read().format
         if allowed != self._format:
             self._format = allowed
-            self.journal.begin_anew()
+            self.journal.force_checkpoint()
 
     def _write_cib(self) -> None:
         state = self._log.state
@@ -225,7 +225,7 @@ class Disk:
 
     # What the copy is worth
 
-    def count_on(self) -> None:
+    def mark_current(self) -> None:
         """This boot takes part in an opened view: its copy is current, and as new as the disk."""
         on_disk = self.journal.on_disk
         promised = on_disk.promised if on_disk is not None else self._standing.promised
@@ -234,7 +234,7 @@ class Disk:
             self._has_left = False
             self._outlet.emit(self.journal.write_state(self._durable()))
 
-    def count_on_no_more(self) -> None:
+    def mark_not_current(self) -> None:
         """The others may go on without this node from here on."""
         self._keep(KeepStanding(is_current=False))
 

@@ -36,18 +36,18 @@ from paceline.replica.log.history_rows import MONITORS, is_probe
 from paceline.replica.log.log import Log
 from paceline.replica.log.plan_run import START_LIKE
 from paceline.replica.member.batches import Batches
-from paceline.replica.member.failure_streaks import tell_streak
+from paceline.replica.member.failure_streaks import send_streak
 from paceline.replica.member.inherited_failures import InheritedFailures
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.own_activations import OwnActivations
 from paceline.replica.member.remote_links import RemoteLinks
-from paceline.replica.member.remote_results import is_possible, report_deed
+from paceline.replica.member.remote_results import is_plausible, report_deed
 from paceline.replica.member.results import (
+    failure_without_agent,
     report_cancelled,
     report_dropped,
     report_result,
     report_takeover,
-    unbegun_failure,
 )
 from paceline.replica.member.settings import SettingsReader
 from paceline.replica.member.stateless.guard import AddressGuard
@@ -186,7 +186,9 @@ class Execution:
         operation = self._number(action)
         begun = Begun(flight=self._waiting.pop(flight.ref), operation=operation, is_first=False)
         self._begun[operation.operation_id] = begun
-        self._settle(begun, action, unbegun_failure(operation, why, self._outlet.wall_ms), None)
+        self._settle(
+            begun, action, failure_without_agent(operation, why, self._outlet.wall_ms), None
+        )
         return False
 
     def take_over(self, start: PlannedAction, holder: NodeName) -> None:
@@ -265,7 +267,7 @@ class Execution:
                 self._report(report_dropped(begun.flight), is_urgent=True)
             self._end_watch(key, name)
 
-    def end_forgotten(self, _: Happening) -> None:
+    def cancel_forgotten_monitors(self, _: Happening) -> None:
         """End what is still watched though its place's history was cleared.
 
         What is found running there is watched anew, by the plan; the rest no stop will end.
@@ -305,7 +307,7 @@ class Execution:
         elif (begun := self._begun.get(result.operation_id)) is None:
             text = f"ignored a late result of {result.operation_id}"
             self._outlet.note("info", "result-late", text)
-        elif probe := self.activations.find_trial(
+        elif probe := self.activations.find_second_probe(
             begun.flight.action, begun.operation.action, result.entry
         ):
             trial = self._number(probe)
@@ -330,7 +332,9 @@ class Execution:
         result: OperationResult,
         change: HoldChange | None,
     ) -> None:
-        result = replace(result, entry=self.activations.as_judged(action, result.entry))
+        result = replace(
+            result, entry=self.activations.adapt_for_older_members(action, result.entry)
+        )
         proofs = self.activations.end(action, result.entry, is_first=begun.is_first)
         if action.interval_ms > 0 and result.entry.outcome is not OperationOutcome.CANCELLED:
             self._begun[result.operation_id] = replace(begun, is_reported=True)
@@ -361,7 +365,7 @@ class Execution:
             report, failure = report_takeover(report, result.entry, begun.taken_from, known)
             if failure:
                 self._outlet.note("warning", "takeover-failed", failure)
-        tell_streak(report, self._identity.node, self._log, self._outlet, self._settings)
+        send_streak(report, self._identity.node, self._log, self._outlet, self._settings)
         self._report(report, is_urgent=not (is_probe(action) and report.is_expected))
         if change is not None and change.step is HoldStep.TAKEN:
             self._report_inherited(self._inherited.find_on_remote(change))
@@ -377,7 +381,7 @@ class Execution:
         deeds = tuple(
             report_deed(node, deed, is_start_failure_fatal=is_fatal)
             for deed in taken.deeds
-            if is_possible(deed)
+            if is_plausible(deed)
         )
         told = (row for deed in deeds for row in deed.rows)
         for row in (*self._log.state.history_of(node).values(), *told):
@@ -386,7 +390,7 @@ class Execution:
 
     def remote_changed(self, happening: RemoteChanged) -> None:
         """A remote node may be this member's no more."""
-        self.links.follow_log(happening.node)
+        self.links.end_invalid_leases(happening.node)
 
     def record_released(self, happening: RecordReleased) -> None:
         """Have the node forget a released record, if this member runs its operations."""
@@ -415,7 +419,7 @@ class Execution:
         me = self._identity
         if (happening.node, happening.incarnation) == (me.node, me.incarnation):
             self._batch_is_over(happening.number)
-            self.links.follow_takes()
+            self.links.end_refused_leases()
 
     def refused(self, happening: Refused) -> None:
         """An entry of ours was refused for good; a batch is not said again."""
@@ -432,7 +436,7 @@ class Execution:
         self.flights_halted(happening)
         if self._starts_from is not None:
             self._starts_from = 0  # After a merge, positions may be lower than they were.
-        self.links.follow_log()
+        self.links.end_invalid_leases()
         corrections = self._inherited.find_corrections(happening)
         self._corrected.update(row.resource for each in corrections for row in each.rows)
         self._corrected.update(resource for each in corrections for resource, _ in each.forgets)
@@ -440,7 +444,7 @@ class Execution:
         self._batches.send_again()
         self._outlet.want(Turn.RESULTS)
 
-    def tell_results(self) -> None:
+    def send_results(self) -> None:
         """Send the next batch, unless probes are awaited that go with it."""
         self._tell(may_wait=self._probes > 0)
 

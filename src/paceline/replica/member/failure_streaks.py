@@ -10,7 +10,7 @@ from paceline.replica.member.outlet import Outlet
 from paceline.replica.member.settings import SettingsReader
 
 
-def tell_streak(
+def send_streak(
     report: Reported, me: NodeName, log: Log, outlet: Outlet, settings: SettingsReader
 ) -> None:
     """Send the new streak if a part of a service has failed, ahead of that report."""

@@ -60,13 +60,13 @@ class JournalKeeper:
         )
         return self._write(state, [record])
 
-    def begin_anew(self) -> None:
+    def force_checkpoint(self) -> None:
         """Let the next write be a checkpoint: it makes void what stands before it."""
         self._needs_checkpoint = True
 
     def write_again(self) -> WriteJournal | None:
         """Return the write of the whole state after the disk refused; None if there is none."""
-        self.begin_anew()
+        self.force_checkpoint()
         return self._write(self._last, [self._last]) if self._last is not None else None
 
     def _write(self, state: DurableState, records: list[JournalRecord]) -> WriteJournal:
@@ -101,7 +101,7 @@ class JournalKeeper:
             del self._waiting[number]
         return self.on_disk
 
-    def superseded_in_words(self) -> str:
+    def describe_superseded(self) -> str:
         """Return how many copies that lost at a merge are kept, and why the newest lost."""
         if not self._superseded:
             return ""

@@ -88,13 +88,13 @@ class Leaving:
         self._prepared_in = ""
         self._left_in = ""
         self._witness_of: tuple[NodeName, ...] = ()
-        self._disk_wait = Timer(name="shutdown-journal", owner=lambda: outlet.want(Turn.GOODBYE))
+        self._disk_wait = Timer(name="shutdown-journal", owner=lambda: outlet.want(Turn.LEAVE))
         self._escalation = Timer(name="shutdown", owner=self._escalate)
         self._vote_wait = Timer(name="shutdown-vote", owner=self._stop_waiting)
         self._no_view = Timer(name="shutdown-without-view", owner=self._look_for_view)
         self.is_over = False
 
-    def asked(self, event: Submitted) -> None:
+    def shutdown_requested(self, event: Submitted) -> None:
         """Somebody wants this node to leave."""
         self._is_leaving = True
         self._outlet.set_timer(self._escalation, self._settings.read().shutdown_escalation_ms)
@@ -103,7 +103,7 @@ class Leaving:
         version = self._log.state.core.value.version
         answer = RequestAnswer(outcome=Outcome.ACKNOWLEDGED, version=version)
         self._outlet.emit(Reply(request_id=event.request_id, answer=answer))
-        self._outlet.want(Turn.GOODBYE)
+        self._outlet.want(Turn.LEAVE)
 
     def shutdown_reached(self, happening: ShutdownReached) -> None:
         """The plan lets a node go."""
@@ -111,7 +111,7 @@ class Leaving:
         if happening.node == self._identity.node:
             self._is_leaving = True
             self._unmanaged_on = happening.unmanaged_on
-            self._outlet.want(Turn.GOODBYE)
+            self._outlet.want(Turn.LEAVE)
 
     def plan_began(self, _: PlanBegan) -> None:
         """Another plan: what the one before allowed may not hold any more."""
@@ -121,9 +121,9 @@ class Leaving:
         """Ask and tell the members of the new view."""
         self._answered = None
         self._is_known_to_have_left &= not happening.view.is_quorate
-        self._outlet.want(Turn.GOODBYE)
+        self._outlet.want(Turn.LEAVE)
 
-    def go_on(self) -> None:
+    def advance(self) -> None:
         """Ask in this view, or say goodbye, where that was not done yet."""
         view = self._log.view
         if not self._is_leaving or view is None:
@@ -136,7 +136,7 @@ class Leaving:
         if me.node not in self._let_go or self._left_in == view.id or self._waits.is_daemon_awaited:
             return
         if self._stays_for_others() or not self._execution.is_quiet:
-            self._outlet.want(Turn.GOODBYE)
+            self._outlet.want(Turn.LEAVE)
             return
         if self._prepared_in != view.id:
             self._prepared_in, self._witness_of = view.id, self._find_witnessed(view)
@@ -144,10 +144,10 @@ class Leaving:
             self._outlet.set_timer(self._disk_wait, DISK_MS)
         is_writing = self._disk.journal.is_writing
         if is_writing and self._outlet.has_timer(self._disk_wait):
-            self._outlet.want(Turn.GOODBYE)
+            self._outlet.want(Turn.LEAVE)
             return
         self._left_in = view.id
-        self._disk.count_on_no_more()
+        self._disk.mark_not_current()
         self._outlet.send(
             Left(
                 view=view.id,
@@ -202,7 +202,7 @@ class Leaving:
             self._waited_for = ""
             self._outlet.note("error", "shutdown-wait-over", text)
             self._outlet.set_timer(self._escalation, NO_VIEW_MS)
-            self._outlet.want(Turn.GOODBYE)
+            self._outlet.want(Turn.LEAVE)
 
     def _find_witnessed(self, view: View) -> tuple[NodeName, ...]:
         """Return the members and remote nodes that may keep resources after this one has gone.
@@ -239,13 +239,13 @@ class Leaving:
     def view_opened(self, happening: ViewOpened) -> None:
         """Changes count in this view, and this copy is one of its own: if this node stays in it."""
         if self._prepared_in != happening.view.id:
-            self._disk.count_on()
+            self._disk.mark_current()
 
     def node_left(self, happening: NodeLeft) -> None:
         """A leave was delivered: answer another member's, and end with our own."""
         state, view = self._log.state, self._log.view
         row, is_running = state.nodes.get(happening.node), activations_on(state, happening.node)
-        self._outlet.want(Turn.GOODBYE)
+        self._outlet.want(Turn.LEAVE)
         if not self._identity.is_life(happening.node, happening.boot_id, happening.incarnation):
             if view and row and is_running and state.core.value.level >= WITH_ANSWERED_LEAVES:
                 self._outlet.send(Pong(view=view.id, to=row.node_id, nonce=0))
@@ -258,7 +258,7 @@ class Leaving:
         """A member may have answered this node's leave."""
         if self._answered is not None and not happening.nonce:
             self._answered.add(happening.sender.node_id)
-            self._outlet.want(Turn.GOODBYE)
+            self._outlet.want(Turn.LEAVE)
 
     def _leave_when_answered(self, view: View, answered: set[NodeId]) -> None:
         """End, and stop watchdog and sbd only if the others know what is left running."""

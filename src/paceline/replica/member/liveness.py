@@ -8,7 +8,7 @@ from collections import Counter
 
 from paceline.replica.events import MemberAddress
 
-ALIVE_MS = 5000
+HEARTBEAT_MS = 5000
 """A member that sent nothing else for this long says that it is there."""
 SILENT_MS = 20_000
 """A member not heard for this long is suspected: longer than a supervisor needs to restart it."""
@@ -35,24 +35,24 @@ class Liveness:
         if member in self._heard:
             self._heard[member] = now_ms
 
-    def said(self, now_ms: int) -> None:
+    def sent(self, now_ms: int) -> None:
         """This member sent something."""
         self._said_ms = now_ms
 
-    def forgive(self, now_ms: int) -> None:
+    def reset_after_stall(self, now_ms: int) -> None:
         """This member itself stood still: what it did not hear says nothing about others."""
         self._heard = dict.fromkeys(self._heard, now_ms)
 
-    def is_quiet(self, now_ms: int) -> bool:
+    def is_heartbeat_due(self, now_ms: int) -> bool:
         """Say whether this member should give a sign of life."""
-        return now_ms - self._said_ms >= ALIVE_MS
+        return now_ms - self._said_ms >= HEARTBEAT_MS
 
     def silent(self, me: MemberAddress | None, now_ms: int) -> tuple[MemberAddress, ...]:
         """Return the members that were not heard for too long.
 
         If this member does not hear its own entries either, Corosync is delivering nothing.
         """
-        if me is not None and now_ms - self._heard.get(me, now_ms) > 2 * ALIVE_MS:
+        if me is not None and now_ms - self._heard.get(me, now_ms) > 2 * HEARTBEAT_MS:
             return ()
         return tuple(
             member
@@ -66,7 +66,7 @@ class Liveness:
         for old in sorted(self._digests)[:-DIGESTS_MAX]:
             del self._digests[old]
 
-    def is_alone(self, me: MemberAddress | None, position: int, first: MemberAddress) -> bool:
+    def has_diverged(self, me: MemberAddress | None, position: int, first: MemberAddress) -> bool:
         """Say whether this member's state differs from most others', all having said theirs.
 
         Where the counts are equal the state of `first` (the coordinator) is taken for right.

@@ -16,7 +16,7 @@ from paceline.replica.events import (
 NO_RING = RingId(0, 0)
 
 
-class Word(Struct, frozen=True, gc=False, kw_only=True):
+class LocalReport(Struct, frozen=True, gc=False, kw_only=True):
     """What this member would say now; a Hello goes out whenever it is another than said last."""
 
     members: tuple[MemberAddress, ...]
@@ -31,7 +31,7 @@ class Word(Struct, frozen=True, gc=False, kw_only=True):
     nodes: tuple[tuple[NodeId, NodeName], ...]
 
 
-class LocalWord:
+class CorosyncCallbacks:
     """The newest of each of Corosync's callbacks, and whether they speak of one membership.
 
     Group, ring and quorum come from three sockets, each at its own pace. They fit together when
@@ -50,7 +50,7 @@ class LocalWord:
         self.configured: NodesConfigured | None = None
         self.is_settled = False
         self._gone: tuple[NodeId, ...] = ()
-        self._found: Word | None = None
+        self._found: LocalReport | None = None
         self._is_found = False
 
     def connect(self, address: MemberAddress) -> None:
@@ -108,7 +108,7 @@ class LocalWord:
         """What Corosync said last."""
         return self.quorum is not None and self.quorum.is_quorate
 
-    def find_word(self) -> Word | None:
+    def find_report(self) -> LocalReport | None:
         """Return what to say, or None while the callbacks do not fit together.
 
         It is asked for after every event, and worked out after Corosync's only.
@@ -117,7 +117,7 @@ class LocalWord:
             self._found, self._is_found = self._work_out(), True
         return self._found
 
-    def _work_out(self) -> Word | None:
+    def _work_out(self) -> LocalReport | None:
         ring, quorum = self.ring, self.quorum
         if self.address is None or self.address not in self.members:
             return None
@@ -129,7 +129,7 @@ class LocalWord:
         if not self.is_settled and not (nodes_fit and quorum.ring_id == ring.ring_id):
             return None
         configured = self.configured
-        return Word(
+        return LocalReport(
             members=self.members,
             ring_id=self.newest_ring,
             ring_nodes=tuple(sorted({*ring.node_ids, *(m.node_id for m in self.members)})),

@@ -40,8 +40,8 @@ from paceline.replica.log.unheard_migrations import find_arrivals, without_arriv
 from paceline.replica.log.views import View
 from paceline.replica.member.adoption import adopt_configuration
 from paceline.replica.member.disk import Disk
-from paceline.replica.member.liveness import ALIVE_MS, Liveness
-from paceline.replica.member.local_word import LocalWord, Word
+from paceline.replica.member.liveness import HEARTBEAT_MS, Liveness
+from paceline.replica.member.local_word import CorosyncCallbacks, LocalReport
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.stateless.pair import LoneNode
 
@@ -74,7 +74,7 @@ class Membership:
         self._disk = disk
         self._own_activations = own_activations
         self._lone = lone
-        self._said: Word | None = None
+        self._said: LocalReport | None = None
         self._hellos = 0
         self._group_changes = 0
         self._has_joined_since_view = True
@@ -85,7 +85,7 @@ class Membership:
         self._settle = Timer(name="settle", owner=self._callbacks_settled)
         self._silent = Timer(name="silent", owner=self._suspect_silent)
         self._alive = Timer(name="alive", owner=self._show_life)
-        self.word = LocalWord()
+        self.corosync = CorosyncCallbacks()
 
     # Corosync's words
 
@@ -97,13 +97,13 @@ class Membership:
     def engine_lost(self) -> tuple[MemberAddress, ...]:
         """Quorum is lost at once; return the group of one in which this node goes on alone."""
         me = self._identity.node_id
-        quorum = self.word.quorum
+        quorum = self.corosync.quorum
         address = MemberAddress(me, 0)
         self._begin_anew(address)
         ring_id = RingId(0, 0)
-        self.word.take_group(GroupChanged(members=(address,)))
-        self.word.take_ring(RingChanged(ring_id=ring_id, node_ids=(me,)))
-        self.word.take_quorum(
+        self.corosync.take_group(GroupChanged(members=(address,)))
+        self.corosync.take_ring(RingChanged(ring_id=ring_id, node_ids=(me,)))
+        self.corosync.take_quorum(
             QuorumChanged(
                 ring_id=ring_id,
                 is_quorate=False,
@@ -115,41 +115,41 @@ class Membership:
         return (address,)
 
     def _begin_anew(self, address: MemberAddress) -> None:
-        self.word.connect(address)
+        self.corosync.connect(address)
         self._say_anew()
         self._has_joined_since_view = True
 
     def group_changed(self, event: GroupChanged) -> None:
         """The group is another."""
-        old = self.word.members
+        old = self.corosync.members
         self._group_changes += 1
-        self.word.take_group(event)
+        self.corosync.take_group(event)
         downed = {address.node_id for address, why in event.left if why is Departure.NODE_DOWN}
         self._away = tuple(sorted(downed.union(self._away)))
-        if event.joined or any(member not in old for member in self.word.members):
+        if event.joined or any(member not in old for member in self.corosync.members):
             self._has_joined_since_view = True
         self._say_anew()
         self._outlet.set_timer(self._settle, SETTLE_MS)
         self._outlet.set_timer(self._silent, SILENT_MS)
 
-    def callback_came(self, event: RingChanged | QuorumChanged) -> None:
+    def ring_or_quorum_changed(self, event: RingChanged | QuorumChanged) -> None:
         """Corosync's membership or its word on quorum is another; they may not fit for a while."""
         if isinstance(event, RingChanged):
-            self.word.take_ring(event)
+            self.corosync.take_ring(event)
         else:
-            self.word.take_quorum(event)
-        if self.word.find_word() is None:
+            self.corosync.take_quorum(event)
+        if self.corosync.find_report() is None:
             self._outlet.set_timer_once(self._settle, SETTLE_MS)
         self._outlet.want(Turn.HELLO)
 
     def nodes_configured(self, event: NodesConfigured) -> None:
         """Corosync's node list is another."""
-        self.word.configure(event)
+        self.corosync.configure(event)
         self._outlet.want(Turn.HELLO)
 
     def _callbacks_settled(self) -> None:
         """They had their time to fit together: what each said last counts."""
-        self.word.settle()
+        self.corosync.settle()
         self._outlet.want(Turn.HELLO)
 
     # Hello
@@ -159,19 +159,19 @@ class Membership:
         self._said = None
         self._outlet.want(Turn.HELLO)
 
-    def say_hello(self) -> None:
+    def send_hello(self) -> None:
         """Say Hello, where there is something new to say."""
-        word = self.word.find_word()
-        if word is None or word == self._said:
+        report = self.corosync.find_report()
+        if report is None or report == self._said:
             return
-        self._said = word
+        self._said = report
         self._hellos += 1
         state, me, view = self._log.state, self._identity, self._last_view
         core = state.core.value
         is_new = (
             self._has_joined_since_view
             or view is None
-            or self.word.address not in view.proposal.members
+            or self.corosync.address not in view.proposal.members
         )
         row = state.nodes.get(me.node)
         has_own = is_new and row is not None and row.boot_id == me.boot_id
@@ -184,26 +184,26 @@ class Membership:
                 number=self._hellos,
                 version=me.version,
                 machine_id=me.machine_id,
-                members=word.members,
+                members=report.members,
                 group_changes=self._group_changes,
-                ring_id=word.ring_id,
-                ring_nodes=word.ring_nodes,
+                ring_id=report.ring_id,
+                ring_nodes=report.ring_nodes,
                 away=self._away,
-                is_quorate=word.is_quorate,
-                quorum_votes=word.quorum_votes,
-                votes=word.votes,
-                device_votes=word.device_votes,
-                is_two_node=word.is_two_node,
-                cluster_name=word.cluster_name,
-                nodes=word.nodes,
+                is_quorate=report.is_quorate,
+                quorum_votes=report.quorum_votes,
+                votes=report.votes,
+                device_votes=report.device_votes,
+                is_two_node=report.is_two_node,
+                cluster_name=report.cluster_name,
+                nodes=report.nodes,
                 lineage=core.lineage,
                 promised=core.promised,
                 electorate=core.electorate,
                 voters=core.voters,
                 is_current=self._disk.is_copy_current,
-                may_start_alone=word.device_votes > 0 and self._disk.may_start_alone,
+                may_start_alone=report.device_votes > 0 and self._disk.may_start_alone,
                 may_waive_quorum=not self._disk.is_copy_current
-                and self._lone.may_waive_quorum(word, self._own_activations()),
+                and self._lone.may_waive_quorum(report, self._own_activations()),
                 is_damaged=self._disk.is_copy_damaged,
                 is_blank=is_blank(core.version, state.ancestry.value),
                 content=core.version,
@@ -231,7 +231,7 @@ class Membership:
         if view is not None:
             members = sorted(view.proposal.members)
             pairs = zip(members, view.proposal.hellos, strict=True)
-            stayed = [hello.node for member, hello in pairs if member in self.word.members]
+            stayed = [hello.node for member, hello in pairs if member in self.corosync.members]
         gone = [row.name for row in state.nodes.values() if row.name not in stayed]
         return without_arrivals(owned, find_arrivals(state, gone))
 
@@ -247,7 +247,7 @@ class Membership:
             "from the membership"
         )
         self._outlet.note("warning", "member-silent", text)
-        if happening.address == self.word.address:
+        if happening.address == self.corosync.address:
             self._say_anew()
 
     def transfer_wanted(self, happening: TransferWanted) -> None:
@@ -273,7 +273,7 @@ class Membership:
         self._away = ()
         self._has_joined_since_view = False
         self._outlet.cancel_timer(self._silent)
-        self._outlet.set_timer(self._alive, ALIVE_MS)
+        self._outlet.set_timer(self._alive, HEARTBEAT_MS)
         self._liveness.begin_view(view.proposal.members, self._outlet.now_ms)
         self._ask_after_stall()
 
@@ -285,13 +285,13 @@ class Membership:
         Until our own Hello is back, theirs may be waiting too: Corosync delivers nothing while it
         synchronizes, which lasts as long as a quorum device takes to answer.
         """
-        me = self.word.address
+        me = self.corosync.address
         if self._log.view is not None or me is None:
             return
         own = self._log.hellos.find_hello(me)
         if own is not None and own.number == self._hellos:
             for target in self._log.holding_up(me):
-                self._outlet.send(Suspect(target=target, members=self.word.members))
+                self._outlet.send(Suspect(target=target, members=self.corosync.members))
         self._outlet.set_timer(self._silent, SILENT_MS)
 
     def _show_life(self) -> None:
@@ -300,12 +300,12 @@ class Membership:
         if view is None:
             return
         now_ms = self._outlet.now_ms
-        if self._liveness.is_quiet(now_ms):
+        if self._liveness.is_heartbeat_due(now_ms):
             position = self._log.state.core.value.position
             self._outlet.send(Ping(view=view.id, nonce=0, wants_answer=False, position=position))
-        for target in self._liveness.silent(self.word.address, now_ms):
-            self._outlet.send(Suspect(target=target, members=self.word.members))
-        self._outlet.set_timer(self._alive, ALIVE_MS)
+        for target in self._liveness.silent(self.corosync.address, now_ms):
+            self._outlet.send(Suspect(target=target, members=self.corosync.members))
+        self._outlet.set_timer(self._alive, HEARTBEAT_MS)
 
     # After a stall
 
@@ -321,7 +321,7 @@ class Membership:
         self._outlet.note(
             "warning", "loop-stalled", f"the daemon stalled for {event.stalled_ms} ms"
         )
-        self._liveness.forgive(self._outlet.now_ms)
+        self._liveness.reset_after_stall(self._outlet.now_ms)
         if self._outlet.has_timer(self._silent):  # the others' Hellos may wait behind it
             self._outlet.set_timer(self._silent, SILENT_MS)
         self._bar = 0
@@ -343,7 +343,7 @@ class Membership:
         others = [m for m in view.proposal.members if m != happening.sender]
         if not others:
             self._answered(happening.nonce)
-        elif min(others) == self.word.address:
+        elif min(others) == self.corosync.address:
             self._outlet.send(
                 Pong(view=view.id, to=happening.sender.node_id, nonce=happening.nonce)
             )
@@ -367,7 +367,7 @@ class Membership:
                 Digest(view=view.id, position=happening.position, digest=happening.digest)
             )
 
-    def is_alone_with_state(self, happening: DigestHeard) -> bool:
+    def has_diverged(self, happening: DigestHeard) -> bool:
         """Say whether this member's state differs from the others'."""
         view = self._log.view
         if view is None:
@@ -379,4 +379,4 @@ class Membership:
             for member, hello in zip(members, view.proposal.hellos, strict=True)
             if hello.node == view.coordinator
         )
-        return self._liveness.is_alone(self.word.address, happening.position, first)
+        return self._liveness.has_diverged(self.corosync.address, happening.position, first)

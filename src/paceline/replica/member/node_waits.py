@@ -90,7 +90,7 @@ class NodeWaits:
     def _end_grace(self, node: NodeName) -> None:
         """A lost daemon had its time; where nobody can act on it, or before they do, it goes on."""
         self._in_grace[node] = False
-        self._outlet.want(Turn.GOODBYE, Turn.PLAN)
+        self._outlet.want(Turn.LEAVE, Turn.PLAN)
         view, row = self._coordinated_view(), self._state.nodes.get(node)
         if view is not None and (row is None or row.presence is not Presence.MISSING):
             return

@@ -32,7 +32,7 @@ class Turn(IntEnum):
     RESULTS = 2
     FENCINGS = 3
     REQUESTS = 4
-    GOODBYE = 5
+    LEAVE = 5
     PLAN = 6
 
 
@@ -86,7 +86,7 @@ class Outlet:
     def send(self, entry: Entry) -> None:
         """Multicast an entry."""
         payload = encode_entry(entry)
-        self._liveness.said(self.now_ms)
+        self._liveness.sent(self.now_ms)
         if self.is_engine_up:
             self.emit(Send(payload=payload))
         else:

@@ -96,7 +96,7 @@ class OwnActivations:
             is_news = shared is None or not proof == before == _as_own(shared)
         return (*((proof,) if is_news else ()), *_ended_at_source(action, result))
 
-    def find_trial(
+    def find_second_probe(
         self, planned: PlannedAction, ran: PlannedAction, result: HistoryEntry
     ) -> PlannedAction | None:
         """Return a probe with the new definition, if the resource may have been restarted with it.
@@ -121,7 +121,7 @@ class OwnActivations:
             is_wanted = is_running and not is_redefined(_service_of(known), _service_of(wanted))
         return _probe_of(planned, wanted.parameters or ()) if is_wanted else None
 
-    def as_judged(self, action: PlannedAction, result: HistoryEntry) -> HistoryEntry:
+    def adapt_for_older_members(self, action: PlannedAction, result: HistoryEntry) -> HistoryEntry:
         """Return a probe's result as a failure, if older members must learn of an interruption.
 
         Their records cannot say it, and they stop a resource whose probe has failed.

@@ -26,7 +26,7 @@ from paceline.replica.log.entries import Flight, HoldChange, HoldStep, Recalled,
 from paceline.replica.log.plan_run import START_LIKE
 from paceline.replica.log.tables import State
 from paceline.replica.member.outlet import Outlet, Timer
-from paceline.replica.member.remote_results import as_ordered
+from paceline.replica.member.remote_results import sanitize_result
 from paceline.replica.member.results import RC_NOT_RUNNING, RC_OK
 from paceline.replica.remote.messages import (
     PORT,
@@ -250,7 +250,7 @@ class RemoteLinks:
             del link.runs[name]
             self._release_if_quiet(link)
         if result.was_begun or run.operation.action.task not in START_LIKE:
-            self._on_result(as_ordered(run.operation, result), None)
+            self._on_result(sanitize_result(run.operation, result), None)
         else:
             self._drop(run.operation)
 
@@ -303,7 +303,7 @@ class RemoteLinks:
 
     # Ends
 
-    def follow_log(self, node: NodeName | None = None) -> None:
+    def end_invalid_leases(self, node: NodeName | None = None) -> None:
         """Give up each hold (or that of one node) that the log does not count, and never will."""
         for name in list(self._links) if node is None else [node]:
             link, row = self._links.get(name), self._state.remotes.get(NodeName(name))
@@ -312,11 +312,11 @@ class RemoteLinks:
             if row is None or row.holder is None or row.hold != link.hold:
                 self._give_up(link, "the cluster counts on it no more", is_failure=False)
 
-    def follow_takes(self) -> None:
+    def end_refused_leases(self) -> None:
         """Results of ours took effect: give up the new holds that the log has refused."""
         self._new = [link for link in self._new if self._links.get(link.hold.node) is link]
         for link in self._new:
-            self.follow_log(link.hold.node)
+            self.end_invalid_leases(link.hold.node)
         self._new = [link for link in self._new if link.ref in self._state.flights]
 
     def _give_up(self, link: Link, why: str, *, is_failure: bool) -> None:

@@ -19,7 +19,7 @@ NUMBER_MAX = 2**44
 NO_ENDS = (OperationOutcome.PENDING, OperationOutcome.CANCELLED)
 
 
-def as_ordered(operation: Operation, result: OperationResult) -> OperationResult:
+def sanitize_result(operation: Operation, result: OperationResult) -> OperationResult:
     """Return a result that names what was ordered, whatever the node named, within limits."""
     said = result.entry
     outcome = OperationOutcome.UNKNOWN if said.outcome in NO_ENDS else said.outcome
@@ -37,7 +37,7 @@ def as_ordered(operation: Operation, result: OperationResult) -> OperationResult
     return replace(ordered, entry=entry)
 
 
-def is_possible(deed: Deed) -> bool:
+def is_plausible(deed: Deed) -> bool:
     """Say whether a member can have ordered this on a remote node."""
     action, agent = deed.action, deed.action.agent
     if agent is None or agent == CONNECTION_AGENT or agent.agent_class == "stonith":
@@ -61,7 +61,7 @@ def report_deed(node: NodeName, deed: Deed, *, is_start_failure_fatal: bool) -> 
     )
     reported = report_result(
         Flight(ref="", executor=node, action=action, boot_id="", incarnation=0, position=0),
-        as_ordered(operation, deed.result),
+        sanitize_result(operation, deed.result),
         is_settling=False,
         is_start_failure_fatal=is_start_failure_fatal,
         recurring=(),

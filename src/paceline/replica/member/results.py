@@ -109,7 +109,7 @@ def report_takeover(
     )
 
 
-def unbegun_failure(operation: Operation, why: str, wall_ms: int) -> OperationResult:
+def failure_without_agent(operation: Operation, why: str, wall_ms: int) -> OperationResult:
     """Return the failure of an operation that this member has refused to give to its agent."""
     action = operation.action
     agent = action.agent or Agent(agent_class="", agent_type="")

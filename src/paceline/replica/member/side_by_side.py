@@ -32,7 +32,7 @@ AreConfigured = Callable[[Activation, Activation], bool]
 """Says whether one configuration has defined two copies as they run."""
 
 
-def find_news(
+def find_new_neighbours(
     records: Sequence[Activation], leftovers: Sequence[Activation], are_configured: AreConfigured
 ) -> tuple[Activation, ...]:
     """Return the records that lack a neighbour in `beside`, with it added."""

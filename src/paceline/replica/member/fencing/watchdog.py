@@ -164,7 +164,7 @@ class OwnWatchdog:
     def _feed_empty(self) -> None:
         """Feeding costs the record of being up to date. A short loss of quorum needs neither."""
         if self._outlet.now_ms >= self._needs_feeding_ms:
-            self._disk.count_on_no_more()
+            self._disk.mark_not_current()
             self._feed(self._outlet.now_ms)
 
     def _ask(self, view: View) -> None:

@@ -13,7 +13,7 @@ from paceline.replica.log.log import Log
 from paceline.replica.log.tables import State
 from paceline.replica.log.views import View, votes_of
 from paceline.replica.member.copy_limits import without_lifetimes
-from paceline.replica.member.local_word import NO_RING, Word
+from paceline.replica.member.local_word import NO_RING, LocalReport
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.settings import Settings, SettingsReader
 
@@ -78,7 +78,7 @@ class LoneNode:
         """Say whether a resource belongs to a stateless service of a pair."""
         return self._is_pair() and base_name(resource) in self._read_parts()
 
-    def may_waive_quorum(self, word: Word, running: Iterable[Activation]) -> bool:
+    def may_waive_quorum(self, word: LocalReport, running: Iterable[Activation]) -> bool:
         """Say whether a view without quorum is better than none while the partner is awaited.
 
         It is if it changes nothing but stateless services: `no-quorum-policy` would stop anything
