@@ -1,12 +1,25 @@
 # The manual as a website. `./dev docs` builds it; `./dev lint` fails on a broken link or anchor,
-# and on a page that is missing from `nav`.
+# and on a page that is in neither `nav` nor `not_in_nav`.
 site_name: Paceline
 site_description: A high-availability cluster manager for Linux
 site_dir: build/site
 strict: true
 use_directory_urls: false
 exclude_docs: /man/
-not_in_nav: /readme.md
+not_in_nav: |
+  /readme.md
+  # For developers. docs/internals/index.md lists these pages.
+  /internals/
+  /style.md
+  /reference/formats.md
+  # Former pages, which lead old links to the new place.
+  /description.md
+  /guide/exercises.md
+  /guide/graph.md
+  /guide/pacemaker-remoted.md
+  /guide/web-certificate.md
+  /guide/web-checks.md
+  /guide/web-editing.md
 hooks: [tools/site_hooks.py]
 
 theme:
@@ -51,6 +64,7 @@ extra:
     guide/: 4
     reference/commands.md: 0.1  # Every command name is a heading there.
     reference/changelog.md: 0.2
+    reference/formats.md: 0.2
     reference/: 1
     internals/: 0.2
     style.md: 0.2
@@ -99,20 +113,14 @@ nav:
       - Watching a cluster:
           - guide/monitoring.md
           - guide/web-ui.md
-          - guide/web-editing.md
-          - guide/web-checks.md
-          - guide/graph.md
-          - guide/web-certificate.md
       - Larger setups:
           - guide/shared-storage.md
           - guide/multi-site.md
           - guide/bundles.md
           - guide/remote-nodes.md
-          - guide/pacemaker-remoted.md
       - Trying things out:
           - guide/foresee.md
           - guide/lab.md
-          - guide/exercises.md
   - Reference:
       - reference/glossary.md
       - Commands:
@@ -129,7 +137,6 @@ nav:
           - reference/options.md
           - reference/settings.md
           - reference/files.md
-          - reference/formats.md
       - Behaviour:
           - reference/failures.md
           - guide/fencing-details.md
@@ -153,45 +160,3 @@ nav:
           - reference/benchmarks.md
           - reference/changelog.md
           - reference/security-policy.md
-  - Internals:
-      - internals/architecture.md
-      - internals/design.md
-      - Decisions:
-          - internals/adr/0001-where-commands-run.md
-          - internals/adr/0002-status-as-structs.md
-          - internals/adr/0003-configuration-as-a-whole.md
-          - internals/adr/0004-one-keeper-per-lab.md
-          - internals/adr/0005-entries-in-frames.md
-          - internals/adr/0006-trust-between-nodes.md
-          - internals/adr/0008-how-views-and-lineages-are-decided.md
-          - internals/adr/0009-how-requirements-spread.md
-          - internals/adr/0010-an-epoch-is-promised-before-it-counts.md
-          - internals/adr/0011-descriptions-in-yaml.md
-          - internals/adr/0012-where-the-scheduler-decides-otherwise.md
-          - internals/adr/0013-who-goes-first.md
-          - internals/adr/0014-watchdogs-that-fence.md
-          - internals/adr/0015-only-silence-loses-a-node.md
-          - internals/adr/0016-a-remote-node-obeys-one-member.md
-          - internals/adr/0017-page-and-terminal-run-commands.md
-          - internals/adr/0018-the-past-as-changes-of-state.md
-          - internals/adr/0019-activation-records-and-the-interlock.md
-          - internals/adr/0020-graph-layout.md
-          - internals/adr/0021-the-web-certificate.md
-          - internals/adr/0022-one-decision-moves-a-service.md
-          - internals/adr/0023-a-fencing-belongs-to-one-incident.md
-          - internals/adr/0024-temporary-changes-have-an-owner.md
-          - internals/adr/0025-an-upgrade-in-place-is-planned-work.md
-          - internals/adr/0026-a-stateless-address-does-not-wait-for-fencing.md
-          - internals/adr/0027-files-are-synced-in-generations.md
-      - internals/web-ui.md
-      - internals/simulator.md
-      - internals/campaign.md
-      - internals/mutations.md
-      - internals/evidence.md
-      - internals/open-findings.md
-      - internals/pacemaker-remoted-protocol.md
-      - internals/contributing.md
-      - style.md
-      - internals/tests.md
-      - internals/benchmarks.md
-      - internals/releasing.md

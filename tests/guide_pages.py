@@ -19,6 +19,7 @@ from pathlib import Path
 TESTS = Path(__file__).resolve().parent
 GUIDE = TESTS.parent / "docs/guide"
 
+FENCED = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 _PART = re.compile(
     r"^#+ (?P<heading>[^\n]+)$"
     r"|^(?:<!-- (?P<marker>[^\n]*) -->\n)?```(?P<language>[^\n]*)\n(?P<text>.*?)^```$",
@@ -50,6 +51,14 @@ def pages() -> list[str]:
 
 def read(page: str) -> str:
     return (GUIDE / f"{page}.md").read_text(encoding="utf-8")
+
+
+def anchors(markdown: str) -> set[str]:
+    """Return what a link can name on a page: its headings, and the ids kept for former ones."""
+    text = FENCED.sub("", markdown)
+    headings = re.findall(r"^#+ (.+)$", text, re.MULTILINE)
+    kept = re.findall(r'<a id="([^"]+)">', text)
+    return {re.sub(r"[^\w\- ]", "", one.lower()).replace(" ", "-") for one in headings} | {*kept}
 
 
 def parse(markdown: str) -> list[Block]:

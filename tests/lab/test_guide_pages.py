@@ -213,9 +213,9 @@ def test_one_of_two_nodes_starts_alone_and_the_other_rejoins(cluster: Lab, guide
 
 def test_quorum_device_is_added_and_removed(cluster: Lab, guide: Reader) -> None:
     need_programs("/usr/bin/corosync-qnetd", "/usr/sbin/corosync-qdevice")
-    guide.follow(section("two-nodes-and-quorum", "Add a quorum device"))
+    guide.follow(section("witness", "Add a quorum device by hand"))
     wait_for(cluster, "worker1", "pcs quorum status", "Total votes:      3")
-    guide.follow(section("two-nodes-and-quorum", "Remove a quorum device"))
+    guide.follow(section("witness", "Remove a quorum device"))
     wait_for(cluster, "worker1", "pcs quorum status", "2Node")
 
 

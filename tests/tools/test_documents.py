@@ -4,6 +4,9 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
+import pytest
+from tests.guide_pages import FENCED, anchors
+
 from paceline.moved import MovedModules
 
 CHECKOUT = Path(__file__).resolve().parents[2]
@@ -15,9 +18,7 @@ PAGES = (
 PACKAGE = CHECKOUT / "src/paceline"
 LAYERS = "|".join(sorted(path.name for path in PACKAGE.iterdir() if path.is_dir()))
 
-FENCED = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 LINK = re.compile(r"\]\(([^)\s]+)\)")
-HEADING = re.compile(r"^#+ (.+)$", re.MULTILINE)
 FILE = re.compile(r"(?<![\w./-])((?:src|tests|docs|bench|tools)/[\w./-]*\w)")
 SOURCE = re.compile(rf"`((?:{LAYERS})/[\w/]+\.py)")
 """A file by its place in the package: `commands/constraint/order.py`."""
@@ -32,12 +33,6 @@ def named(pattern: re.Pattern[str]) -> Iterator[tuple[Path, str]]:
     for page in PAGES:
         for name in pattern.findall(FENCED.sub("", page.read_text(encoding="utf-8"))):
             yield page, name
-
-
-def anchors(page: Path) -> set[str]:
-    """Return what the headings of a page are called in links."""
-    headings = HEADING.findall(FENCED.sub("", page.read_text(encoding="utf-8")))
-    return {re.sub(r"[^\w\- ]", "", one.lower()).replace(" ", "-") for one in headings}
 
 
 def is_there(module: str) -> bool:
@@ -61,7 +56,29 @@ def test_every_link_leads_to_a_page_and_a_heading() -> None:
         path, _, anchor = link.partition("#")
         target = page.parent / path if path else page
         assert target.exists(), f"{page.relative_to(CHECKOUT)}: {link}"
-        assert not anchor or anchor in anchors(target), f"{page.relative_to(CHECKOUT)}: {link}"
+        if anchor:
+            known = anchors(target.read_text(encoding="utf-8"))
+            assert anchor in known, f"{page.relative_to(CHECKOUT)}: {link}"
+
+
+@pytest.mark.parametrize(
+    ("index", "folders"),
+    [("index.md", ("guide", "reference")), ("internals/index.md", ("internals",))],
+)
+def test_every_page_is_one_click_from_its_index(index: str, folders: tuple[str, ...]) -> None:
+    docs = CHECKOUT / "docs"
+    linked = {
+        (page.parent / link.partition("#")[0]).resolve()
+        for page, link in named(LINK)
+        if page == docs / index
+    }
+    pages = {
+        page
+        for folder in folders
+        for page in (docs / folder).rglob("*.md")
+        if "This page is now " not in page.read_text(encoding="utf-8")
+    }
+    assert pages - linked <= {docs / index, docs / "reference/formats.md"}
 
 
 def test_every_file_that_a_page_names_is_there() -> None:

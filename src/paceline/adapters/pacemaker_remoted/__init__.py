@@ -4,5 +4,5 @@ Begin with `connection`. From the network up it uses `psk` (TLS), `wire` (messag
 `operations` (our requests), and `tools` (the requests of its agents).
 
 The protocol is what Pacemaker 2.1.5 and its tools were observed to send and accept. The manual is
-docs/guide/pacemaker-remoted.md.
+docs/guide/remote-nodes.md.
 """
