@@ -78,7 +78,7 @@ class Fencing:
             effects = list(gate.advance())
             while effects:
                 if event := self._carry_out(effects.pop(0)):
-                    effects += gate.hear(event)
+                    effects += gate.handle(event)
         return gate.verdict
 
     def _make_question(self, device, task):

@@ -216,7 +216,7 @@ def play(task, levels, *answers, **options):
     )
     run = FenceRun(flight, Life(boot_id="c", incarnation=1), number=1, timeout_ms=1000, **options)
     run.begin(levels, delay_ms=0)
-    effects, seen = list(run.go_on()), []
+    effects, seen = list(run.resume()), []
     for each in answers:
         answer, output, why_not = each if isinstance(each, tuple) else (each, "", "")
         operation = effects.pop(0).operation
@@ -398,11 +398,11 @@ def test_power_is_returned_by_each_device_in_turn_also_after_one_has_failed():
     returns = PowerReturns()
     (wait,) = returns.begin((owed("a"), owed("b"), owed("c")))
     returns.forget("n3")
-    effects, seen = returns.hear(FenceDelayOver(operation_id=wait.operation_id)), []
+    effects, seen = returns.handle(FenceDelayOver(operation_id=wait.operation_id)), []
     for rc in (1, 0, 0):
         assert returns.is_busy
         seen.append(effects[-1].operation.device)
-        effects = returns.hear(
+        effects = returns.handle(
             FenceFinished(
                 result=FenceResult(
                     operation_id=effects[-1].operation.operation_id,
@@ -422,5 +422,5 @@ def test_fencing_is_committed_as_soon_as_a_device_is_asked_to_act(names):
     )
     run = FenceRun(flight, Life(boot_id="c", incarnation=1), number=1, timeout_ms=1000)
     run.begin([[switch(name, parameters={"ip": name}) for name in names]], delay_ms=0)
-    assert not run.is_committed
-    assert len(run.go_on()) == len(names) and run.is_committed
+    assert not run.has_sent_command
+    assert len(run.resume()) == len(names) and run.has_sent_command

@@ -52,13 +52,13 @@ def play(task: str, levels: Levels, agent: Agent) -> tuple[list[str], FenceOutco
     )
     run.begin(levels, delay_ms=0)
     asked: list[str] = []
-    effects = list(run.go_on())
+    effects = list(run.resume())
     while effects:
         effect = effects.pop(0)
         if isinstance(effect, WaitFenceDelay):
             assert effect.delay_ms == DELAY_MS
             asked.append("wait")
-            effects.extend(run.go_on())
+            effects.extend(run.resume())
             continue
         assert isinstance(effect, ExecuteFence)
         operation = effect.operation

@@ -1,9 +1,20 @@
-"""One member: local words become entries, delivered entries become effects.
+"""The hub of one member: routes each event to the components, and collects their effects.
 
-The replicated half is `Log`; around it stand the parts that know what only this member knows. An
-event goes to the part that it is for. What a delivered entry meant (a happening) goes to those that
-`_tell_of_happenings` names. A part that got something new by that wants its turn, and has it at the
-end of the event. Nothing here decides whether an entry is accepted.
+`Log` holds the replicated state, and alone decides whether an entry is accepted. The components in
+`member` hold what only this member knows, such as its running operations, its timers and its
+clients. `Replica` creates them and connects them, and makes almost no decision itself.
+
+One event is handled in three stages:
+
+1. `_dispatch` passes the event to the component that it concerns.
+2. If the event delivers an entry or changes the process group, `Log` applies it and returns
+   *happenings*, which are local notifications of what changed. Each goes to the methods that
+   `_subscribe_to_happenings` lists for it, in that order.
+3. Components that have asked for a *turn* do their deferred work, such as sending results or
+   requesting a plan. So that work is done once, however many happenings called for it.
+
+Work that must not rest on stale information, such as a start or a fence command, waits for the
+`InboxEmpty` event. By then every queued event has been handled, including any loss of quorum.
 """
 
 from collections.abc import Callable, Iterator
@@ -145,12 +156,12 @@ class Replica:
         self._self_fencing = SelfFencing(identity, self._state, outlet, settings, self._end)
         self._has_begun = False
         self._receivers: dict[type[object], tuple[Callable[..., None], ...]] = {}
-        self._tell_of_happenings()
+        self._subscribe_to_happenings()
         self._turns: dict[Turn, Callable[[], None]] = {
             Turn.VOLATILE_STATE: VolatileKeeper(identity, log, outlet, inherited).keep,
             Turn.HELLO: self._membership.send_hello,
             Turn.RESULTS: self._execution.send_results,
-            Turn.FENCINGS: self._fencing.tell_results,
+            Turn.FENCINGS: self._fencing.send_results,
             Turn.REQUESTS: self._answering.send,
             Turn.LEAVE: self._leaving.advance,
             Turn.PLAN: self._coordinator.plan,
@@ -278,8 +289,8 @@ class Replica:
 
     def internals(self) -> dict[str, str]:
         """Return figures for people."""
-        journal, said = self._disk.journal, self._state.watchdogs.items()
-        counted = {name: x.reset_ms for name, x in said if find_watchdog(self._state, name)}
+        journal, reported = self._disk.journal, self._state.watchdogs.items()
+        counted = {name: x.reset_ms for name, x in reported if find_watchdog(self._state, name)}
         return read_internals(self._state, self._log.view, self._log.plans.run) | {
             "format": str(self.format),
             "on-disk": "writing" if journal.is_writing else "yes",
@@ -317,12 +328,12 @@ class Replica:
             self._has_begun = True
             self._disk.begin()
             self._watchdog.begin()
-        for _ in self._work(event):
+        for _ in self._process(event):
             yield self._outlet.take()
         yield self._outlet.take()
 
-    def _work(self, event: Event) -> Steps[None]:
-        yield from self._take(event)
+    def _process(self, event: Event) -> Steps[None]:
+        yield from self._dispatch(event)
         yield from self._take_turns()
         for _ in range(LOOP_DEPTH_MAX):
             payload = self._outlet.next_to_self()
@@ -338,7 +349,7 @@ class Replica:
             yield
             self._turns[turn]()
 
-    def _take(self, event: Event) -> Steps[None]:
+    def _dispatch(self, event: Event) -> Steps[None]:
         match event:
             case Delivered():
                 self._liveness.heard(event.sender, self._outlet.now_ms)
@@ -377,7 +388,7 @@ class Replica:
             case NetworkProbed() if event.operation_id.startswith(TEST_PREFIX):
                 self._announcer.tested(event)
             case FenceDelayOver() | FenceFinished() | NetworkProbed():
-                self._fencing.hear(event)
+                self._fencing.queue_event(event)
             case AddressProbed():
                 self._execution.guard.probed(event)
             case LinksChanged():
@@ -410,13 +421,13 @@ class Replica:
         """The inbox is empty: begin what waited, unless something says that it may be over."""
         if not self._membership.is_barred:
             is_quorate = self._membership.corosync.is_quorate
-            self._fencing.go_on(is_quorate=is_quorate)
+            self._fencing.advance(is_quorate=is_quorate)
             yield from self._execution.release(is_quorate=is_quorate)
-            self._successor.go_on(is_quorate=is_quorate)
+            self._successor.take_over_if_due(is_quorate=is_quorate)
             self._announcer.announce_if_due(is_quorate=is_quorate)
-        self._execution.guard.unheard.tell(self._execution.activations)
-        self._lifetimes.go_on()
-        self._watchdog.go_on()
+        self._execution.guard.unheard.update_attributes(self._execution.activations)
+        self._lifetimes.update()
+        self._watchdog.feed_if_empty()
 
     # Entries, and what they meant
 
@@ -424,22 +435,22 @@ class Replica:
         happenings = yield from self._log.deliver_in_steps(sender, payload)
         self._outlet.want(Turn.VOLATILE_STATE, Turn.PLAN)
         for happening in happenings:
-            self._tell(happening)
+            self._notify(happening)
             yield
 
     def _regroup(self, members: tuple[MemberAddress, ...]) -> None:
         self._outlet.want(Turn.VOLATILE_STATE)
         for happening in self._log.group_changed(members):
-            self._tell(happening)
+            self._notify(happening)
 
-    def _tell(self, happening: Happening) -> None:
+    def _notify(self, happening: Happening) -> None:
         for receiver in self._receivers[type(happening)]:
             receiver(happening)
 
-    def _tell_of_happenings(self) -> None:
+    def _subscribe_to_happenings(self) -> None:
         """Name those who are told of each happening, in the order in which they are."""
 
-        def tell(kind: type[H], *receivers: Callable[[H], None]) -> None:
+        def subscribe(kind: type[H], *receivers: Callable[[H], None]) -> None:
             self._receivers[kind] = receivers
 
         answering, coordinator, disk = self._answering, self._coordinator, self._disk
@@ -447,18 +458,18 @@ class Replica:
         membership, notes = self._membership, self._notes
         progress, waits, watchdog = self._progress, self._waits, self._watchdog
         # Views
-        tell(
+        subscribe(
             happened.ViewClosed,
             coordinator.view_changed,
             membership.view_closed,
             progress.view_changed,
         )
-        tell(happened.HelloWanted, membership.hello_wanted)
-        tell(happened.MemberDropped, membership.member_dropped)
-        tell(happened.CopiesAwaited, notes.copies_awaited, answering.copies_awaited)
-        tell(happened.CopyDamaged, notes.copy_damaged)
-        tell(happened.TransferWanted, membership.transfer_wanted)
-        tell(
+        subscribe(happened.HelloWanted, membership.hello_wanted)
+        subscribe(happened.MemberDropped, membership.member_dropped)
+        subscribe(happened.CopiesAwaited, notes.copies_awaited, answering.copies_awaited)
+        subscribe(happened.CopyDamaged, notes.copy_damaged)
+        subscribe(happened.TransferWanted, membership.transfer_wanted)
+        subscribe(
             happened.ViewEstablished,
             coordinator.view_changed,
             progress.view_changed,
@@ -475,13 +486,13 @@ class Replica:
             answering.view_established,
             leaving.view_established,
         )
-        tell(happened.ViewOpened, leaving.view_opened)
+        subscribe(happened.ViewOpened, leaving.view_opened)
         # The disk
-        tell(happened.StateTaken, disk.state_taken)
-        tell(happened.EpochRaised, disk.epoch_raised, disk.keep_left_running)
-        tell(happened.DurabilityMoved, answering.durability_moved)
+        subscribe(happened.StateTaken, disk.state_taken)
+        subscribe(happened.EpochRaised, disk.epoch_raised, disk.keep_left_running)
+        subscribe(happened.DurabilityMoved, answering.durability_moved)
         # Plans and what they do
-        tell(
+        subscribe(
             happened.PlanBegan,
             notes.plan_began,
             fencing.plan_began,
@@ -491,13 +502,13 @@ class Replica:
             answering.withdrawals.plan_began,
             execution.cancel_forgotten_monitors,
         )
-        tell(
+        subscribe(
             happened.PlanEnded,
             notes.plan_ended,
             progress.plan_ended,
             execution.cancel_forgotten_monitors,
         )
-        tell(
+        subscribe(
             happened.FlightBegan,
             disk.keep_remote_records,
             watchdog.flight_began,
@@ -505,33 +516,35 @@ class Replica:
             execution.flight_began,
             progress.flight_began,
         )
-        tell(happened.FlightsHalted, execution.flights_halted)
-        tell(happened.BatchApplied, execution.batch_applied, disk.keep_remote_records)
-        tell(happened.ResourceReported, notes.resource_reported, progress.resource_reported)
-        tell(happened.InterlockRefused, notes.interlock_refused, coordinator.interlock_refused)
-        tell(happened.RecordReleased, notes.record_released, execution.record_released)
-        tell(happened.FencingTooEarly, waits.fencing_too_early)
-        tell(happened.FencingEnded, notes.fencing_ended, disk.keep_left_running)
+        subscribe(happened.FlightsHalted, execution.flights_halted)
+        subscribe(happened.BatchApplied, execution.batch_applied, disk.keep_remote_records)
+        subscribe(happened.ResourceReported, notes.resource_reported, progress.resource_reported)
+        subscribe(happened.InterlockRefused, notes.interlock_refused, coordinator.interlock_refused)
+        subscribe(happened.RecordReleased, notes.record_released, execution.record_released)
+        subscribe(happened.FencingTooEarly, waits.fencing_too_early)
+        subscribe(happened.FencingEnded, notes.fencing_ended, disk.keep_left_running)
         # Nodes and requests
-        tell(happened.NodeChanged, notes.node_changed, leaving.node_changed)
-        tell(
+        subscribe(happened.NodeChanged, notes.node_changed, leaving.node_changed)
+        subscribe(
             happened.RemoteChanged,
             notes.remote_changed,
             execution.remote_changed,
             disk.keep_left_running,
         )
-        tell(happened.ShutdownReached, leaving.shutdown_reached)
-        tell(happened.NodeLeft, disk.keep_left_running, leaving.node_left)
-        tell(happened.AttributeChanged, notes.attribute_changed, progress.attribute_changed)
-        tell(happened.AttributesSettle, coordinator.attributes_settle)
-        tell(happened.RequestApplied, disk.keep_left_running, answering.request_applied)
-        tell(happened.Refused, notes.refused, self._refused)
-        tell(happened.Garbled, notes.garbled)
+        subscribe(happened.ShutdownReached, leaving.shutdown_reached)
+        subscribe(happened.NodeLeft, disk.keep_left_running, leaving.node_left)
+        subscribe(happened.AttributeChanged, notes.attribute_changed, progress.attribute_changed)
+        subscribe(happened.AttributesSettle, coordinator.attributes_settle)
+        subscribe(happened.RequestApplied, disk.keep_left_running, answering.request_applied)
+        subscribe(happened.Refused, notes.refused, self._refused)
+        subscribe(happened.Garbled, notes.garbled)
         # Signs of life
-        tell(happened.PingHeard, membership.ping_heard, watchdog.ping_heard)
-        tell(happened.PongHeard, membership.pong_heard, watchdog.pong_heard, leaving.pong_heard)
-        tell(happened.DigestDue, membership.digest_due)
-        tell(happened.DigestHeard, self._digest_heard)
+        subscribe(happened.PingHeard, membership.ping_heard, watchdog.ping_heard)
+        subscribe(
+            happened.PongHeard, membership.pong_heard, watchdog.pong_heard, leaving.pong_heard
+        )
+        subscribe(happened.DigestDue, membership.digest_due)
+        subscribe(happened.DigestHeard, self._digest_heard)
 
     def _refused(self, happening: happened.Refused) -> None:
         """An entry of ours was refused; in another view it is sent again if it is still meant."""

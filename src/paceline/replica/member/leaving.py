@@ -286,7 +286,7 @@ class Leaving:
         """
         if (happening.node, happening.after) != (self._identity.node, Presence.OFF):
             return
-        if self._fencing.may_shut_out(self._identity.node):
+        if self._fencing.has_unfencing_device(self._identity.node):
             text = (
                 "was cut off from storage or network by its fence device: reboot it, or stop what "
                 "is still running here"

@@ -112,10 +112,10 @@ class Outpost:
             case Cancel():
                 self._hands.cancel(message)
             case Beat():
-                self._say(Beat(is_leaving=self.is_leaving))
+                self._send(Beat(is_leaving=self.is_leaving))
             case Release():
                 self._hands.cancel_all()
-                self._say(Released())
+                self._send(Released())
                 self.line = None
                 self._heard_ms = now_ms if message.is_moving else None
             case _:
@@ -133,7 +133,7 @@ class Outpost:
         self._hands.cancel_all()
         self._is_draining = not take.is_resumed
         if take.is_resumed:
-            self._say(Taken(boot_id=self._boot_id))
+            self._send(Taken(boot_id=self._boot_id))
             return
         self._hold = take.hold
         self._hands.keep(take.hold)
@@ -143,23 +143,23 @@ class Outpost:
         if self._is_draining and not self._running:
             self._is_draining = False
             deeds = tuple(deed for _, deed in sorted(self._deeds.items()))
-            self._say(Taken(boot_id=self._boot_id, deeds=deeds, machine_id=self._machine_id))
+            self._send(Taken(boot_id=self._boot_id, deeds=deeds, machine_id=self._machine_id))
 
     def _run(self, run: Run, wall_ms: int) -> None:
         operation = run.operation
         name = operation.operation_id
         if name in self._results:
-            self._say(Ended(result=self._results[name]))
+            self._send(Ended(result=self._results[name]))
         elif operation.action.interval_ms:
             self._hands.execute(run)
         elif name not in self._running and run.only_if_begun:
             result = plain_result(operation, OperationOutcome.CANCELLED, 1, wall_ms=wall_ms)
-            self._say(Ended(result=replace(result, was_begun=False)))
+            self._send(Ended(result=replace(result, was_begun=False)))
         elif name not in self._running:
             self._running[name] = operation
             if operation.action.task != "monitor":
                 unknown = OperationOutcome.UNKNOWN
-                self._note(
+                self._record_deed(
                     operation,
                     plain_result(operation, unknown, 1, wall_ms=wall_ms, reason=INTERRUPTED),
                 )
@@ -169,16 +169,16 @@ class Outpost:
         """An operation ended, or a recurring one changed its result."""
         operation = self._running.pop(result.operation_id, None)
         if operation is not None:
-            self._note(operation, result)
+            self._record_deed(operation, result)
             self._results[result.operation_id] = result
             if len(self._results) > RESULTS_KEPT_MAX:
                 del self._results[next(iter(self._results))]
         if self._is_draining:
             self._end_draining()
         else:
-            self._say(Ended(result=result))
+            self._send(Ended(result=result))
 
-    def _note(self, operation: Operation, result: OperationResult) -> None:
+    def _record_deed(self, operation: Operation, result: OperationResult) -> None:
         action = operation.action
         last = self._deeds.get(action.resource)
         if action.task in NO_DEEDS or (last and last.result.entry.call_id > operation.call_id):
@@ -189,6 +189,6 @@ class Outpost:
         )
         self._hands.keep(deed)
 
-    def _say(self, message: ToMember) -> None:
+    def _send(self, message: ToMember) -> None:
         if self.line is not None:
             self._hands.say(self.line, message)

@@ -94,7 +94,7 @@ class Gate:
         """Whether a device was asked, and has not answered."""
         return self._question.is_open or self._question.response < Response.ANSWERS
 
-    def hear(self, event: FenceEvent) -> Effects | None:
+    def handle(self, event: FenceEvent) -> Effects | None:
         """Take the end of what a step has started; None if the event is not the gate's."""
         if isinstance(event, FenceFinished):
             return self._question.take(event.result)

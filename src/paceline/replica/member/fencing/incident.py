@@ -38,7 +38,7 @@ class Incident:
     began_ms: int
     is_repeat: bool = False
     """The target keeps stalling (`stalls`), so its return does not end the fencing."""
-    is_half_done: bool = False
+    has_device_acted: bool = False
     """A device has switched the target or cut it off, so its return does not end the fencing."""
     failures: int = 0
     was_cut_off: bool = False

@@ -37,7 +37,7 @@ from paceline.replica.member.fencing.rejoin import is_termination_requested, may
 from paceline.replica.member.fencing.run import FenceRun
 from paceline.replica.member.fencing.stalls import Stalls
 from paceline.replica.member.fencing.steps import Life
-from paceline.replica.member.fencing.timing import FenceTiming, is_by_hand
+from paceline.replica.member.fencing.timing import FenceTiming, is_manual
 from paceline.replica.member.fencing.watchdog_fencing import excludes_others, why_not_counted
 from paceline.replica.member.outlet import Outlet, Turn
 from paceline.replica.member.settings import Settings, SettingsReader
@@ -61,17 +61,21 @@ class FenceOrders:
         self._runs: dict[str, FenceRun] = {}
         self._reports: dict[str, tuple[FenceRun, int]] = {}
         self._sent: dict[str, str] = {}
-        self._heard: list[FenceEvent] = []
-        self._returns = PowerReturns()
-        self._numbers = 0
+        self._queued_events: list[FenceEvent] = []
+        self._power_returns = PowerReturns()
+        self._run_count = 0
         self._last_view = ""
-        self._looked_at = b""
+        self._checked_document = b""
 
     @property
     def is_busy(self) -> bool:
         """Say whether a fencing goes on or was not yet told."""
-        is_telling = any(ref in self._state.flights for ref in self._reports)
-        return bool(self._runs or self._heard) or is_telling or self._returns.is_busy
+        has_unapplied_report = any(ref in self._state.flights for ref in self._reports)
+        return (
+            bool(self._runs or self._queued_events)
+            or has_unapplied_report
+            or self._power_returns.is_busy
+        )
 
     def flight_began(self, happening: FlightBegan) -> None:
         """A fencing that this node executes is in flight: begin it.
@@ -81,19 +85,19 @@ class FenceOrders:
         flight, view = happening.flight, self._log.view
         is_fencing = flight.action.kind is ActionKind.FENCE
         if is_fencing and flight.action.task == "off":
-            self._leave_off(flight.action.node)
+            self._cancel_power_on(flight.action.node)
         is_own = self._identity.is_life(flight.executor, flight.boot_id, flight.incarnation)
         if not is_fencing or not is_own or view is None:
             return
         old = self._runs.get(flight.ref)
         if flight.ref not in self._reports and (old is None or old.is_waiting):
             self._begin(flight, view)
-        elif old is not None and is_by_hand(flight.action):
+        elif old is not None and is_manual(flight.action):
             old.is_for_loss = False
 
-    def _leave_off(self, target: NodeName) -> None:
+    def _cancel_power_on(self, target: NodeName) -> None:
         """Let no earlier reboot switch a node on that is to be off now."""
-        self._returns.forget(target)
+        self._power_returns.forget(target)
         for run in self._runs.values():
             if run.target == target:
                 run.may_switch_on = False
@@ -104,7 +108,7 @@ class FenceOrders:
         settings = self._settings.read()
         why_no_reset = self._why_no_reset(flight, view, settings)
         is_explained = settings.watchdog_timeout_ms or self._has_left_resources(flight.action)
-        self._numbers += 1
+        self._run_count += 1
         life = Life(
             boot_id=row.boot_id if row is not None else "",
             incarnation=row.incarnation if row is not None else 0,
@@ -114,13 +118,13 @@ class FenceOrders:
         run = FenceRun(
             flight,
             life,
-            number=self._numbers,
+            number=self._run_count,
             timeout_ms=settings.fence_timeout_ms,
             target_id=row.node_id if row is not None else None,
             # A test must take the steps that a failover would.
             is_urgent=dict(flight.action.meta).get("client", TEST_CLIENT) == TEST_CLIENT,
             incident=self._incident_of(flight.action, life),
-            is_for_loss=is_lost and not is_by_hand(flight.action),
+            is_for_loss=is_lost and not is_manual(flight.action),
             reset_ms=0 if why_no_reset else self._timing.reset_ms(target),
             why_no_reset=why_no_reset if is_explained else "",
             delay_of=lambda device: self._timing.device_delay_ms(flight.action, device),
@@ -136,12 +140,12 @@ class FenceOrders:
         )
         self._outlet.emit(began, *self._timing.begin(run, self._levels(run)))
         if run.is_for_loss and run.reset_ms:
-            self._outlet.emit(*run.count_reset())
+            self._outlet.emit(*run.start_reset_timer())
 
     def _incident_of(self, action: PlannedAction, life: Life) -> Incident:
         """Return the incident that an attempt belongs to. A request by hand is one of its own."""
         fresh = Incident(life=life, began_ms=self._outlet.now_ms)
-        if is_by_hand(action):
+        if is_manual(action):
             return fresh
         known = self._incidents.get(_subject(action))
         if known is None or known.life != life:
@@ -168,7 +172,7 @@ class FenceOrders:
         """Note that this member has stood still."""
         self._timing.stalled(event.stalled_ms)
 
-    def may_shut_out(self, target: NodeName) -> bool:
+    def has_unfencing_device(self, target: NodeName) -> bool:
         """Say whether a node's device may only have shut it out of something, and left it on."""
         configuration = self._settings.whole()
         return configuration is not None and bool(unfencing_level(configuration, target))
@@ -194,14 +198,14 @@ class FenceOrders:
         if action.task != "on":
             return levels
         is_running = target == me or row is None or row.node_id == NO_NODE_ID
-        if not is_running and not is_by_hand(action) and unfencing_level(configuration, target):
+        if not is_running and not is_manual(action) and unfencing_level(configuration, target):
             return ()  # Only a person may switch its power on.
         devices = devices_for(configuration, target)
         return unfencing_levels(
             levels, devices, run.agents, is_on_target=target == me, is_running=is_running
         )
 
-    def _find_unknown(self, run: FenceRun) -> FenceDevice | None:
+    def _find_device_without_metadata(self, run: FenceRun) -> FenceDevice | None:
         """Return a device whose agent's metadata is needed before the target is switched on."""
         configuration = self._settings.whole()
         if run.flight.action.task != "on" or configuration is None:
@@ -220,12 +224,12 @@ class FenceOrders:
         is_off = action.task in OFF_TASKS
         return is_off and has_left and bool(activations_on(self._state, action.node))
 
-    def _look_at_devices(self) -> tuple[Effect, ...]:
+    def _restart_if_devices_changed(self) -> tuple[Effect, ...]:
         """Where a person changed the devices that failed, the next try need not wait."""
         document = self._state.configuration.value
-        if document is self._looked_at:
+        if document is self._checked_document:
             return ()
-        self._looked_at = document
+        self._checked_document = document
         effects: list[Effect] = []
         for run in self._runs.values():
             if (
@@ -249,44 +253,44 @@ class FenceOrders:
             )
         return why_not_counted(self._state, view, settings, flight.action.node)
 
-    def hear(self, event: FenceEvent) -> None:
+    def queue_event(self, event: FenceEvent) -> None:
         """A delay is over, or a device answered: that is looked at once the inbox is empty.
 
         What waits there may say that the target is back with another life, which is not to be shot.
         """
-        self._heard.append(event)
+        self._queued_events.append(event)
         if not isinstance(event, NetworkProbed):
-            self._outlet.emit(*self._returns.hear(event))
+            self._outlet.emit(*self._power_returns.handle(event))
 
-    def go_on(self, *, is_quorate: bool) -> None:
+    def advance(self, *, is_quorate: bool) -> None:
         """The inbox is empty: go on with what was heard, and begin what has waited its time.
 
         `is_quorate` is Corosync's newest word here: it stops a fencing before the view knows.
         """
         if not self._runs:
-            self._heard.clear()
+            self._queued_events.clear()
             return
         view = self._log.view
         # A node without Corosync sees all others as lost, and must never fence them.
         is_ignored = (
             self._outlet.is_engine_up and self._settings.read().no_quorum_policy == "ignore"
         )
-        may_go = view is not None and (is_ignored or (view.is_quorate and is_quorate))
-        heard, self._heard = self._heard, []
-        self._outlet.emit(*self._look_at_devices())
-        for event in heard:
-            self._outlet.emit(*self._go_on_with(event, may_go))
+        may_fence = view is not None and (is_ignored or (view.is_quorate and is_quorate))
+        events, self._queued_events = self._queued_events, []
+        self._outlet.emit(*self._restart_if_devices_changed())
+        for event in events:
+            self._outlet.emit(*self._dispatch(event, may_fence))
         for run in self._runs.values():
             run.is_for_loss &= not is_termination_requested(self._state, run.target)
             if view is not None and run.may_end_by_reset:
-                self._reset_is_over(run, view)
-            elif not may_go:
+                self._end_by_reset(run, view)
+            elif not may_fence:
                 run.hold()
-            elif run.outcome is None and self._is_at_rest(run):
-                self._outlet.emit(*self._begin_or_abandon(run))
+            elif run.outcome is None and self._may_be_resumed(run):
+                self._outlet.emit(*self._resume_or_abandon(run))
         self._outlet.want(Turn.FENCINGS)
 
-    def _is_at_rest(self, run: FenceRun) -> bool:
+    def _may_be_resumed(self, run: FenceRun) -> bool:
         """Say whether only time is waited for; a watchdog's is cut short by a confirmation."""
         if run.is_resetting:
             return self._is_confirmed(run)
@@ -296,25 +300,25 @@ class FenceOrders:
         row = self._state.nodes.get(run.target)
         return row is not None and row.presence is Presence.OFF and not run.life.is_over
 
-    def _begin_or_abandon(self, run: FenceRun) -> tuple[Effect, ...]:
+    def _resume_or_abandon(self, run: FenceRun) -> tuple[Effect, ...]:
         """Begin what has waited its time; what became needless ends at once, delay or not."""
-        why_moot = self._why_moot(run)
-        if why_moot:
-            return self._abandon(run, why_moot)
+        why_unneeded = self._why_unneeded(run)
+        if why_unneeded:
+            return self._abandon(run, why_unneeded)
         if not run.is_paused:
             return ()
-        unknown = self._find_unknown(run)
-        return run.go_on() if unknown is None else run.ask_for_metadata(unknown)
+        unknown = self._find_device_without_metadata(run)
+        return run.resume() if unknown is None else run.ask_for_metadata(unknown)
 
-    def _abandon(self, run: FenceRun, why_moot: str) -> tuple[Effect, ...]:
+    def _abandon(self, run: FenceRun, why_unneeded: str) -> tuple[Effect, ...]:
         run.is_paused = False
-        run.abandon(why_moot, is_needless=not run.is_committed)
-        ended = "was not continued" if run.is_committed else "was cancelled"
-        text = f"fencing of {run.target} {ended}: {why_moot}"
+        run.abandon(why_unneeded, is_needless=not run.has_sent_command)
+        ended = "was not continued" if run.has_sent_command else "was cancelled"
+        text = f"fencing of {run.target} {ended}: {why_unneeded}"
         position = self._state.core.value.position
         return (Note(level="notice", code="fencing-needless", message=text, position=position),)
 
-    def _go_on_with(self, event: FenceEvent, may_go: bool) -> tuple[Effect, ...]:
+    def _dispatch(self, event: FenceEvent, may_fence: bool) -> tuple[Effect, ...]:
         """Go on with the fencing that the event belongs to; late answers are passed over."""
         name = event.result.operation_id if isinstance(event, FenceFinished) else event.operation_id
         for run in self._runs.values():
@@ -323,32 +327,32 @@ class FenceOrders:
             if (effects := run.take_for_gate(event)) is not None:
                 return effects
             if run.is_waiting_for(name):
-                return self._take(run, event, may_go)
+                return self._pass_to_run(run, event, may_fence)
         return ()
 
-    def _take(self, run: FenceRun, event: FenceEvent, may_go: bool) -> tuple[Effect, ...]:
+    def _pass_to_run(self, run: FenceRun, event: FenceEvent, may_fence: bool) -> tuple[Effect, ...]:
         if isinstance(event, FenceFinished) and run.learning:
             run.learn(event.result)
             return run.begin(self._levels(run), delay_ms=0)
         elif isinstance(event, FenceFinished):
-            why_moot = self._why_moot(run)
-            if why_moot and run.is_for_loss and not run.is_committed:
-                return self._abandon(run, why_moot)
-            why_not = "" if may_go else "quorum was lost, or the view that wanted it"
-            effects = run.finish(event.result, why_not=why_moot or why_not)
-            return (*effects, *self._returns.begin(run.owed if run.may_switch_on else ()))
+            why_unneeded = self._why_unneeded(run)
+            if why_unneeded and run.is_for_loss and not run.has_sent_command:
+                return self._abandon(run, why_unneeded)
+            why_not = "" if may_fence else "quorum was lost, or the view that wanted it"
+            effects = run.finish(event.result, why_not=why_unneeded or why_not)
+            return (*effects, *self._power_returns.begin(run.owed if run.may_switch_on else ()))
         else:
             run.is_paused = True
         return ()
 
-    def _reset_is_over(self, run: FenceRun, view: View) -> None:
+    def _end_by_reset(self, run: FenceRun, view: View) -> None:
         """The watchdog had its time: the target is off, unless it is still to be seen."""
         if run.target in view.nodes and not self._has_booted(run):
             run.abandon(f"{run.target} is still there: its watchdog did not reset it")
         else:
             run.was_reset()
 
-    def _look_at_reset(self, run: FenceRun, view: View) -> tuple[Effect, ...]:
+    def _revise_reset_wait(self, run: FenceRun, view: View) -> tuple[Effect, ...]:
         """Another view while a watchdog has its time: go on, begin anew, or give up.
 
         The time counts only where nobody can have seen the target meanwhile: where all come here
@@ -362,25 +366,25 @@ class FenceOrders:
         is_back = run.target in view.nodes and (run.is_for_loss or run.target not in informed)
         if not run.is_resetting:
             if is_back:
-                run.forgo_reset()
+                run.stop_relying_on_reset()
             elif not is_direct or not excludes_others(view):
-                run.cancel_reset()
+                run.cancel_reset_timer()
         elif self._has_booted(run):
             run.was_reset()
         elif is_back:
-            is_needless = run.is_for_loss and not run.is_committed
+            is_needless = run.is_for_loss and not run.has_sent_command
             run.abandon(f"{run.target} came back", is_needless=is_needless)
         elif not excludes_others(view):
             run.abandon("quorum was lost while its watchdog had its time")
         elif not is_direct:
-            return run.count_reset()
+            return run.start_reset_timer()
         return ()
 
     def _has_booted(self, run: FenceRun) -> bool:
         row = self._state.nodes.get(run.target)
         return row is not None and row.boot_id != run.life.boot_id
 
-    def _why_moot(self, run: FenceRun) -> str:
+    def _why_unneeded(self, run: FenceRun) -> str:
         """Say why no further command is needed: the target is back, or it is off."""
         row = self._state.nodes.get(run.target)
         if run.flight.action.task not in OFF_TASKS or row is None:
@@ -390,7 +394,7 @@ class FenceOrders:
         if self._is_confirmed(run):
             return f"{run.target} is confirmed off by now"
         is_back = find_present(self._state, self._log.view, run.target) is not None
-        is_final = run.incident.is_half_done or run.incident.is_repeat
+        is_final = run.incident.has_device_acted or run.incident.is_repeat
         may_end = is_back and run.is_for_loss and not is_final
         if may_end and may_stay(self._state, run.target, self._log.plans.limits):
             return f"{run.target} rejoined the cluster"
@@ -407,29 +411,29 @@ class FenceOrders:
         losses = {x.target: x.incident for x in self._runs.values() if x.is_for_loss}
         self._stalls.view_established(view, losses)
         for ref, run in list(self._runs.items()):
-            if ref not in self._state.flights and (run.is_delayed or not run.is_committed):
+            if ref not in self._state.flights and (run.is_delayed or not run.has_sent_command):
                 del self._runs[ref]
             elif run.outcome is None and run.reset_ms:
-                self._outlet.emit(*self._look_at_reset(run, view))
+                self._outlet.emit(*self._revise_reset_wait(run, view))
         self._last_view = view.id
         self._outlet.want(Turn.FENCINGS)
 
-    def _end(self, run: FenceRun) -> None:
+    def _update_incident(self, run: FenceRun) -> None:
         """Count a failed attempt; any other end also ends its incident."""
         if run.outcome is not None and not run.outcome.is_done and not run.outcome.is_needless:
             run.incident.failures += 1
         else:
             self._incidents.pop(_subject(run.flight.action), None)
-            if run.is_for_loss and run.is_committed and self._has_booted(run):
+            if run.is_for_loss and run.has_sent_command and self._has_booted(run):
                 self._timing.await_reboot(run)
 
-    def tell_results(self) -> None:
+    def send_results(self) -> None:
         """Tell how fencings ended, each once in a view until that took effect."""
         view = self._log.own_view(self._identity.node)
         if view is None:
             return
         for ref in [ref for ref, run in self._runs.items() if run.outcome is not None]:
-            self._end(self._runs[ref])
+            self._update_incident(self._runs[ref])
             self._reports[ref] = (self._runs.pop(ref), self._outlet.wall_ms)
         for ref, (run, ended_ms) in list(self._reports.items()):
             if ref not in self._state.flights:

@@ -53,24 +53,27 @@ class PowerReturns:
             if owed[0].operation.target == target:
                 del self._by_awaited[awaited]
 
-    def hear(self, event: FenceDelayOver | FenceFinished) -> tuple[Effect, ...]:
+    def handle(self, event: FenceDelayOver | FenceFinished) -> tuple[Effect, ...]:
         """Go on where this was awaited."""
         if isinstance(event, FenceDelayOver):
-            return self._ask(self._by_awaited.pop(event.operation_id, ()))
+            return self._switch_on(self._by_awaited.pop(event.operation_id, ()))
         owed = self._by_awaited.pop(event.result.operation_id, ())
         if not owed or is_success(event.result):
-            return self._ask(owed[1:])
+            return self._switch_on(owed[1:])
         is_skipped = event.result.outcome is OperationOutcome.NOT_SUPPORTED
         if owed[0].tries > 1 and not is_skipped:
-            return self._ask((replace(owed[0], tries=owed[0].tries - 1), *owed[1:]))
+            return self._switch_on((replace(owed[0], tries=owed[0].tries - 1), *owed[1:]))
         failed = owed[0].operation
         text = (
             f"{failed.target} may stay powered off: "
             f"{answer_text(failed.device, 'on', event.result)}"
         )
-        return (Note(level="warning", code="not-switched-on", message=text), *self._ask(owed[1:]))
+        return (
+            Note(level="warning", code="not-switched-on", message=text),
+            *self._switch_on(owed[1:]),
+        )
 
-    def _ask(self, owed: tuple[Owed, ...]) -> tuple[Effect, ...]:
+    def _switch_on(self, owed: tuple[Owed, ...]) -> tuple[Effect, ...]:
         if not owed:
             return ()
         name = OperationId(f"{owed[0].operation.operation_id}-{owed[0].tries}")

@@ -39,5 +39,5 @@ def may_stay(state: State, node: NodeName, limits: Limits) -> bool:
 
 def is_termination_requested(state: State, node: NodeName) -> bool:
     """Say whether a node has the attribute `terminate`, which a merge of partitions can lose."""
-    word = dict(state.attributes.get(node) or ()).get("terminate", "")
-    return parse_flag(word, False) or number_or(word, 0) > 1
+    value = dict(state.attributes.get(node) or ()).get("terminate", "")
+    return parse_flag(value, False) or number_or(value, 0) > 1

@@ -19,7 +19,7 @@ WITH_FENCERS = 2
 """From this feature level on an order to fence names who can carry it out."""
 
 
-class _Leg(Struct, frozen=True, gc=False, kw_only=True):
+class _Attempt(Struct, frozen=True, gc=False, kw_only=True):
     """One try: `asked_as` is the client's id, `life` the target's then, `failed` who has tried."""
 
     asked_as: RequestId
@@ -34,39 +34,47 @@ class FenceRelay:
         """Begin without any."""
         self._log = log
         self._settings = settings
-        self._legs: dict[RequestId, _Leg] = {}
+        self._attempts: dict[RequestId, _Attempt] = {}
 
     def is_handed_on(self, request_id: RequestId) -> bool:
         """Say whether a client's request goes on under another id."""
-        return any(leg.failed and leg.asked_as == request_id for leg in self._legs.values())
+        return any(
+            attempt.failed and attempt.asked_as == request_id for attempt in self._attempts.values()
+        )
 
     def begin(self, request_id: RequestId, target: NodeName) -> tuple[NodeName, ...]:
         """A request is sent: return who can carry it out and has not failed to, best first."""
-        leg = self._legs.setdefault(request_id, _Leg(asked_as=request_id, life=self._life(target)))
-        return tuple(each for each in self._fencers(target) if each not in leg.failed)
+        attempt = self._attempts.setdefault(
+            request_id, _Attempt(asked_as=request_id, life=self._life(target))
+        )
+        return tuple(each for each in self._fencers(target) if each not in attempt.failed)
 
     def hand_on(self, request_id: RequestId, request: FenceNode) -> RequestId | None:
         """A try failed: return the id of the next one.
 
         None where all had their turn, or the target is off or has a new life by now.
         """
-        leg, target = self._legs.get(request_id), request.target
-        if leg is None or request.task not in OFF_TASKS or leg.life != self._life(target):
+        attempt, target = self._attempts.get(request_id), request.target
+        if attempt is None or request.task not in OFF_TASKS or attempt.life != self._life(target):
             return None
         ended = [each for each in self._log.state.fencing.value if each.target == target]
         last = next((each.executor for each in reversed(ended) if each.state == "failed"), "")
-        failed = (*leg.failed, last)
-        if last in leg.failed or all(each in (target, *failed) for each in self._fencers(target)):
+        failed = (*attempt.failed, last)
+        if last in attempt.failed or all(
+            each in (target, *failed) for each in self._fencers(target)
+        ):
             return None
-        del self._legs[request_id]
-        next_id = RequestId(f"{leg.asked_as}/after/{last}")
-        self._legs[next_id] = _Leg(asked_as=leg.asked_as, life=leg.life, failed=failed)
+        del self._attempts[request_id]
+        next_id = RequestId(f"{attempt.asked_as}/after/{last}")
+        self._attempts[next_id] = _Attempt(
+            asked_as=attempt.asked_as, life=attempt.life, failed=failed
+        )
         return next_id
 
     def end(self, request_id: RequestId) -> RequestId:
         """Any request is answered: return the id that its client knows."""
-        leg = self._legs.pop(request_id, None)
-        return leg.asked_as if leg is not None else request_id
+        attempt = self._attempts.pop(request_id, None)
+        return attempt.asked_as if attempt is not None else request_id
 
     def _life(self, target: NodeName) -> Life:
         row = self._log.state.nodes.get(target)

@@ -92,7 +92,7 @@ class FenceRun:
         self.target: NodeName = flight.action.node
         self.incident = incident or Incident(life=life, began_ms=0)
         self.is_for_loss = is_for_loss
-        self.is_committed = False
+        self.has_sent_command = False
         """An agent was started with a command, so a device may have received that."""
         self.is_waiting = True
         """It can still begin again: no device was asked for more than whether it answers."""
@@ -126,21 +126,21 @@ class FenceRun:
         self._reset_timer = OperationId("")
         self._why_no_reset = why_no_reset and f"nor does its watchdog count: {why_no_reset}"
         self._delay_of = delay_of
-        self._has_waited: set[str] = set()
-        self._runs = 0
+        self._delay_served: set[str] = set()
+        self._id_count = 0
         self._steps: list[Step] = []
         self._tries = self._spent_ms = 0
-        self._asked: set[str] = set()
-        self._asking = ""
-        self._questions = 0
+        self._able_devices: set[str] = set()
+        self._host_query = ""
+        self._query_tries = 0
         self._current = OperationId("")
         self._used: list[str] = []
-        self._said: list[str] = []
+        self._answers: list[str] = []
 
     def begin(
         self, levels: Levels, *, delay_ms: int, gate_delays: Delays | None = None
     ) -> tuple[Effect, ...]:
-        """Wait for the delay, if there is one, and then for `go_on`; it holds the first device's.
+        """Wait for the delay, if there is one, and then for `resume`; it holds the first device's.
 
         While it waits it can begin again, with other devices and another delay.
         With `gate_delays`, each level gets its command only when its gate allows that.
@@ -148,7 +148,7 @@ class FenceRun:
         self.levels, self.learning = levels, ""
         self._gate, self._gate_delays = None, gate_delays
         self._levels = [level for level in levels if level]
-        self._has_waited = {device.id for level in levels[:1] for device in level[:1]}
+        self._delay_served = {device.id for level in levels[:1] for device in level[:1]}
         self.is_paused = delay_ms <= 0
         self._current = self._next_id()
         if self.is_paused:
@@ -157,7 +157,7 @@ class FenceRun:
 
     def take_for_gate(self, event: FenceEvent) -> tuple[Effect, ...] | None:
         """Pass an event to the gate; None if it is not the gate's."""
-        effects = self._gate.hear(event) if self._gate and self.outcome is None else None
+        effects = self._gate.handle(event) if self._gate and self.outcome is None else None
         self.is_paused |= effects is not None
         return effects
 
@@ -180,12 +180,12 @@ class FenceRun:
         """Take the metadata; the caller begins again, with the devices that follow from it."""
         self.agents[self.learning] = read_fence_agent(self.learning, result.output.encode())
 
-    def go_on(self) -> tuple[Effect, ...]:
+    def resume(self) -> tuple[Effect, ...]:
         """The delay is over, and this member may fence: begin, or go on with the next device."""
         self.is_waiting = self.is_delayed = self.is_paused = False
         return self._act(self._steps[0]) if self._steps else self._next_level()
 
-    def count_reset(self) -> tuple[Effect, ...]:
+    def start_reset_timer(self) -> tuple[Effect, ...]:
         """Let the time of the target's watchdog run, from now on."""
         self._reset_timer, self.is_reset_due = self._next_id(), False
         text = f"{self.target} is assumed to be reset by its own watchdog in {self.reset_ms} ms"
@@ -194,13 +194,13 @@ class FenceRun:
             WaitFenceDelay(operation_id=self._reset_timer, delay_ms=self.reset_ms),
         )
 
-    def cancel_reset(self) -> None:
+    def cancel_reset_timer(self) -> None:
         """The watchdog's time so far does not count. It begins again when no device is left."""
         self._reset_timer, self.is_reset_due = OperationId(""), False
 
-    def forgo_reset(self) -> None:
+    def stop_relying_on_reset(self) -> None:
         """The target is back and feeds its watchdog, so only a device can end this run."""
-        self.cancel_reset()
+        self.cancel_reset_timer()
         self.reset_ms, self._why_no_reset = 0, f"{self.target} came back"
 
     def take_reset_timer(self, operation_id: str) -> bool:
@@ -225,13 +225,13 @@ class FenceRun:
 
     def abandon(self, why: str, *, is_needless: bool = False, is_deviceless: bool = False) -> None:
         """No device is being asked, and the reason or the means to fence are gone."""
-        is_unanswered = self.is_committed and self._gate_delays and not self._has_answer
-        said = [*self._said, UNANSWERED] if is_unanswered else self._said
+        is_unanswered = self.has_sent_command and self._gate_delays and not self._has_answer
+        summary = [*self._answers, UNANSWERED] if is_unanswered else self._answers
         self.outcome = FenceOutcome(
             is_done=False,
             is_needless=is_needless,
             is_deviceless=is_deviceless,
-            exit_reason=account(said, why),
+            exit_reason=account(summary, why),
         )
 
     def finish(self, result: FenceResult, *, why_not: str) -> tuple[Effect, ...]:
@@ -240,17 +240,17 @@ class FenceRun:
             return self._finish_together(result, why_not)
         step = self._steps[0]
         is_ok = is_success(result)
-        if self._asking and why_not:
+        if self._host_query and why_not:
             return self._fail(why_not)
-        if self._asking:
-            return self._asked_device(step, result, is_ok=is_ok)
+        if self._host_query:
+            return self._finish_host_query(step, result, is_ok=is_ok)
         self._has_run_agent = self._has_run_agent or result.outcome not in _NOT_RUN
-        is_lacking = result.outcome is OperationOutcome.NOT_SUPPORTED
-        if is_lacking and step.task == "reboot" and not why_not:
+        is_unsupported = result.outcome is OperationOutcome.NOT_SUPPORTED
+        if is_unsupported and step.task == "reboot" and not why_not:
             # It stays off then, or shut out, until somebody lets it in again.
             self._steps[0] = Step(device=step.device, task="off")
             return self._act(self._steps[0])
-        self._said.append(answer_text(step.device.id, step.task, result))
+        self._answers.append(answer_text(step.device.id, step.task, result))
         if is_ok or step.is_optional:
             if is_ok:
                 self._note_success(step.device)
@@ -264,7 +264,8 @@ class FenceRun:
         if why_not:
             return self._fail(why_not)
         has_time = (
-            result.outcome is not OperationOutcome.TIMED_OUT and self._rest_ms(step, step.task) > 0
+            result.outcome is not OperationOutcome.TIMED_OUT
+            and self._remaining_ms(step, step.task) > 0
         )
         if has_time and self._tries < step.device.retries(step.task):
             return self._act(step)
@@ -274,18 +275,18 @@ class FenceRun:
 
     def _note_success(self, device: FenceDevice) -> None:
         self._used.append(device.id)
-        self.incident.is_half_done |= not device.only_observes
+        self.incident.has_device_acted |= not device.only_observes
 
     def _next_level(self) -> tuple[Effect, ...]:
         self._steps, self._used = [], []
         self._tries = self._spent_ms = 0
         if not self._levels and self.reset_ms:
             self.is_resetting, self.is_paused, self._current = True, False, OperationId("")
-            return () if self._reset_timer else self.count_reset()
+            return () if self._reset_timer else self.start_reset_timer()
         if not self._levels:
             verb = "unfence" if self._task == "on" else "fence"
-            nobody = "" if self._said else f"no fence device can {verb} {self.target}"
-            why = ", ".join(filter(None, (nobody, self._why_no_reset)))
+            no_device = "" if self._answers else f"no fence device can {verb} {self.target}"
+            why = ", ".join(filter(None, (no_device, self._why_no_reset)))
             self.abandon(why, is_deviceless=not self._has_run_agent)
             return ()
         if self._gate_delays is not None:
@@ -297,7 +298,7 @@ class FenceRun:
         level = self._levels[0]
         first = level[0]
         own_ms = (
-            0 if first.id in self._has_waited else self._delay_of(first) + agent_delay_ms(first)
+            0 if first.id in self._delay_served else self._delay_of(first) + agent_delay_ms(first)
         )
         return Gate(
             level,
@@ -318,19 +319,19 @@ class FenceRun:
         gate = self._gate = self._gate or self._open_gate(delays)
         effects = gate.advance()
         if gate.verdict is Verdict.WAIT:
-            self.is_waiting, self.is_delayed = not self.is_committed, self.is_committed
+            self.is_waiting, self.is_delayed = not self.has_sent_command, self.has_sent_command
             self._current = OperationId("")
             return effects
         self._gate = None
         first, *others = self._levels.pop(0)
         if gate.verdict is Verdict.SKIP:
-            self._said += gate.failures
+            self._answers += gate.failures
             self._has_run_agent = True
             return (*effects, *self._next_level())
         is_acting = not all(each.only_observes for each in (first, *others))
         self._has_answer |= is_acting and gate.verdict is Verdict.GO
         self._gate_delays = replace(delays, usual_ms=0)
-        self._has_waited.add(first.id)
+        self._delay_served.add(first.id)
         if agent_delay_ms(first):
             first = replace(first, parameters=tuple(x for x in first.parameters if x[0] != "delay"))
         return (*effects, *self._use_level((first, *others)))
@@ -350,32 +351,34 @@ class FenceRun:
             return self._succeed()
         device = step.device
         check = device.host_check
-        if device.id in self._asked or check is HostCheck.NONE:
+        if device.id in self._able_devices or check is HostCheck.NONE:
             return self._act(step)
         if check is HostCheck.STATIC:
             if find_name(self.target, device.hosts):
                 return self._act(step)
-            self._said.append(f"{device.id}: its host list has no {self.target}")
+            self._answers.append(f"{device.id}: its host list has no {self.target}")
             return self._next_level()
-        self._asking = "list" if check is HostCheck.DYNAMIC else "status"
-        return self._run(step, self._asking)
+        self._host_query = "list" if check is HostCheck.DYNAMIC else "status"
+        return self._run(step, self._host_query)
 
-    def _asked_device(self, step: Step, result: FenceResult, *, is_ok: bool) -> tuple[Effect, ...]:
+    def _finish_host_query(
+        self, step: Step, result: FenceResult, *, is_ok: bool
+    ) -> tuple[Effect, ...]:
         """A device said which nodes it knows, or whether it knows this one.
 
         One whose agent can say neither is for every node.
         """
-        asked = self._asking
-        is_answer = is_ok or (asked == "status" and result.rc == STATUS_OFF)
-        self._questions += 1
+        query = self._host_query
+        is_answer = is_ok or (query == "status" and result.rc == STATUS_OFF)
+        self._query_tries += 1
         is_failed = result.outcome is OperationOutcome.DONE and not is_answer
-        if is_failed and self._questions < step.device.retries(asked):
-            return self._run(step, asked)
-        self._asking, self._questions = "", 0
-        if asked == "list" and not is_ok:
-            self._asking = "status"
+        if is_failed and self._query_tries < step.device.retries(query):
+            return self._run(step, query)
+        self._host_query, self._query_tries = "", 0
+        if query == "list" and not is_ok:
+            self._host_query = "status"
             return self._run(step, "status")
-        if asked == "list":
+        if query == "list":
             is_able = step.device.is_listed(self.target, result.output)
         elif result.outcome is OperationOutcome.NOT_SUPPORTED:
             is_able = True
@@ -383,26 +386,26 @@ class FenceRun:
             is_done = result.outcome is OperationOutcome.DONE
             is_able = is_done and result.rc in (STATUS_ON, STATUS_OFF)
         if is_able:
-            self._asked.add(step.device.id)
+            self._able_devices.add(step.device.id)
             return self._act(step)
         unknown = f"{step.device.id}: it does not know {self.target}"
-        self._said.append(unknown if is_ok else answer_text(step.device.id, asked, result))
+        self._answers.append(unknown if is_ok else answer_text(step.device.id, query, result))
         return self._next_level()
 
     def _act(self, step: Step) -> tuple[Effect, ...]:
         device = step.device
-        if step.task in OFF_TASKS and device.id not in self._has_waited:
-            self._has_waited.add(device.id)
+        if step.task in OFF_TASKS and device.id not in self._delay_served:
+            self._delay_served.add(device.id)
             delay_ms = self._delay_of(device)
             if delay_ms > 0:
                 self.is_delayed = True
                 self._current = self._next_id()
                 return (WaitFenceDelay(operation_id=self._current, delay_ms=delay_ms),)
-        self.is_committed |= not device.only_observes
+        self.has_sent_command |= not device.only_observes
         return self._run(step, step.task)
 
     def _act_together(self, steps: Sequence[Step]) -> tuple[Effect, ...]:
-        self.is_committed = True
+        self.has_sent_command = True
         operations = [self._operation(step, step.task) for step in steps]
         self._current = OperationId("")
         self._together = dict.fromkeys(each.operation_id for each in operations)
@@ -422,7 +425,7 @@ class FenceRun:
             step, confirmed = answers.pop(0)
             self._steps.remove(step)
             self._note_success(step.device)
-            self._said.append(answer_text(step.device.id, step.task, confirmed))
+            self._answers.append(answer_text(step.device.id, step.task, confirmed))
         return self.finish(answers[0][1], why_not=why_not)
 
     def _run(self, step: Step, task: str) -> tuple[Effect, ...]:
@@ -439,28 +442,28 @@ class FenceRun:
             task=device.action_for(task),
             target=self.target,
             parameters=device.parameters_for(self.target),
-            timeout_ms=self._rest_ms(step, task),
+            timeout_ms=self._remaining_ms(step, task),
             at_once=device.at_once,
             target_id=self._target_id,
             ends_reboot=step.is_optional and task == "on",
         )
 
-    def _rest_ms(self, step: Step, task: str) -> int:
+    def _remaining_ms(self, step: Step, task: str) -> int:
         """Return what earlier tries of this step left of its time limit."""
         return step.device.timeout_ms(task, self._timeout_ms) - self._spent_ms
 
     def _next_id(self) -> OperationId:
-        self._runs += 1
+        self._id_count += 1
         flight = self.flight
         return OperationId(
             f"{flight.executor}/{flight.boot_id}/{flight.incarnation}/"
-            f"fence-{self._number}-{self._runs}"
+            f"fence-{self._number}-{self._id_count}"
         )
 
     def _succeed(self) -> tuple[Effect, ...]:
         used = ",".join(dict.fromkeys(self._used))
-        said = account(self._said, self.incident.remarks(self.target))
-        self.outcome = FenceOutcome(is_done=True, device=used, exit_reason=said)
+        summary = account(self._answers, self.incident.remarks(self.target))
+        self.outcome = FenceOutcome(is_done=True, device=used, exit_reason=summary)
         return ()
 
     def _fail(self, why: str) -> tuple[Effect, ...]:

@@ -73,7 +73,7 @@ def together(steps: Sequence[Step], target: str) -> Sequence[Step]:
     """
     offs = [step for step in steps if step.task == "off"]
     devices = [step.device for step in offs]
-    words = [dict(device.parameters) for device in devices]
+    parameters = [dict(device.parameters) for device in devices]
     addresses = {device.address for device in devices} - {""}
     are_ready = all(
         device.host_check is HostCheck.STATIC
@@ -82,7 +82,7 @@ def together(steps: Sequence[Step], target: str) -> Sequence[Step]:
         for device in devices
     )
     are_alike = len({device.agent_type for device in devices}) == 1
-    has_delay = any("delay" in each for each in words)
+    has_delay = any("delay" in each for each in parameters)
     return (
         offs
         if are_ready and are_alike and not has_delay and len(addresses) == len(offs) > 1

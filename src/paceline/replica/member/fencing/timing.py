@@ -97,13 +97,13 @@ class FenceTiming:
     def begin(self, run: FenceRun, levels: Levels) -> tuple[Effect, ...]:
         """Begin a run, or begin it again with other devices."""
         action = run.flight.action
-        waited_ms = 0 if is_by_hand(action) else backoff_ms(run.incident.failures)
+        waited_ms = 0 if is_manual(action) else backoff_ms(run.incident.failures)
         if action.task not in OFF_TASKS:
             return run.begin(levels, delay_ms=waited_ms)
         first = levels[0][0] if levels and levels[0] else None
         usual_ms = max(0, action.fencing_delay_ms)
         usual_ms += self.device_delay_ms(action, first) if first is not None else 0
-        if first is None or is_by_hand(action) or not self._is_lost(run.target):
+        if first is None or is_manual(action) or not self._is_lost(run.target):
             return run.begin(levels, delay_ms=usual_ms + waited_ms)
         theirs = self._find_other_levels(run.target)
         race = None if theirs is None else self._race(action, levels, theirs)
@@ -126,7 +126,7 @@ class FenceTiming:
 
     def device_delay_ms(self, action: PlannedAction, device: FenceDevice) -> int:
         """Return a device's own delay, which `stonith_admin --delay=-1` switches off."""
-        if is_by_hand(action) and action.fencing_delay_ms < 0:
+        if is_manual(action) and action.fencing_delay_ms < 0:
             return 0
         return device.delay_ms(action.node, *self._rank())
 
@@ -180,6 +180,6 @@ def find_active_addresses(state: State) -> tuple[VirtualAddress, ...]:
     return tuple(dict.fromkeys(each for each in found if each is not None))
 
 
-def is_by_hand(action: PlannedAction) -> bool:
+def is_manual(action: PlannedAction) -> bool:
     """Say whether a person or a tool ordered it, not a plan."""
     return any(name == "client" for name, _ in action.meta)

@@ -29,13 +29,13 @@ from paceline.replica.member.settings import SettingsReader
 
 ONCE_MS = 400
 """Shorter than a tick: the feeding of a free watchdog ends with the handling of events."""
-SURE = 2
+TRUSTED_TICKS = 2
 """So many ticks, at most tokens, after a proof or a new view none needs another member's answer.
 
 Nobody is lost for the others in less than two tokens: what a Corosync that stood still for so long
 hands out of an old ring makes no node be fed longer than they wait.
 """
-ASKED_MAX = 50
+PINGS_KEPT_MAX = 50
 
 
 class OwnWatchdog:
@@ -65,16 +65,16 @@ class OwnWatchdog:
         self._reset_ms = 0
         self._token_ms = 0
         self._ring_ms = 0
-        self._asks = 0
-        self._asked: dict[int, int] = {}
+        self._ping_count = 0
+        self._ping_sent_ms: dict[int, int] = {}
         self._began_ms = 0
         self._proved_ms = 0
         self._needs_feeding_ms = 0
         self._view_ms = 0
         self._has_promised = False
-        self._said: tuple[str, int] = ("", 0)
-        self._told: list[str] = []
-        self._tick = Timer(name="watchdog", owner=self._look)
+        self._last_promise: tuple[str, int] = ("", 0)
+        self._logged: list[str] = []
+        self._tick = Timer(name="watchdog", owner=self._on_tick)
 
     @property
     def reset_ms(self) -> int:
@@ -95,7 +95,7 @@ class OwnWatchdog:
         if self._identity.has_watchdog:
             self._began_ms = self._outlet.now_ms
             self._is_bound = self._settings.read().watchdog_timeout_ms > 0
-            self._look()
+            self._on_tick()
 
     def armed(self, event: WatchdogArmed) -> None:
         """The device is open, and says how long it waits."""
@@ -106,7 +106,7 @@ class OwnWatchdog:
     def view_established(self, _: ViewEstablished) -> None:
         """Everybody said Hello: what is proved in this view is of now."""
         self._view_ms = self._outlet.now_ms
-        self._told = []
+        self._logged = []
         if self._is_bound and not self._proved_ms:
             # After a restart, the watchdog has been counting since the previous daemon ended.
             self._outlet.set_timer(self._tick, 0)
@@ -134,18 +134,20 @@ class OwnWatchdog:
 
     # Looking
 
-    def _look(self) -> None:
+    def _on_tick(self) -> None:
         """Feed, or ask for the proof that allows it; again after a while."""
         self._outlet.set_timer(self._tick, self._tick_ms)
         self._follow_fencings()
-        self._bind()
+        self._update_binding()
         now_ms, view = self._outlet.now_ms, self._log.view
         if not self._is_bound:
             self._outlet.emit(FeedWatchdog(until_ms=now_ms + ONCE_MS))
         elif self._is_condemned:
-            self._tell("error", f"{self._identity.node} must be fenced: its watchdog will reset it")
+            self._log_once(
+                "error", f"{self._identity.node} must be fenced: its watchdog will reset it"
+            )
         elif view is not None and view.is_quorate:
-            self._ask(view)
+            self._send_ping(view)
         elif self._emptiness.is_proved():
             self._feed_empty()
         elif now_ms > max(self._began_ms, self._proved_ms) + (self._reset_ms or TICK_MS):
@@ -153,9 +155,9 @@ class OwnWatchdog:
                 "quorum is not confirmed and resources may be running here: the watchdog is no "
                 "longer fed and will reset this node"
             )
-            self._tell("error", text)
+            self._log_once("error", text)
 
-    def go_on(self) -> None:
+    def feed_if_empty(self) -> None:
         """The inbox is empty. The last stop may just have ended, with little time to spare."""
         is_overdue = self._outlet.now_ms > self._proved_ms + self._tick_ms
         if is_overdue and self._is_bound and not self._is_condemned and self._emptiness.is_proved():
@@ -167,37 +169,37 @@ class OwnWatchdog:
             self._disk.mark_not_current()
             self._feed(self._outlet.now_ms)
 
-    def _ask(self, view: View) -> None:
+    def _send_ping(self, view: View) -> None:
         """Send a word that must come back; its number is one that nobody else's has."""
-        self._asks += 1
-        self._asked[-self._asks] = self._outlet.now_ms
-        for old in list(self._asked)[:-ASKED_MAX]:
-            del self._asked[old]
-        self._outlet.send(Ping(view=view.id, nonce=-self._asks, wants_answer=True))
+        self._ping_count += 1
+        self._ping_sent_ms[-self._ping_count] = self._outlet.now_ms
+        for old in list(self._ping_sent_ms)[:-PINGS_KEPT_MAX]:
+            del self._ping_sent_ms[old]
+        self._outlet.send(Ping(view=view.id, nonce=-self._ping_count, wants_answer=True))
 
     def ping_heard(self, happening: PingHeard) -> None:
         """A Ping was delivered in its view."""
         if happening.sender.node_id == self._identity.node_id:
-            self._came_back(happening.nonce, is_answered=False)
+            self._ping_returned(happening.nonce, is_answered=False)
 
     def pong_heard(self, happening: PongHeard) -> None:
         """Another member answered this one's Ping."""
-        self._came_back(happening.nonce, is_answered=True)
+        self._ping_returned(happening.nonce, is_answered=True)
 
-    def _came_back(self, nonce: int, *, is_answered: bool) -> None:
+    def _ping_returned(self, nonce: int, *, is_answered: bool) -> None:
         """An own Ping was delivered in its view, or another member answered it.
 
         When it was sent, nobody had a newer view without this node, or the view were another.
         """
         self._follow_fencings()
-        view, asked_ms = self._log.view, self._asked.get(nonce)
-        if asked_ms is None or view is None or not view.is_quorate or self._is_condemned:
+        view, sent_ms = self._log.view, self._ping_sent_ms.get(nonce)
+        if sent_ms is None or view is None or not view.is_quorate or self._is_condemned:
             return
         last_ms = max(self._proved_ms, self._view_ms)
-        sure_ms = last_ms + SURE * min(self._tick_ms, self._token_ms or TICK_MS)
-        if is_answered or self._outlet.now_ms <= sure_ms or len(view.nodes) == 1:
-            self._needs_feeding_ms = asked_ms + self._reset_ms // 2
-            self._feed(asked_ms)
+        trusted_until_ms = last_ms + TRUSTED_TICKS * min(self._tick_ms, self._token_ms or TICK_MS)
+        if is_answered or self._outlet.now_ms <= trusted_until_ms or len(view.nodes) == 1:
+            self._needs_feeding_ms = sent_ms + self._reset_ms // 2
+            self._feed(sent_ms)
 
     def _feed(self, proved_ms: int) -> None:
         self._proved_ms = max(self._proved_ms, proved_ms)
@@ -205,7 +207,7 @@ class OwnWatchdog:
 
     # Being bound
 
-    def _bind(self) -> None:
+    def _update_binding(self) -> None:
         """Promise to be fed on proof only, and tell the others, where that is worth something.
 
         In a quorate view all know this life, and that it promised nothing yet: there it is free.
@@ -216,9 +218,9 @@ class OwnWatchdog:
         is_wanted = self._settings.read().watchdog_timeout_ms > 0
         why_not = self._why_not_bound(view) if is_wanted else ""
         if why_not and not self._has_promised:
-            self._tell("warning", f"this node's watchdog cannot be used for fencing: {why_not}")
+            self._log_once("warning", f"this node's watchdog cannot be used for fencing: {why_not}")
         elif why_not:
-            self._tell("error", f"this node's watchdog is no longer safe: {why_not}")
+            self._log_once("error", f"this node's watchdog is no longer safe: {why_not}")
         if is_wanted and not why_not and self._has_on_disk():
             self._is_bound = self._has_promised = True
             self._promise(view, self._reset_ms)
@@ -236,12 +238,12 @@ class OwnWatchdog:
         """Tell the others, once in a view, where they do not know it."""
         me = self._identity
         mine = Watchdog(boot_id=me.boot_id, incarnation=me.incarnation, reset_ms=reset_ms)
-        is_said = self._said == (view.id, reset_ms)
+        is_sent = self._last_promise == (view.id, reset_ms)
         row = self._log.state.nodes.get(me.node)
         has_left = row is not None and row.presence is Presence.LEFT
-        if is_said or has_left or self._log.state.watchdogs.get(me.node) == mine:
+        if is_sent or has_left or self._log.state.watchdogs.get(me.node) == mine:
             return
-        self._said = (view.id, reset_ms)
+        self._last_promise = (view.id, reset_ms)
         self._outlet.send(
             Guarded(
                 view=view.id,
@@ -271,7 +273,7 @@ class OwnWatchdog:
             self._ring_ms, fencing_ms=settings.watchdog_timeout_ms, reset_ms=reset_ms
         )
 
-    def _tell(self, level: str, text: str) -> None:
-        if text not in self._told:
-            self._told.append(text)
+    def _log_once(self, level: str, text: str) -> None:
+        if text not in self._logged:
+            self._logged.append(text)
             self._outlet.note(level, "watchdog", text)

@@ -15,11 +15,11 @@ TIMES_MIN = 2
 
 def find_watchdog(state: State, node: NodeName) -> Watchdog | None:
     """Return what the newest known life of a node said of its watchdog; None: nothing."""
-    row, said = state.nodes.get(node), state.watchdogs.get(node)
-    if row is None or said is None or not said.reset_ms:
+    row, watchdog = state.nodes.get(node), state.watchdogs.get(node)
+    if row is None or watchdog is None or not watchdog.reset_ms:
         return None
-    is_same_life = (said.boot_id, said.incarnation) == (row.boot_id, row.incarnation)
-    return said if is_same_life else None
+    is_same_life = (watchdog.boot_id, watchdog.incarnation) == (row.boot_id, row.incarnation)
+    return watchdog if is_same_life else None
 
 
 def is_long_enough(watchdog: Watchdog, settings: Settings) -> bool:
@@ -46,12 +46,12 @@ def excludes_others(view: View) -> bool:
 
     Its members hold more than half of all configured votes, a quorum device's among them.
     """
-    witness = view.proposal.hellos[0]
+    hello = view.proposal.hellos[0]
     present = [member.node_id for member in view.proposal.members]
-    votes = witness.votes or tuple((node_id, 1) for node_id, _ in witness.nodes)
+    votes = hello.votes or tuple((node_id, 1) for node_id, _ in hello.nodes)
     held = sum(count for node_id, count in votes if node_id in present)
     total = sum(count for _, count in votes)
-    return view.is_quorate and 2 * (held + witness.device_votes) > total + witness.device_votes
+    return view.is_quorate and 2 * (held + hello.device_votes) > total + hello.device_votes
 
 
 def has_watchdog_fencing(state: State, view: View | None, settings: Settings) -> bool:

@@ -30,7 +30,7 @@ requests do not meet again."""
 
 
 @dataclass(slots=True, kw_only=True)
-class _Question:
+class _ProbeState:
     probe: AddressProbe
     answer: AddressProbed | None = None
     answered_ms: int = 0
@@ -44,21 +44,21 @@ class AddressGuard:
         """Begin without a probe."""
         self._identity, self._log, self._state = identity, log, log.state
         self._outlet = outlet
-        self._questions: dict[str, _Question] = {}
+        self._probe_states: dict[str, _ProbeState] = {}
         self._probes = 0
         self.unheard = UnheardAddresses(identity.node, log, outlet)
 
     def admits(self, start: PlannedAction, *, has_rival: bool) -> bool:
         """Say whether a start may begin, which it then must. If not, an event follows."""
         address = start.probed_address
-        question = self._questions.get(address)
+        question = self._probe_states.get(address)
         if question is not None and question.answer is None:
             return False
         if question is not None and question.answer is not None:
             age_ms = self._outlet.now_ms - question.answered_ms
             is_enough = question.probe.has_rival or not has_rival
             if not question.answer.obstacle and is_enough and age_ms <= FRESH_MS:
-                del self._questions[address]
+                del self._probe_states[address]
                 self._outlet.emit(ClaimAddress(address=address, lasts_ms=2 * start.timeout_ms))
                 if has_rival and not question.answer.is_heard:
                     self.unheard.add(start.resource, question.probe)
@@ -70,7 +70,7 @@ class AddressGuard:
         probe = self._new_probe(start, address, has_rival=has_rival)
         is_repeated = question is not None and question.probe.has_rival == has_rival
         since_ms = question.blocked_since_ms if question is not None and is_repeated else None
-        self._questions[address] = _Question(probe=probe, blocked_since_ms=since_ms)
+        self._probe_states[address] = _ProbeState(probe=probe, blocked_since_ms=since_ms)
         self._outlet.emit(ProbeAddress(probe=probe))
         return False
 
@@ -106,19 +106,19 @@ class AddressGuard:
     def find_lasting_obstacle(self, start: PlannedAction) -> str:
         """Return why a start without a rival cannot begin, after its whole timeout; else ""."""
         address = start.probed_address
-        question = self._questions.get(address)
+        question = self._probe_states.get(address)
         if question is None or question.answer is None or question.blocked_since_ms is None:
             return ""
         blocked_ms = self._outlet.now_ms - question.blocked_since_ms
         if question.probe.has_rival or blocked_ms < start.timeout_ms:
             return ""
-        del self._questions[address]
+        del self._probe_states[address]
         return _describe(address, question.answer)
 
     def probed(self, event: AddressProbed) -> None:
         """Take the answer of a probe."""
         self.unheard.probed(event)
-        question = self._questions.get(event.probe.address)
+        question = self._probe_states.get(event.probe.address)
         if question is None or question.probe != event.probe:
             return
         address, now_ms = event.probe.address, self._outlet.now_ms
@@ -138,8 +138,8 @@ class AddressGuard:
         self._outlet.set_timer(timer, self._pause_ms())
 
     def _forget(self, address: str, answer: AddressProbed) -> None:
-        if address in self._questions and self._questions[address].answer is answer:
-            del self._questions[address]
+        if address in self._probe_states and self._probe_states[address].answer is answer:
+            del self._probe_states[address]
 
     def _pause_ms(self) -> int:
         rank = sum(row.node_id < self._identity.node_id for row in self._state.nodes.values())

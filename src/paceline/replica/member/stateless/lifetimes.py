@@ -31,7 +31,7 @@ class Lifetimes:
         """The address of each resource."""
         self._configuration = b""
 
-    def go_on(self) -> None:
+    def update(self) -> None:
         """No event waits: follow the plan, and the addresses that have stopped."""
         plans, limited = self._log.plans, self._limited
         if plans.run is not None and not (plans.run.is_halted.value or plans.is_wanted):

@@ -41,7 +41,7 @@ class Successor:
         """Note which of the watched nodes are silent."""
         self._heard_ms = dict(event.silent)
 
-    def go_on(self, *, is_quorate: bool) -> None:
+    def take_over_if_due(self, *, is_quorate: bool) -> None:
         """No event waits and nothing bars: start what may be taken over."""
         view, run = self._log.own_view(self._identity.node), self._log.plans.run
         if view is None or run is None:

@@ -41,7 +41,7 @@ class UnheardAddresses:
         self._node, self._log, self._outlet = node, log, outlet
         self._unheard: dict[str, _Unheard] = {}
         self._view = ""
-        self._told: set[str] = set()
+        self._published: set[str] = set()
         """The attributes that the log has, once what was sent in that view is delivered."""
 
     def add(self, resource: str, probe: AddressProbe, *, has_given_way: bool = False) -> None:
@@ -63,7 +63,7 @@ class UnheardAddresses:
             else:
                 self._ask_later(resource)
 
-    def tell(self, own: OwnActivations) -> None:
+    def update_attributes(self, own: OwnActivations) -> None:
         """Update the attributes. A new view may have the state of the other partition."""
         if self._unheard:
             held = {each.resource for each in own.addresses()}
@@ -76,10 +76,13 @@ class UnheardAddresses:
             return
         if view.id != self._view:
             names = dict(self._log.state.attributes.get(self._node) or ())
-            self._view, self._told = view.id, {x for x in names if x.startswith(UNHEARD_PREFIX)}
+            self._view, self._published = (
+                view.id,
+                {x for x in names if x.startswith(UNHEARD_PREFIX)},
+            )
         wanted = {UNHEARD_PREFIX + name for name in self._unheard}
-        if changed := sorted(wanted ^ self._told):
-            self._told = wanted
+        if changed := sorted(wanted ^ self._published):
+            self._published = wanted
             values = tuple((name, "true" if name in wanted else None) for name in changed)
             self._outlet.send(
                 AttributesSet(

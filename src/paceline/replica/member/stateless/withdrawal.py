@@ -34,7 +34,7 @@ class Withdrawals:
 
     def wait_ms(self, lineage: Lineage, now_ms: int) -> int:
         """Return how much longer the acknowledgement of this change has to wait at most."""
-        stored = {node for node, said in self._log.durable.items() if said.lineage >= lineage}
+        stored = {node for node, report in self._log.durable.items() if report.lineage >= lineage}
         if self._named <= stored | {self._log.node_id}:
             self._waiting_since_ms.pop(lineage, None)
             return 0
