@@ -1,6 +1,27 @@
-"""The fencing that this member executes, and its own watchdog.
+"""Execute the fencings that the log assigns to this member, and feed this node's watchdog.
 
-Begin with `orders`, which starts each fencing, and `run`, which tries one node's devices in order.
-`delays` explains why one of two nodes survives, and `rejoin` when a fencing is cancelled.
-`stalls` counts the losses of a node that keeps standing still.
+A fencing is an action, like a start. The log releases it, chooses the member that executes it, and
+applies the result (`log.apply_fencing`). This package is the executor's side, and none of its state
+is replicated. Begin with `orders` and `run`.
+
+    orders            creates a run for each fencing, cancels it if possible, reports the result
+    run               the state machine of one attempt: tries the fencing levels in order
+    steps, power_on   the agent calls of one level; switching the power on after a reboot
+    gate, question    the checks and delays before a lost node's device gets its command
+    delays, timing    why one of two nodes survives a fence race; the inputs of that calculation
+    incident          what is remembered from one attempt to the next
+    rejoin, stalls    whether a lost node that returns is spared
+    relay             retries a manual fencing on another member
+    summary           the text about the devices in the fencing history
+    watchdog          when this node's watchdog is fed; `emptiness` spares an idle node
+    watchdog_fencing  when another node's watchdog counts as its fencing
+    self_fencing      `no-quorum-policy=fence`
+
+Terms:
+
+- The *target* is the node to fence. A *level* is a set of devices that must all succeed.
+- A *command* (`off`, `reboot`) acts on the target, and cannot be recalled once its agent has
+  started. A *query* (`status`, `monitor`, `list`) changes nothing.
+- A fencing is *manual* if an administrator or a tool has requested it, and not a plan.
+- In a *fence race*, two nodes that have lost contact both have quorum and fence each other.
 """

@@ -1,25 +1,33 @@
-"""How long a member waits before it fences, and why one of two nodes survives (ADR 23).
+"""Compute how long a member waits before it fences, so that one of two nodes survives (ADR 23).
 
-Two nodes that lose contact both have quorum, and both fence. A command that a device has received
-takes effect whatever becomes of its sender. So one node survives only if its command takes effect
-before the other sends one. The delays give one node that lead, which we assume to be longer than a
-device needs to act. Each node computes the other's delays from the configuration.
+Two nodes that lose contact both keep quorum, and each fences the other. A command that a device has
+received takes effect even if its sender is switched off. So a node survives only if its command
+takes effect before the other node sends one. The delays give one node, the *leader*, that head
+start (the *lead*). We assume that the lead is longer than a device needs to act. The nodes cannot
+talk, so each computes the other's delays from the configuration.
 
-1. A delay is no lead while the devices are unreachable: both agents retry, and both commands arrive
-   together. So the delay counts from a device's answer to a question, however long that took.
-   The leader begins without a question, so its lead grows with the slowness of the devices.
-2. A node without the clients' network gives way: it lets the other's delay and the lead pass.
-   So does one that has just stalled, and has thus probably caused the loss itself.
-3. A node gives way after an outage too, because the other may not have noticed that, or may rejoin.
-   An outage is a failed test of the network, or questions that fail for longer than the delays.
-4. If both have noticed it, their agents can get through a whole gap between two retries apart.
-   So the node that is to lose adds that gap.
-5. A device that answers no question still gets the command. The nodes take turns at that, and a
-   turn is longer than a command. From the second turn on, a node with an answer waits one more gap.
-6. Such a command would arrive just when an outage ends, and hit a node that is about to rejoin.
-   So a node takes no turn until its test of the network has passed for as long as a turn.
+An agent retries internally while its device is unreachable. A *gap* is the time between two of
+those retries.
 
-An outage that neither node notices can use up the lead. The ADR has the cases.
+1. A fixed delay gives no lead while the devices are unreachable: both agents retry, and both
+   commands arrive when the network returns. So the delay counts from the moment when a device
+   answers a query. A leader without a delay sends no query, so slow devices increase its lead.
+2. A node that has lost the clients' network *gives way*: it waits for the other node's delay plus a
+   lead. So does a node that has just stalled, because it has probably caused the loss itself.
+3. A node also gives way after an outage, because the other node may not have noticed the outage, or
+   may be about to rejoin. An outage is a failed network test, or queries that fail for longer than
+   the delays.
+4. If both nodes have noticed an outage, one's agent can get through a whole gap later than the
+   other's. So the node that is to lose waits for one more gap.
+5. A device that answers no query may still be able to fence, so it gets the command anyway. For
+   that, the time since the loss is divided into *turns*, which alternate between the nodes and are
+   longer than a command's timeout. A node that does have an answer adds another gap if its wait
+   would reach the second turn, because the other node's command may be retrying by then.
+6. A command that is sent into an outage would arrive just when the outage ends, and hit a node that
+   is about to rejoin. So after a failed network test, a node takes no turn until the test has
+   passed for the length of a turn.
+
+An outage that neither node notices can use up the lead. The ADR lists those cases.
 """
 
 from msgspec import Struct
@@ -32,33 +40,48 @@ from paceline.model.values.agent_name import is_fence_plugin
 from paceline.replica.member.fencing.steps import IPMI_AGENTS
 
 TWO_NODE_DELAY_MS = 1000
-"""What the node with the higher id waits if no delay is configured."""
+"""The delay of the node with the higher id, if the administrator has configured none."""
 TWO_NODE_BMC_DELAY_MS = 3000
 """The same with a BMC, which may cut the power two seconds after it has acknowledged a command."""
 LEAD_MS_MIN = 5000
-"""The least lead that a node leaves when it gives way, when a few more seconds matter little."""
+"""The smallest lead that a node grants when it gives way. A few more seconds matter little then."""
 REJOIN_MS_MIN = 5000
-"""Corosync merges partitions within two tokens of a repair. Switch ports also return one by one."""
+"""The shortest wait for a node to rejoin after the network has returned.
+
+Corosync merges partitions within two token timeouts, but switch ports may come up one by one.
+"""
 PRIORITY_PLACES = 3
-"""The gaps that `priority-fencing-delay` adds. The other node cannot know that this one has it, so
-it may add one gap too, which can be twice as long as ours."""
+"""How many gaps a node adds if `priority-fencing-delay` applies to it.
+
+The other node cannot know that it applies, and may add one gap itself. That gap can be twice as
+long as ours, so three of ours are needed to stay behind it.
+"""
 BUSY_PAUSE_MS = 500
-"""The pause after a failed question while the other node may hold the device's only session."""
+"""The pause after a failed query, while the other node may be using the device's only session."""
 OUTAGE_PAUSE_MS = 5000
-"""The pause after a failed question during an outage."""
+"""The pause after a failed query during an outage."""
 TURN_START_MS = 7000
-"""A command must start so early in its turn. That covers a pause and a test of the network."""
+"""In a race, a command must start within this time from the start of its turn.
+
+That leaves room for one pause and one network test.
+"""
 TURN_MARGIN_MS = 10_000
-"""A turn is this much longer than a command, which may start late and take a moment to act."""
+"""A turn exceeds the command's timeout by this much, for a late start and the device's action."""
 BACKOFF_MS = 1000
 BACKOFF_MS_MAX = 60_000
+"""The wait between failed attempts doubles from `BACKOFF_MS`. This limit keeps retries frequent
+enough that a repaired device is soon used.
+"""
 
 
 class Race(Struct, frozen=True, gc=False, kw_only=True):
-    """What decides between two nodes that may be fencing each other.
+    """The facts that decide which of two nodes fences first.
 
-    `own_ms` and `other_ms` are their delays without `priority-fencing-delay`, which is
-    `priority_ms`. `default_ms` is the part of this node's delays that nobody has configured.
+    - `own_ms` and `other_ms` are the delays of this node and the other, without
+      `priority-fencing-delay`.
+    - `priority_ms` is that property, and `has_priority_delay` says whether it applies to this node.
+    - `has_higher_id` breaks a tie between equal delays.
+    - `default_ms` is the part of this node's delay that Paceline adds without being configured to.
     """
 
     own_ms: int
@@ -70,16 +93,19 @@ class Race(Struct, frozen=True, gc=False, kw_only=True):
 
     @property
     def is_second(self) -> bool:
-        """Whether this node comes second, apart from priorities. Exactly one of the two does."""
+        """Whether this node comes second, ignoring priorities. That is true on exactly one node."""
         return (self.own_ms, self.has_higher_id) > (self.other_ms, not self.has_higher_id)
 
 
 class Delays(Struct, frozen=True, gc=False, kw_only=True):
-    """The waits of one attempt. An `age_ms` counts from the loss of the target.
+    """The inputs for the waits of one attempt. An `age_ms` is the time since the incident began.
 
-    `usual_ms` applies if nothing has failed. `timeout_ms` is how long an agent of either node may
-    retry, and `patience_ms` is how long a failed question is repeated in place of a backoff.
-    `addresses` are the virtual IPs, whose networks the winner of a race should have.
+    - `usual_ms` is this node's delay if nothing has failed.
+    - `timeout_ms` is how long an agent of either node may keep retrying.
+    - `patience_ms` is how long the last level's failed query is repeated, instead of a backoff.
+    - `rejoin_ms` is how long a live node needs to rejoin after an outage.
+    - `race` is None unless there are two nodes and the other may be fencing too.
+    - `addresses` are the active virtual IPs. The winner of a race should be on their networks.
     """
 
     usual_ms: int
@@ -91,7 +117,7 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
 
     @property
     def place(self) -> int:
-        """How many gaps this node adds; 0 for the leader."""
+        """How many gaps this node adds to its wait after an outage; 0 for the leader."""
         if self.race is None:
             return 0
         for_priority = PRIORITY_PLACES if self.race.has_priority_delay else 0
@@ -105,7 +131,7 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
 
     @property
     def give_way_ms(self) -> int:
-        """The time in which a target that is alive has rejoined, or has fenced this node."""
+        """The time within which a live target has either rejoined or fenced this node."""
         race = self.race
         if race is None:
             return self.rejoin_ms
@@ -114,9 +140,10 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
 
     @property
     def trial_ms(self) -> int:
-        """The age at which an agent that refuses all questions at once gets the command.
+        """The age at which an agent that immediately rejects all queries gets the command.
 
-        It may be able to do nothing but fence. Otherwise the command fails at once too.
+        Such an agent may support nothing but fencing. If it is broken instead, the command fails
+        immediately too, and does no harm.
         """
         return self.usual_ms + (self.give_way_ms if self.place else 0)
 
@@ -130,14 +157,21 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
         was_cut_off: bool,
         is_cut_off: bool,
     ) -> int:
-        """Return the wait after an answer that took `call_ms`, or `asking_ms` with all failures."""
+        """Return how long to wait between the devices' answer and the command (rules 1 to 5).
+
+        `call_ms` is how long the successful query took, and `asking_ms` includes the failed ones
+        before it. `was_cut_off` means that this node has stalled or lost the clients' network at
+        some time in the incident. `is_cut_off` means that it has stalled or still lacks that
+        network.
+        """
         if not has_device_outage and not was_cut_off:
             return self.usual_ms
         if self.race is None:
             return max(self.usual_ms, self.rejoin_ms)
         if is_cut_off and not has_device_outage:
-            return self.usual_ms + call_ms  # It gave way before it asked, but not for a slow call.
-        # An agent that doubles its waits has no gap of more than half its timeout.
+            # This node gave way before its query. That did not allow for a slow device.
+            return self.usual_ms + call_ms
+        # If an agent doubles the wait between retries, no gap exceeds half of its timeout.
         gap_ms = self.timeout_ms // 2 + OUTAGE_PAUSE_MS
         wait_ms = self.usual_ms + self.give_way_ms
         wait_ms += self.place * (min(gap_ms, 2 * asking_ms) + call_ms)
@@ -150,10 +184,15 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
         return wait_ms
 
     def next_turn_ms(self, age_ms: int, *, used_ms: int, failed_test_ms: int | None) -> int:
-        """Return the age from which a device may get the command without having answered.
+        """Return the age from which a device that has not answered may get the command.
 
-        That is the start of this node's next turn after `used_ms`. It may just have passed.
-        `failed_test_ms` is the age until which the test of the network has failed, if it ever has.
+        That is the start of this node's next turn (rules 5 and 6). It is in the past if that turn
+        has begun and a command may still start in it. The leader has the odd turns, and the other
+        node the even ones from 2. Without a race, every turn from 1 is this node's.
+
+        `used_ms` is the age of the last such command, so that no turn is used twice.
+        `failed_test_ms` is the age until which the network test has failed, or None if it never
+        has.
         """
         start_ms = self._turn_ms if self.race is None else TURN_START_MS
         barred_ms = max(used_ms, self.usual_ms)
@@ -185,10 +224,11 @@ def backoff_ms(failures: int) -> int:
 
 
 def default_delay_ms(higher: Levels, lower: Levels, higher_node: NodeName) -> int:
-    """Return what the higher of two nodes waits; `higher` and `lower` are the levels they use.
+    """Return the default delay of the node with the higher id, in a cluster of two.
 
-    It does not wait if the administrator has chosen its delay, or has made the lower node wait:
-    that would use up the lead.
+    `higher` and `lower` are the levels that each node uses to fence the other. There is no default
+    if the administrator has configured a delay for the higher node. Nor is there one if the lower
+    node has a delay, because it would reduce the lead that the administrator intended.
     """
     own = _up_to_first_acting(higher)
     has_own_delay = any(each.has_delay or agent_delay_ms(each) for each in own)
@@ -199,25 +239,25 @@ def default_delay_ms(higher: Levels, lower: Levels, higher_node: NodeName) -> in
 
 
 def priority_delay_ms(configured_ms: int, default_ms: int) -> int:
-    """Return `priority-fencing-delay`, raised so that the default delay does not use it up."""
+    """Return `priority-fencing-delay`, raised so that the default delay cannot cancel it out."""
     return max(configured_ms, 2 * default_ms) if configured_ms > 0 else 0
 
 
 def _up_to_first_acting(levels: Levels) -> tuple[FenceDevice, ...]:
-    """Return the first device that acts on the target, after the observers that precede it."""
+    """Return the devices up to and including the first one that does more than observe."""
     devices = tuple(device for level in levels for device in level)
     first = next((i for i, each in enumerate(devices) if not each.only_observes), len(devices))
     return devices[: first + 1]
 
 
 def agent_delay_ms(device: FenceDevice) -> int:
-    """Return how long an agent would sleep before it switches: its parameter `delay`."""
+    """Return how long the agent itself would sleep before it acts: its parameter `delay`."""
     seconds = dict(device.parameters).get("delay", "")
     is_valid = seconds.isdecimal() and len(seconds) < 6 and not is_fence_plugin(device.agent_type)
     return 1000 * int(seconds) if is_valid else 0
 
 
 def racing_delay_ms(levels: Levels, target: NodeName, rank: int) -> int:
-    """Return the configured delays of one of two nodes; `rank` is 1 for the higher id."""
+    """Return the total configured delay of one of two nodes; `rank` is 1 for the higher id."""
     devices = (device for level in levels for device in _up_to_first_acting((level,)))
     return sum(each.delay_ms(target, rank, 2) + agent_delay_ms(each) for each in devices)

@@ -1,7 +1,8 @@
-"""Decide whether a node without quorum needs no reset (docs/internals/adr/0014).
+"""Decide whether a node without quorum is *empty*, so that its watchdog need not reset it.
 
-The others count it as off after their wait, so it must run nothing that they would start again.
-Fence devices do not count, nor do the stateless services of a pair, which a probe protects.
+After their wait, the other nodes treat it as off and start its resources (ADR 14). That is safe
+without a reset only if it runs none of them, and cannot start any. Fence devices do not count. Nor
+do the stateless services of a pair, because a probe keeps their addresses apart.
 """
 
 from collections.abc import Sequence
@@ -20,19 +21,22 @@ from paceline.replica.member.settings import SettingsReader
 
 
 class Emptiness:
-    """The proof that nothing which needs fencing runs on this node, or can start there."""
+    """The test that nothing which needs fencing runs on this node, or can start here."""
 
     def __init__(
         self, node: NodeName, log: Log, settings: SettingsReader, execution: Execution
     ) -> None:
-        """Keep the parts that know it."""
+        """Store the components that know what runs. This class has no state of its own."""
         self._node, self._log, self._settings = node, log, settings
         self._execution = execution
 
     def is_proved(self) -> bool:
-        """Say whether it holds now.
+        """Return whether the node is empty now.
 
-        Between two views it does not: the next one may have quorum, and be delivered late.
+        It must be unable to start anything: its view has no quorum, or it has no view because it
+        awaits an absent node. In any other gap between views the answer is no, because the next
+        view may have quorum and merely be delivered late. In addition, no operation may be running,
+        no activation record may exist, and the history must show every resource as stopped.
         """
         view = self._log.view
         is_barred = bool(self._log.awaited) if view is None else not view.is_quorate
@@ -47,7 +51,7 @@ class Emptiness:
         return runs_nothing([x for x in rows if not own.lone.needs_no_quorum(x.resource)])
 
     def _is_plan_carried_out(self, view: View) -> bool:
-        """Say whether the view has a plan, and its probes and stops have ended."""
+        """Return whether this view has a plan whose probes and stops have all finished."""
         run = self._log.plans.run
         if run is None or run.view != view.id:
             return False
@@ -60,13 +64,13 @@ class Emptiness:
 
 
 def runs_nothing(rows: Sequence[HistoryEntry]) -> bool:
-    """Say whether a node's history ends with "stopped" for every resource; fence devices aside."""
+    """Return whether a node's history shows every resource but fence devices as stopped."""
     last = {row.resource: row.call_id for row in rows if row.entry_id.endswith("_last_0")}
     for row in rows:
         if row.agent_class == "stonith":
             continue
         if row.interval_ms == 0 and row.call_id < last.get(row.resource, 0):
-            continue  # A failure or a migration, and something was done since.
+            continue  # An old failure or migration, which a later operation has superseded.
         is_done = row.outcome is OperationOutcome.DONE and row.interval_ms == 0
         is_stop = row.task == "stop" and row.rc == RC_OK
         is_probe = row.task in MONITORS and row.rc == RC_NOT_RUNNING

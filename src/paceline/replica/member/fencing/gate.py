@@ -1,19 +1,26 @@
-"""Hold back the command to one fencing level, so that one of two nodes survives (`delays`).
+"""Hold back the command to one fencing level of a lost node, until it is safe to send.
 
-    test the network --> ask the devices --> wait out the delay --> go
+The gate has two purposes: one of two nodes must survive a fence race, and a node that was only
+briefly cut off should get the chance to rejoin. `delays` explains the waits, and ADR 23 has a table
+of the resulting times. The usual path is:
 
-- A node that lacks the clients' network, or has just stalled, gives way before it asks.
-- A target that is reported as off cannot fence anybody, so it gets no delay.
-- A level that does not answer is skipped. The last one is asked again until the backoff is over.
-- If the network fails during the delay, all begins again.
-- The command needs no answer if this node leads a race, in a silent level's turn,
-  and once for an agent that refuses all questions.
-- No such command is sent while the test of the network fails.
+    test the network --> query the devices --> wait for the delay --> test again --> go
 
-In a race, that test covers the clients' carrier and gateway, and the devices' addresses. Otherwise
-quorum shows that this node is not cut off, and only the devices' addresses are tested.
-Until "go", no device has received anything that could switch the target, so the fencing can still
-be cancelled.
+- A node that has lost the clients' network, or has just stalled, *gives way* before it queries: it
+  waits long enough for the other node to fence first.
+- If the devices report the target as off, it cannot fence anybody, so the delay is skipped.
+- A level that does not answer is skipped. The last level is queried until the backoff is over.
+- If the test fails after the delay, the gate gives way and queries again.
+- In three cases the command is sent without an answer: this node leads a race and has no delay; it
+  is this node's turn at a silent level (`delays`, rule 5); or, once, the agent rejects all queries
+  immediately.
+- No command is sent without an answer while the network test fails.
+
+In a race, the network test covers the carrier and gateway of the clients' networks, and the
+devices' addresses. Otherwise quorum already shows that this node is not cut off, and only the
+devices' addresses are tested.
+
+Before "go", the level's devices have received only queries, so the fencing can still be cancelled.
 """
 
 from collections.abc import Callable
@@ -32,15 +39,22 @@ from paceline.replica.member.fencing.incident import Incident, Level, Silence
 from paceline.replica.member.fencing.question import Question, Response
 
 HOLD_MS_MIN, HOLD_MS_MAX = 1000, 30_000
-"""How long the devices' own monitors wait in a race: from a test of the network until the agent has
-started, and during a delay. The hold outlasts a cancelled fencing, so it has a limit."""
+"""Limits for how long the fence devices' own monitors are postponed.
+
+A monitor could occupy a device's only session when it is needed for the fencing. The minimum covers
+the time from a network test until the agent has started. In a race, monitors also wait during a
+delay. That has a maximum, because cancelling the fencing does not end the postponement.
+"""
 
 Effects = tuple[Effect, ...]
 Step = Callable[[], Effects]
 
 
 class Verdict(Enum):
-    """What to do with the level now."""
+    """What the run must do with the level: keep waiting, send the command, or try the next.
+
+    `GO_UNANSWERED` also sends the command, but the devices have not answered a query.
+    """
 
     WAIT = auto()
     GO = auto()
@@ -49,7 +63,11 @@ class Verdict(Enum):
 
 
 class Gate:
-    """One attempt to pass. Each step starts something, and names the step that follows its end."""
+    """One run's attempt to get past the checks for one level.
+
+    Each step starts a network test, a query or a pause, and sets `_next_step`. `handle` takes the
+    result, and `advance` then runs that next step. An *age* is the time since the incident began.
+    """
 
     def __init__(
         self,
@@ -63,27 +81,34 @@ class Gate:
         next_id: Callable[[], OperationId],
         now_ms: Callable[[], int],
     ) -> None:
-        """Prepare; `advance` takes the first step. `next_level` is empty for the last one."""
+        """Create the gate; `advance` takes the first step. The last level has no `next_level`."""
         self.verdict = Verdict.WAIT
         self._level, self._next_level, self._target = level, next_level, target
         self._tested = level
+        """The level whose addresses the latest network test covers: this one or the next."""
         self._devices = [each for each in level if each.switches_power]
+        """The devices to query. Others, such as sbd and kdump, cannot be asked for a power status.
+        """
         self._delays, self._incident = delays, incident
         self._make_question, self._next_id, self._now_ms = make_question, next_id, now_ms
         self._patient_until_ms = self._age_ms() + (0 if next_level else delays.patience_ms)
+        """Until this age, a failed query is repeated. After it, the level is skipped."""
         self._connection = Connection.CONNECTED
+        """The state of the clients' network, from this level's latest test."""
         self._has_passed_test = True
-        """The last test of the network has found neither clients nor devices unreachable."""
+        """False if this level's latest test found the clients' network or a device unreachable."""
         self._question = Question(self._operation)
         self._asked_ms = self._age_ms()
+        """The age at which the latest query began."""
         self._awaited = ""
+        """The id of the pause or network test in progress; "" if there is none."""
         self._next_step: Step = self._begin
         if level in incident.silences:
-            self._note_silence(level)  # An unanswered command may have failed only now.
+            self._note_silence(level)  # An earlier attempt's command may have just failed.
 
     @property
     def failures(self) -> tuple[str, ...]:
-        """Why the level was skipped, as text for the record."""
+        """The reasons why the level was skipped, as text for the fencing history."""
         failures = tuple(self._question.failures.values())
         if not self._connection.is_lost:
             return failures
@@ -91,11 +116,11 @@ class Gate:
 
     @property
     def lacks_answer(self) -> bool:
-        """Whether a device was asked, and has not answered."""
+        """Whether the latest query is still running or has failed."""
         return self._question.is_open or self._question.response < Response.ANSWERS
 
     def handle(self, event: FenceEvent) -> Effects | None:
-        """Take the end of what a step has started; None if the event is not the gate's."""
+        """Take the result of a test, query or pause. Return None if it is not this gate's."""
         if isinstance(event, FenceFinished):
             return self._question.take(event.result)
         if event.operation_id != self._awaited:
@@ -104,11 +129,14 @@ class Gate:
         return self._take_test(event) if isinstance(event, NetworkProbed) else ()
 
     def advance(self) -> Effects:
-        """Take the next step if it is due. That may decide the `verdict`."""
+        """Take the next step, unless one is still in progress. This may set `verdict`."""
         return self._next_step() if self._is_due() else ()
 
     def hold(self) -> None:
-        """This member may not fence now. What it has found out would be stale when it may again."""
+        """Start over at the next `advance`, unless a step is still in progress.
+
+        This member may not fence now, and its findings will be stale by the time it may.
+        """
         if self._is_due():
             self._next_step = self._begin
 
@@ -118,20 +146,27 @@ class Gate:
         return self._test_network(then=self._test_next_level)
 
     def _test_next_level(self) -> Effects:
-        """An outage may be over when the next level is reached, which must still know of it."""
+        """If this level's test has failed, test the next level's devices too.
+
+        The outage may be over by the time that level is reached. Its gate must still know of it, to
+        wait for the target to rejoin.
+        """
         level = self._next_level
         if self._has_passed_test or level in self._incident.repaired_ms or not _addresses_of(level):
             return self._give_way()
         return (self._probe(level, is_for_clients=False, then=self._give_way),)
 
     def _give_way(self) -> Effects:
+        """Wait before the query if the other node should go first, or if this is a retry."""
         delays = self._delays
         until_ms = delays.give_way_ms if self._must_give_way() else 0
         if delays.race is not None and self._incident.failures:
-            until_ms = max(until_ms, delays.usual_ms)  # The leader may need the only session.
+            # A device may allow only one session, so leave it to the leader.
+            until_ms = max(until_ms, delays.usual_ms)
         return self._delay(until_ms - self._age_ms(), then=self._ask)
 
     def _ask(self) -> Effects:
+        """Query the devices, unless this node leads the race or it is its turn to go unanswered."""
         self._asked_ms = self._age_ms()
         if not self._devices:
             return self._wait()
@@ -142,6 +177,7 @@ class Gate:
         return self._question.ask(self._devices)
 
     def _judge(self) -> Effects:
+        """Decide from the query's result: go, wait for the delay, try again, or skip the level."""
         response = self._question.response
         if response is Response.REPORTS_OFF:
             return self._go()
@@ -160,6 +196,7 @@ class Gate:
         return self._pause(OUTAGE_PAUSE_MS if is_outage else BUSY_PAUSE_MS, then=self._begin)
 
     def _wait(self) -> Effects:
+        """Wait for the delay that counts from the devices' answer, then test the network again."""
         silence = self._incident.silences.get(self._level)
         wait_ms = self._delays.after_answer_ms(
             age_ms=self._age_ms(),
@@ -198,12 +235,17 @@ class Gate:
         return self._connection.is_lost or self._incident.has_stalled
 
     def _is_leading(self) -> bool:
-        """Say whether this node is to win a race without a delay, and nothing has failed so far."""
+        """Return whether this node is to win a race without a delay, and nothing has failed yet."""
         has_wait = self._delays.place or self._delays.usual_ms
         has_trouble = self._incident.failures or self._is_in_doubt()
         return self._delays.race is not None and not has_wait and not has_trouble
 
     def _has_device_outage(self) -> bool:
+        """Return whether the devices were unreachable, and not merely busy.
+
+        Queries that fail for less than the longest delay do not count, because the other node may
+        have been using the device's only session.
+        """
         silence = self._incident.silences.get(self._level)
         if silence is None:
             return False
@@ -211,17 +253,22 @@ class Gate:
         return silence.was_unreachable or lasted_ms >= self._delays.longest_ms
 
     def _is_in_doubt(self) -> bool:
-        """Say whether something else than a failure of the target can explain its loss."""
+        """Return whether a stall or a network outage here could explain the target's loss."""
         return self._incident.may_be_own_fault or self._level in self._incident.repaired_ms
 
     def _is_owed_a_turn(self) -> bool:
-        """Say whether to stay for the next turn, because other levels have used up the last one."""
+        """Return whether to wait for this node's next turn instead of skipping the level.
+
+        That is so if the level has had no command for a whole round, because other levels were
+        being tried during its turn. Otherwise it might never get one.
+        """
         silence, round_ms = self._incident.silences[self._level], self._delays.round_ms
         is_overdue = self._age_ms() >= (silence.commanded_ms or 0) + round_ms
         is_near = self._next_turn_ms() <= self._age_ms() + round_ms
         return self._has_passed_test and is_overdue and is_near
 
     def _note_silence(self, level: Level) -> Silence:
+        """Record in the incident that the level's devices have just failed to answer."""
         fresh = Silence(began_ms=self._asked_ms, failed_ms=0)
         silence = self._incident.silences.setdefault(level, fresh)
         silence.failed_ms = self._age_ms()
@@ -236,7 +283,7 @@ class Gate:
         )
 
     def _operation(self, device: FenceDevice, task: str) -> FenceOperation:
-        """Return a question. One that is repeated ends in time for this node's next turn."""
+        """Return a query. At a silent level, its timeout is cut to end by this node's next turn."""
         operation = self._make_question(device, task)
         if self._level not in self._incident.silences:
             return operation
@@ -250,7 +297,7 @@ class Gate:
         return (WaitFenceDelay(operation_id=self._awaited, delay_ms=pause_ms),)
 
     def _delay(self, delay_ms: int, *, then: Step) -> Effects:
-        """Pause, and leave the devices to the other node meanwhile."""
+        """Pause. In a race, postpone our device monitors, to keep the devices free meanwhile."""
         effects = self._pause(delay_ms, then=then)
         if delay_ms <= 0 or self._delays.race is None:
             return effects
@@ -274,6 +321,7 @@ class Gate:
         )
 
     def _take_test(self, event: NetworkProbed) -> Effects:
+        """Record a network test's result, and warn once if the clients' network is lost."""
         connection, level = event.connection, self._tested
         has_passed = not connection.is_lost and not event.is_device_unreachable
         self._incident.note_test(level, self._age_ms(), has_passed=has_passed)

@@ -1,7 +1,8 @@
-"""What a member remembers from one attempt to fence a node to the next.
+"""State that a member keeps from one attempt to fence a node to the next.
 
-An incident is about one life of the target. It lasts while that is lost, or while one plan after
-the other wants it fenced. Nothing here is replicated or stored, so it cannot delay a later one.
+An incident concerns one incarnation of the target. It lasts until an attempt succeeds or is
+cancelled, as long as the target is lost or every new plan wants it fenced. It is neither replicated
+nor stored, so the backoff of an old incident cannot delay a later fencing.
 """
 
 from dataclasses import dataclass, field
@@ -10,45 +11,55 @@ from paceline.cib.fencing.devices import FenceDevice
 from paceline.replica.member.fencing.steps import Life
 
 STALLS_TO_FENCE, STALL_WINDOW_MS = 3, 600_000
-"""A node that is lost by so many stalls within this time is fenced, although it has returned.
-A snapshot of a virtual machine pauses it twice."""
+"""A node that is lost by this many stalls within the window is fenced even if it has returned.
+
+Two must be tolerated, because taking a snapshot of a virtual machine pauses it twice.
+"""
 
 Level = tuple[FenceDevice, ...]
 
 
 @dataclass(slots=True, kw_only=True)
 class Silence:
-    """The devices of a level have not answered. Times count from the start of the incident."""
+    """A period in which a level's devices have not answered. Times are since the incident began."""
 
     began_ms: int
-    """When they were first tried in vain."""
+    """When the first failed query began."""
     failed_ms: int
-    """When that last happened."""
+    """When the latest failure was recorded."""
     was_unreachable: bool = False
-    """One of them has not even answered the test of the network."""
+    """A device's address has failed the network test."""
     commanded_ms: int | None = None
-    """When they last got the command anyway."""
+    """When the devices last got the command without having answered; None if they never have."""
 
 
 @dataclass(slots=True, kw_only=True)
 class Incident:
-    """The attempts of this member to fence one life of a node."""
+    """This member's attempts to fence one incarnation of a node. No flag is ever cleared."""
 
     life: Life
     began_ms: int
     is_repeat: bool = False
-    """The target keeps stalling (`stalls`), so its return does not end the fencing."""
+    """Set by `stalls` if the target keeps stalling. Its return then does not cancel the fencing."""
     has_device_acted: bool = False
-    """A device has switched the target or cut it off, so its return does not end the fencing."""
+    """Set by `run` when a device has switched the target or cut it off. Its return then does not
+    cancel the fencing.
+    """
     failures: int = 0
+    """The failed attempts, for the backoff. `orders` counts them, and resets the count when the
+    devices are reconfigured.
+    """
     was_cut_off: bool = False
-    """This member has failed a test of the clients' network."""
+    """Set by `gate` when this member fails a test of the clients' network."""
     has_stalled: bool = False
-    """This member was stalled just before the loss, and for long enough to cause it."""
+    """Set at the start if this member has just stalled for long enough to have caused the loss."""
     silences: dict[Level, Silence] = field(default_factory=dict)
-    """By level. One ends when the level has answered and got its command."""
+    """The levels that do not answer. `gate` removes one when it has answered and gets its command.
+    """
     repaired_ms: dict[Level, int | None] = field(default_factory=dict)
-    """The levels whose test of the network has failed, and since when it passes again, if so."""
+    """The levels that have ever failed the network test. The value is the age since which the test
+    has been passing again, or None while it still fails.
+    """
 
     @property
     def may_be_own_fault(self) -> bool:
@@ -56,21 +67,24 @@ class Incident:
         return self.was_cut_off or self.has_stalled
 
     def note_test(self, level: Level, age_ms: int, *, has_passed: bool) -> None:
-        """Note the result of a level's test of the network."""
+        """Record the result of a level's network test."""
         if not has_passed:
             self.repaired_ms[level] = None
         elif self.repaired_ms.get(level, 0) is None:
             self.repaired_ms[level] = age_ms
 
     def find_failed_test_ms(self, level: Level, age_ms: int) -> int | None:
-        """Return until when a level's test has failed: `age_ms` if it still does."""
+        """Return the age until which a level's test failed: `age_ms` if it still does.
+
+        Returns None if it has never failed.
+        """
         if level not in self.repaired_ms:
             return None
         repaired_ms = self.repaired_ms[level]
         return age_ms if repaired_ms is None else repaired_ms
 
     def remarks(self, target: str) -> str:
-        """Return what has made this fencing differ from the usual one, as text for the record."""
+        """Return what made this fencing unusual, as text for the fencing history."""
         remarks = []
         if self.was_cut_off:
             remarks.append("the fencing node waited longer, because it lost the clients' network")

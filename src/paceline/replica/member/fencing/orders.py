@@ -1,4 +1,14 @@
-"""All fencings that this member executes (DESIGN 7)."""
+"""Start, supervise and report the fencings that this member executes (DESIGN 7).
+
+When the log releases a fencing with this member as its executor, `flight_began` creates a
+`FenceRun`. The run knows the devices. This module supplies what depends on the cluster's state:
+whether this member may fence now, and whether the target still needs it. When the run has an
+outcome, `send_results` sends a `FenceReported` entry.
+
+Timers and agents' results are not acted on at once. They are queued until the inbox is empty
+(`advance`), because an event that is still waiting may show that quorum is lost or that the target
+is back. So each command is sent with the latest knowledge that this member can have.
+"""
 
 from shlex import quote
 
@@ -44,12 +54,12 @@ from paceline.replica.member.settings import Settings, SettingsReader
 
 
 class FenceOrders:
-    """The fencings under way here."""
+    """The fencings that this member is executing, or whose results it has yet to report."""
 
     def __init__(
         self, identity: Identity, log: Log, outlet: Outlet, settings: SettingsReader
     ) -> None:
-        """Begin without any."""
+        """Start with no fencing in progress."""
         self._identity = identity
         self._log = log
         self._state = log.state
@@ -57,19 +67,33 @@ class FenceOrders:
         self._settings = settings
         self._timing = FenceTiming(identity, log, outlet, settings)
         self._incidents: dict[tuple[NodeName, bool], Incident] = {}
+        """By `_subject`. Added by the first attempt that a plan requests. Removed when an attempt
+        succeeds or is cancelled, or when a plan no longer needs the fencing.
+        """
         self._stalls = Stalls()
         self._runs: dict[str, FenceRun] = {}
+        """The runs by their action's `ref`, from `_begin` until `send_results` sees their outcome
+        or `view_established` drops them.
+        """
         self._reports: dict[str, tuple[FenceRun, int]] = {}
+        """Finished runs and the wall-clock time of their end, until the action is no longer in
+        flight.
+        """
         self._sent: dict[str, str] = {}
+        """The view in which each report was sent. Cleared by a new view, so they are sent again."""
         self._queued_events: list[FenceEvent] = []
+        """Filled by `queue_event`, and emptied by `advance`."""
         self._power_returns = PowerReturns()
         self._run_count = 0
+        """Numbers the runs, to make their operation ids unique."""
         self._last_view = ""
+        """The id of the last established view. While a new one is handled, it is the one before."""
         self._checked_document = b""
+        """The configuration against which the devices of waiting runs were last compared."""
 
     @property
     def is_busy(self) -> bool:
-        """Say whether a fencing goes on or was not yet told."""
+        """Whether a fencing is running, its result is not yet applied, or a power-on is due."""
         has_unapplied_report = any(ref in self._state.flights for ref in self._reports)
         return (
             bool(self._runs or self._queued_events)
@@ -78,9 +102,11 @@ class FenceOrders:
         )
 
     def flight_began(self, happening: FlightBegan) -> None:
-        """A fencing that this node executes is in flight: begin it.
+        """Start a run if the released action is a fencing that this member must execute.
 
-        Where a person orders what waits already, it begins anew, and waits for less.
+        The log also announces a fencing again when an administrator requests one that is already in
+        flight. If its run is still waiting, it is replaced by a manual one, which skips the backoff
+        and the gate. Otherwise it continues, but the target's return no longer cancels it.
         """
         flight, view = happening.flight, self._log.view
         is_fencing = flight.action.kind is ActionKind.FENCE
@@ -96,13 +122,14 @@ class FenceOrders:
             old.is_for_loss = False
 
     def _cancel_power_on(self, target: NodeName) -> None:
-        """Let no earlier reboot switch a node on that is to be off now."""
+        """Keep an earlier reboot from powering on a node that is now to stay off."""
         self._power_returns.forget(target)
         for run in self._runs.values():
             if run.target == target:
                 run.may_switch_on = False
 
     def _begin(self, flight: Flight, view: View) -> None:
+        """Create the run for a fencing, aimed at the target's current incarnation."""
         target = flight.action.node
         row = self._state.nodes.get(target)
         settings = self._settings.read()
@@ -121,7 +148,7 @@ class FenceOrders:
             number=self._run_count,
             timeout_ms=settings.fence_timeout_ms,
             target_id=row.node_id if row is not None else None,
-            # A test must take the steps that a failover would.
+            # A fence test must use the same steps as a real failover.
             is_urgent=dict(flight.action.meta).get("client", TEST_CLIENT) == TEST_CLIENT,
             incident=self._incident_of(flight.action, life),
             is_for_loss=is_lost and not is_manual(flight.action),
@@ -143,7 +170,10 @@ class FenceOrders:
             self._outlet.emit(*run.start_reset_timer())
 
     def _incident_of(self, action: PlannedAction, life: Life) -> Incident:
-        """Return the incident that an attempt belongs to. A request by hand is one of its own."""
+        """Return the incident that this attempt continues, or a new one.
+
+        A manual fencing always gets a new one that is not stored, so it has no backoff.
+        """
         fresh = Incident(life=life, began_ms=self._outlet.now_ms)
         if is_manual(action):
             return fresh
@@ -154,7 +184,7 @@ class FenceOrders:
         return known
 
     def plan_began(self, _: PlanBegan) -> None:
-        """End the incidents whose fencing the new plan does not want, unless the node is lost."""
+        """Forget the incidents whose fencing is not in the new plan, unless the node is lost."""
         plan = self._log.plans.run
         if self._incidents and plan is not None:
             wanted = {_subject(x) for x in plan.actions.values() if x.kind is ActionKind.FENCE}
@@ -169,18 +199,23 @@ class FenceOrders:
         self._timing.device_timeout_ms = event.device_timeout_ms
 
     def stalled(self, event: LoopStalled) -> None:
-        """Note that this member has stood still."""
+        """Record a stall of this member's event loop, which may explain the next loss of a node."""
         self._timing.stalled(event.stalled_ms)
 
     def has_unfencing_device(self, target: NodeName) -> bool:
-        """Say whether a node's device may only have shut it out of something, and left it on."""
+        """Return whether fencing may only cut this node off from storage or network.
+
+        Such a node keeps running after it has been fenced.
+        """
         configuration = self._settings.whole()
         return configuration is not None and bool(unfencing_level(configuration, target))
 
     def _levels(self, run: FenceRun) -> Levels:
-        """Return the devices that this node may use for another now.
+        """Return the fencing levels that this member can use for the run now, in order.
 
-        Who was shut out is let in by itself: by all devices that do so, and by nobody else.
+        Levels that rely on sbd or a watchdog are left out if the target has stopped those. For
+        `on`, a device that controls access to storage or network can be used only while the target
+        is running, normally by the target itself.
         """
         configuration = self._settings.whole()
         if configuration is None:
@@ -199,14 +234,14 @@ class FenceOrders:
             return levels
         is_running = target == me or row is None or row.node_id == NO_NODE_ID
         if not is_running and not is_manual(action) and unfencing_level(configuration, target):
-            return ()  # Only a person may switch its power on.
+            return ()  # Only an administrator may power the node on.
         devices = devices_for(configuration, target)
         return unfencing_levels(
             levels, devices, run.agents, is_on_target=target == me, is_running=is_running
         )
 
     def _find_device_without_metadata(self, run: FenceRun) -> FenceDevice | None:
-        """Return a device whose agent's metadata is needed before the target is switched on."""
+        """For `on`, return a device whose agent's metadata must be read to choose the levels."""
         configuration = self._settings.whole()
         if run.flight.action.task != "on" or configuration is None:
             return None
@@ -215,9 +250,9 @@ class FenceOrders:
         return next((each for each in unknown if not each.is_unfencing), None)
 
     def _has_left_resources(self, action: PlannedAction) -> bool:
-        """Say whether the node to be switched off left cleanly, with resources still running.
+        """Return whether the node to be fenced has left the cluster with resources running.
 
-        Its sbd and its watchdog have stopped with it, so only a power switch would end them.
+        Its sbd and its watchdog stopped when it left, so they cannot reset it.
         """
         row = self._state.nodes.get(action.node)
         has_left = row is not None and row.presence in (Presence.LEFT, Presence.UNSEEN)
@@ -225,7 +260,10 @@ class FenceOrders:
         return is_off and has_left and bool(activations_on(self._state, action.node))
 
     def _restart_if_devices_changed(self) -> tuple[Effect, ...]:
-        """Where a person changed the devices that failed, the next try need not wait."""
+        """Restart each waiting run whose devices were reconfigured, and reset its backoff.
+
+        The administrator has probably fixed what made the earlier attempts fail.
+        """
         document = self._state.configuration.value
         if document is self._checked_document:
             return ()
@@ -242,7 +280,7 @@ class FenceOrders:
         return tuple(effects)
 
     def _why_no_reset(self, flight: Flight, view: View, settings: Settings) -> str:
-        """Return why the target's own watchdog does not count as its fencing; "" where it does."""
+        """Return why the target's watchdog does not count as its fencing, or "" if it does."""
         if flight.action.task not in OFF_TASKS or flight.action.node == self._identity.node:
             return "somebody else must see that it is reset"
         if self._has_left_resources(flight.action):
@@ -254,18 +292,21 @@ class FenceOrders:
         return why_not_counted(self._state, view, settings, flight.action.node)
 
     def queue_event(self, event: FenceEvent) -> None:
-        """A delay is over, or a device answered: that is looked at once the inbox is empty.
+        """Queue the end of a delay, a network test or an agent, for `advance` to handle.
 
-        What waits there may say that the target is back with another life, which is not to be shot.
+        Other events that are still in the inbox may show that the target has rebooted and rejoined,
+        and its new incarnation must not be fenced. Powering on needs no such care.
         """
         self._queued_events.append(event)
         if not isinstance(event, NetworkProbed):
             self._outlet.emit(*self._power_returns.handle(event))
 
     def advance(self, *, is_quorate: bool) -> None:
-        """The inbox is empty: go on with what was heard, and begin what has waited its time.
+        """Handle the queued events, and resume the runs that are ready. The inbox is empty.
 
-        `is_quorate` is Corosync's newest word here: it stops a fencing before the view knows.
+        A run sends a command only in an established view with quorum. `is_quorate` is Corosync's
+        latest report to this member, which can show a loss of quorum before the view does. With
+        `no-quorum-policy=ignore`, a view and a running Corosync are enough.
         """
         if not self._runs:
             self._queued_events.clear()
@@ -291,17 +332,21 @@ class FenceOrders:
         self._outlet.want(Turn.FENCINGS)
 
     def _may_be_resumed(self, run: FenceRun) -> bool:
-        """Say whether only time is waited for; a watchdog's is cut short by a confirmation."""
+        """Return whether the run is between commands, so that it can be resumed or abandoned.
+
+        A run that only waits for the target's watchdog qualifies once the target is confirmed off.
+        """
         if run.is_resetting:
             return self._is_confirmed(run)
         return run.is_waiting or run.is_delayed
 
     def _is_confirmed(self, run: FenceRun) -> bool:
+        """Return whether something else has confirmed the target off since the run began."""
         row = self._state.nodes.get(run.target)
         return row is not None and row.presence is Presence.OFF and not run.life.is_over
 
     def _resume_or_abandon(self, run: FenceRun) -> tuple[Effect, ...]:
-        """Begin what has waited its time; what became needless ends at once, delay or not."""
+        """Abandon the run if it is no longer needed, even during a delay; else resume it if due."""
         why_unneeded = self._why_unneeded(run)
         if why_unneeded:
             return self._abandon(run, why_unneeded)
@@ -311,6 +356,7 @@ class FenceOrders:
         return run.resume() if unknown is None else run.ask_for_metadata(unknown)
 
     def _abandon(self, run: FenceRun, why_unneeded: str) -> tuple[Effect, ...]:
+        """End a run that is no longer needed. It counts as cancelled if it has sent no command."""
         run.is_paused = False
         run.abandon(why_unneeded, is_needless=not run.has_sent_command)
         ended = "was not continued" if run.has_sent_command else "was cancelled"
@@ -319,7 +365,7 @@ class FenceOrders:
         return (Note(level="notice", code="fencing-needless", message=text, position=position),)
 
     def _dispatch(self, event: FenceEvent, may_fence: bool) -> tuple[Effect, ...]:
-        """Go on with the fencing that the event belongs to; late answers are passed over."""
+        """Pass an event to the run that is waiting for it. Ignore it if there is none."""
         name = event.result.operation_id if isinstance(event, FenceFinished) else event.operation_id
         for run in self._runs.values():
             if run.take_reset_timer(name):
@@ -331,6 +377,7 @@ class FenceOrders:
         return ()
 
     def _pass_to_run(self, run: FenceRun, event: FenceEvent, may_fence: bool) -> tuple[Effect, ...]:
+        """Give a run the result of its agent, or mark it as ready at the end of its delay."""
         if isinstance(event, FenceFinished) and run.learning:
             run.learn(event.result)
             return run.begin(self._levels(run), delay_ms=0)
@@ -346,18 +393,29 @@ class FenceOrders:
         return ()
 
     def _end_by_reset(self, run: FenceRun, view: View) -> None:
-        """The watchdog had its time: the target is off, unless it is still to be seen."""
+        """End a run whose watchdog timeout has expired.
+
+        The target counts as reset, unless it is still in the view with the same boot id.
+        """
         if run.target in view.nodes and not self._has_booted(run):
             run.abandon(f"{run.target} is still there: its watchdog did not reset it")
         else:
             run.was_reset()
 
     def _revise_reset_wait(self, run: FenceRun, view: View) -> tuple[Effect, ...]:
-        """Another view while a watchdog has its time: go on, begin anew, or give up.
+        """Decide in a new view whether the wait for the target's watchdog is still valid.
 
-        The time counts only where nobody can have seen the target meanwhile: where all come here
-        straight from the view before. A target that has been a member all along no longer feeds
-        its watchdog, if it has applied the entry that began its fencing.
+        The wait proves a reset only if the target had no quorum, and so did not feed its watchdog,
+        during all of it. That is certain if every member comes directly from the previous view and
+        no other partition can have quorum. If a member comes from elsewhere, it may have had quorum
+        together with the target, so the wait starts again.
+
+        A target that is in the view feeds its watchdog, so the wait is useless. The exception is a
+        target that was a member throughout and has applied the entry that began its fencing: it has
+        stopped feeding on purpose (`watchdog`).
+
+        While the run still has devices to try, only the timer is affected. Once the watchdog is all
+        that is left, an invalid wait that cannot start again ends the run.
         """
         direct = [each for each in view.proposal.hellos if each.last_view == self._last_view]
         is_direct = len(direct) == len(view.proposal.hellos)
@@ -385,7 +443,12 @@ class FenceOrders:
         return row is not None and row.boot_id != run.life.boot_id
 
     def _why_unneeded(self, run: FenceRun) -> str:
-        """Say why no further command is needed: the target is back, or it is off."""
+        """Return why the target needs no further command, or "" if it still does.
+
+        It needs none if it has a new incarnation, or has been confirmed off. The same incarnation
+        is spared only if it was fenced for being lost, is back in the view, has not been touched by
+        a device, does not keep stalling (`stalls`), and has no conflicting resources (`rejoin`).
+        """
         row = self._state.nodes.get(run.target)
         if run.flight.action.task not in OFF_TASKS or row is None:
             return ""
@@ -401,9 +464,10 @@ class FenceOrders:
         return ""
 
     def view_established(self, happening: ViewEstablished) -> None:
-        """Results are told anew, running watchdogs looked at; what nobody awaits is dropped.
+        """Review the runs in a new view, and have the unapplied results sent again.
 
-        Not where a device was asked already, unless the next one only waits for its delay.
+        A run whose action is no longer in flight is dropped if it has sent no command, or is in the
+        delay before a later device. Otherwise it goes on, because a command cannot be recalled.
         """
         view = happening.view
         self._sent.clear()
@@ -419,7 +483,7 @@ class FenceOrders:
         self._outlet.want(Turn.FENCINGS)
 
     def _update_incident(self, run: FenceRun) -> None:
-        """Count a failed attempt; any other end also ends its incident."""
+        """Count a failed attempt for the backoff. Success or cancellation ends the incident."""
         if run.outcome is not None and not run.outcome.is_done and not run.outcome.is_needless:
             run.incident.failures += 1
         else:
@@ -428,7 +492,7 @@ class FenceOrders:
                 self._timing.await_reboot(run)
 
     def send_results(self) -> None:
-        """Tell how fencings ended, each once in a view until that took effect."""
+        """Send a `FenceReported` for each finished run, once per view until it is applied."""
         view = self._log.own_view(self._identity.node)
         if view is None:
             return
@@ -462,7 +526,10 @@ class FenceOrders:
 
 
 def _marks_of(run: FenceRun, view: View) -> AttributesSet:
-    """Return the entry that notes by which devices a node was let in; all releases apply it."""
+    """Return the entry that records which devices have unfenced a node.
+
+    It sets an ordinary node attribute, so members of older releases apply it too.
+    """
     devices = [device for level in run.levels for device in level if device.is_unfencing]
     values = ((UNFENCED_BY_ATTRIBUTE, say_marks(devices, run.target)),)
     return AttributesSet(view=view.id, request_id=RequestId(""), node=run.target, values=values)

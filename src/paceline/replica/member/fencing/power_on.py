@@ -1,9 +1,10 @@
-"""The second half of a reboot: a node that is confirmed off gets its power back.
+"""The second half of a reboot: power a node on again after it has been confirmed off.
 
-    owed --it was off for a while--> each device in turn is asked, again where it fails
+`steps` splits some reboots into `off` and `on`, so that the failover can begin after the `off`.
+This module waits for `OFF_MS`, and then runs `on` with each device in turn, with retries.
 
-Recovery does not wait for this, and nothing rests on it: where it fails, or this daemon ends
-before, the node stays off. An `off` of the node, by any member, ends what is owed.
+Nothing depends on the result. If `on` fails, or this daemon exits first, the node stays off. When
+the log releases an `off` of the node, for any executor, the remaining calls are cancelled.
 """
 
 from msgspec import Struct
@@ -17,30 +18,31 @@ from paceline.replica.events import FenceDelayOver, FenceFinished
 from paceline.replica.member.fencing.summary import answer_text, is_success
 
 OFF_MS = 2000
-"""How long the power stays off: as `fence_ipmilan` leaves it, for boards that need a rest."""
+"""How long the power stays off. `fence_ipmilan` waits as long, because some BMCs need a pause."""
 
 
 class Owed(Struct, frozen=True, gc=False, kw_only=True):
-    """An `on` that a device is to be asked for, up to `tries` times."""
+    """An `on` call that is still to be made, and how many tries it has left."""
 
     operation: FenceOperation
     tries: int
 
 
 class PowerReturns:
-    """What this member still has to switch on."""
+    """The nodes that this member still has to power on."""
 
     def __init__(self) -> None:
-        """Begin without any."""
+        """Start with nothing to power on."""
         self._by_awaited: dict[str, tuple[Owed, ...]] = {}
+        """Each node's remaining calls, keyed by the id of the delay or call that is in progress."""
 
     @property
     def is_busy(self) -> bool:
-        """Say whether a node waits for its power."""
+        """Whether a node has yet to be powered on."""
         return bool(self._by_awaited)
 
     def begin(self, owed: tuple[Owed, ...]) -> tuple[Effect, ...]:
-        """Wait, and then ask for these, which are of one node."""
+        """Wait for `OFF_MS`, and then make these calls, which all have the same target."""
         if not owed:
             return ()
         rest = OperationId(f"{owed[0].operation.operation_id}-rest")
@@ -48,13 +50,13 @@ class PowerReturns:
         return (WaitFenceDelay(operation_id=rest, delay_ms=OFF_MS),)
 
     def forget(self, target: NodeName) -> None:
-        """Ask for nothing more for this node."""
+        """Cancel the calls for this node that have not started."""
         for awaited, owed in list(self._by_awaited.items()):
             if owed[0].operation.target == target:
                 del self._by_awaited[awaited]
 
     def handle(self, event: FenceDelayOver | FenceFinished) -> tuple[Effect, ...]:
-        """Go on where this was awaited."""
+        """Make the next call if the event ends one of our delays or calls; otherwise ignore it."""
         if isinstance(event, FenceDelayOver):
             return self._switch_on(self._by_awaited.pop(event.operation_id, ()))
         owed = self._by_awaited.pop(event.result.operation_id, ())

@@ -1,8 +1,8 @@
-"""Ask the devices of one fencing level whether they are there, without switching anything.
+"""Query the devices of one fencing level, to find out whether they are reachable.
 
-A device is asked for the target's `status`. If its agent has no such action, or fails at once, it
-is asked for `monitor`. That does not replace a `status` that hangs, because some agents answer
-`monitor` without contacting their device.
+Each device is asked for the target's `status`, which switches nothing. If its agent has no such
+action or fails immediately, `monitor` is tried instead. It is not tried after a `status` that
+hangs, because some agents answer `monitor` without contacting their device.
 """
 
 from collections.abc import Callable, Sequence
@@ -17,40 +17,42 @@ from paceline.replica.effects import Effect, ExecuteFence
 from paceline.replica.member.fencing.summary import STATUS_OFF, answer_text, is_success
 
 REFUSAL_MS_MAX = 5000
-"""An agent that fails sooner has not waited for its device. This is the agents' `login_timeout`."""
+"""An agent that fails sooner has not waited for its device: this is their `login_timeout`."""
 
 
 class Response(IntEnum):
-    """What came of a question. A level is as good as its worst device."""
+    """The result of a query, from worst to best. A level's result is that of its worst device."""
 
     SILENT = 0
-    """It timed out, or failed only after a while: a command would be retried inside the agent."""
+    """The query timed out or failed slowly. A command would probably be retried inside the agent.
+    """
     REFUSES = 1
-    """Both `status` and `monitor` failed at once."""
+    """Both `status` and `monitor` failed immediately."""
     ANSWERS = 2
     REPORTS_OFF = 3
 
 
 class Question:
-    """One question to each of some devices, all at once."""
+    """One query to each device of a level, all in parallel."""
 
     def __init__(self, make_operation: Callable[[FenceDevice, str], FenceOperation]) -> None:
-        """`make_operation` gets a device and the action to ask it for."""
+        """`make_operation` returns the agent call for a device and an action."""
         self.failures: dict[str, str] = {}
-        """What each device said that did not answer, as text for the record."""
+        """The first error of each device that has not answered, as text for the fencing history."""
         self.took_ms = 0
+        """How long the slowest device's last call took."""
         self._make_operation = make_operation
         self._open: dict[OperationId, tuple[FenceDevice, str]] = {}
         self._responses: list[Response] = []
 
     @property
     def is_open(self) -> bool:
-        """Whether an agent still runs."""
+        """Whether an agent is still running."""
         return bool(self._open)
 
     @property
     def response(self) -> Response:
-        """The result, when the question is no longer open."""
+        """The level's result. It is final once the query is no longer open."""
         return min(self._responses, default=Response.ANSWERS)
 
     def ask(self, devices: Sequence[FenceDevice]) -> tuple[Effect, ...]:
@@ -61,7 +63,7 @@ class Question:
         )
 
     def take(self, result: FenceResult) -> tuple[Effect, ...] | None:
-        """Take an agent's result; None if it does not belong to this question."""
+        """Take an agent's result. Return None if it does not belong to this query."""
         if result.operation_id not in self._open:
             return None
         device, task = self._open.pop(result.operation_id)

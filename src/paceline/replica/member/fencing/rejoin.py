@@ -1,8 +1,9 @@
-"""Decide whether a node that was lost and is back still has to be fenced.
+"""Decide whether a lost node that has rejoined still has to be fenced.
 
-A lost node is fenced because nobody knows what runs there. Once it is in the view again, its own
-records say that, and no resource that requires fencing was recovered meanwhile. So nothing is left
-to protect. If there is another reason, such as a failed stop, the next plan fences it for that.
+A lost node is fenced because nobody knows what runs there. Once it is in the view again, its
+activation records answer that, and no resource that requires fencing was recovered meanwhile. So
+the fencing can normally be cancelled. If there is another reason for it, such as a failed stop, the
+next plan fences the node for that.
 """
 
 from paceline.cib.parse.attributes import number_or
@@ -16,10 +17,11 @@ from paceline.replica.log.tables import State
 
 
 def may_stay(state: State, node: NodeName, limits: Limits) -> bool:
-    """Say whether the records of a node that is back agree with those of the other nodes.
+    """Return whether a rejoined node's resources can coexist with those of the other nodes.
 
-    They do not if both sides have started or promoted a resource that does not wait for fencing.
-    A stateless address is the exception: the next plan stops one of its copies.
+    They cannot if both sides have started or promoted a resource that does not wait for fencing, so
+    that it exceeds its limit. A stateless address is the exception: the next plan stops one of its
+    copies. A node that runs DLM is never spared, because DLM waits for its fencing.
     """
     for own in activations_on(state, node):
         if own.agent.agent_type == DLM_AGENT:
@@ -38,6 +40,9 @@ def may_stay(state: State, node: NodeName, limits: Limits) -> bool:
 
 
 def is_termination_requested(state: State, node: NodeName) -> bool:
-    """Say whether a node has the attribute `terminate`, which a merge of partitions can lose."""
+    """Return whether the node's attribute `terminate` asks for it to be fenced.
+
+    A merge of partitions can lose that attribute, so `orders` remembers it in the run.
+    """
     value = dict(state.attributes.get(node) or ()).get("terminate", "")
     return parse_flag(value, False) or number_or(value, 0) > 1

@@ -1,7 +1,9 @@
-"""A fencing that a client asked for goes from member to member until one succeeds.
+"""Retry a manual fencing on one member after another, until one succeeds.
 
-A device may be out of reach from one node only. What a plan wants is simply planned again; here the
-client's node asks again, under another id, and the client hears the last answer only.
+A fence device may be unreachable from only one node. If a plan's fencing fails, the next plan tries
+again, but nothing would repeat a manual one. So the member that the client is connected to sends
+the request again, under a new request id and without the members that have failed. The client
+receives only the last answer.
 """
 
 from msgspec import Struct
@@ -16,11 +18,15 @@ from paceline.replica.member.settings import SettingsReader
 from paceline.replica.requests import FenceNode
 
 WITH_FENCERS = 2
-"""From this feature level on an order to fence names who can carry it out."""
+"""From this feature level on, a request to fence lists the members that can execute it."""
 
 
 class _Attempt(Struct, frozen=True, gc=False, kw_only=True):
-    """One try: `asked_as` is the client's id, `life` the target's then, `failed` who has tried."""
+    """One attempt at a client's request.
+
+    `asked_as` is the client's request id, `life` is the target's incarnation at the first attempt,
+    and `failed` lists the members that have already tried.
+    """
 
     asked_as: RequestId
     life: Life
@@ -28,31 +34,35 @@ class _Attempt(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class FenceRelay:
-    """The fencings that this node's clients wait for."""
+    """The manual fencings that this node's clients are waiting for."""
 
     def __init__(self, log: Log, settings: SettingsReader) -> None:
-        """Begin without any."""
+        """Start with no requests."""
         self._log = log
         self._settings = settings
         self._attempts: dict[RequestId, _Attempt] = {}
+        """By the id of the current attempt. Added by `begin`, replaced by `hand_on`, and removed by
+        `end`.
+        """
 
     def is_handed_on(self, request_id: RequestId) -> bool:
-        """Say whether a client's request goes on under another id."""
+        """Return whether this client's request is being retried under another id."""
         return any(
             attempt.failed and attempt.asked_as == request_id for attempt in self._attempts.values()
         )
 
     def begin(self, request_id: RequestId, target: NodeName) -> tuple[NodeName, ...]:
-        """A request is sent: return who can carry it out and has not failed to, best first."""
+        """Register an attempt. Return the members that can fence and have not tried, best first."""
         attempt = self._attempts.setdefault(
             request_id, _Attempt(asked_as=request_id, life=self._life(target))
         )
         return tuple(each for each in self._fencers(target) if each not in attempt.failed)
 
     def hand_on(self, request_id: RequestId, request: FenceNode) -> RequestId | None:
-        """A try failed: return the id of the next one.
+        """Record that an attempt has failed, and return the request id for the next one.
 
-        None where all had their turn, or the target is off or has a new life by now.
+        Returns None if there is no next attempt: every member has tried, the request is for `on`,
+        or the target has meanwhile been confirmed off or has a new incarnation.
         """
         attempt, target = self._attempts.get(request_id), request.target
         if attempt is None or request.task not in OFF_TASKS or attempt.life != self._life(target):
@@ -72,7 +82,10 @@ class FenceRelay:
         return next_id
 
     def end(self, request_id: RequestId) -> RequestId:
-        """Any request is answered: return the id that its client knows."""
+        """Forget an answered request, and return the id that its client knows it by.
+
+        This is called for every kind of request. The others keep their id.
+        """
         attempt = self._attempts.pop(request_id, None)
         return attempt.asked_as if attempt is not None else request_id
 
@@ -84,7 +97,7 @@ class FenceRelay:
         return Life(boot_id=row.boot_id, incarnation=row.incarnation, is_over=is_over)
 
     def _fencers(self, target: NodeName) -> tuple[NodeName, ...]:
-        """Return who can fence a node, where all members know what to do with that."""
+        """Return the members that can fence the target, best first; none below `WITH_FENCERS`."""
         view, state = self._log.view, self._log.state
         configuration = self._settings.whole()
         if view is None or configuration is None or state.core.value.level < WITH_FENCERS:

@@ -1,19 +1,33 @@
-"""Fence one node: devices in order until a level's all have confirmed (DESIGN 7).
+"""One attempt to fence a node: try the levels in order until all devices of one succeed.
 
-new --delay--> delayed --over--> paused
-new --no delay--> paused
-paused --it is to switch on, and an agent's metadata is not known--> learning --answer--> paused
-paused --inbox empty, a view and its own Corosync quorate--> asking --can fence--> acting
-acting --ok--> next step;  only late steps are left--> done
-for a lost node, before each level: at the gate --go--> asking;  --skip--> next level
-asking --cannot--> next device;  acting --failed--> again (in its time), else next level
-asking, acting --a device with a delay of its own is next--> delayed
-asking, acting --failed, and no view or the target's life is over by then--> failed
-last step ok--> done;  no level left--> failed, or, where the target's own watchdog counts:
-no level left--> resetting --the watchdog's time is over, the target not seen meanwhile--> done
-for a lost node, that time runs from the start: over while a question is unanswered--> done
+`FenceRun` does not read the cluster's state. `orders` tells it when it may go on, and why it must
+stop. The states are combinations of its flags:
 
-A request that was sent to a device is never taken back: only its result ends it.
+    new --begin--> waiting --the initial delay or backoff is over--> paused
+    paused --`on` needs an agent's metadata--> learning --result--> paused
+    paused --resume: the inbox is empty, and there is quorum--> next level
+
+    next level --the target is lost--> at the gate --go--> next step
+                                       at the gate --skip--> next level
+    next level --otherwise--> next step
+    next level --none is left--> failed, or resetting if the target's watchdog counts
+
+    next step --does the device know the target?--> querying --yes--> acting
+                                                    querying --no--> next level
+    next step --the device has its own delay--> delayed --over--> paused --resume--> acting
+    next step --otherwise--> acting
+    next step --none is left, or only late ones--> done
+
+    acting --success--> next step
+    acting --failure--> acting again if time and retries remain, else next level
+    querying, acting --a result, but quorum is gone or the target is back--> failed
+    resetting --the watchdog's timeout expires, and the target stayed away--> done
+
+A result that completes its level counts even if quorum is gone by then. For a lost node, the
+watchdog's timeout runs from the start, in parallel with the devices. It also ends the run at the
+gate, if no device is answering there.
+
+A command that was sent to a device is never withdrawn: the run waits for its result (DESIGN 7).
 """
 
 from collections.abc import Callable, Sequence
@@ -50,10 +64,14 @@ _NOT_RUN = (OperationOutcome.NOT_INSTALLED, OperationOutcome.NOT_SUPPORTED)
 
 
 class FenceOutcome(Struct, frozen=True, gc=False, kw_only=True):
-    """How the run ended; `exit_reason` tells what the devices did, also where it is done."""
+    """How a run ended. `exit_reason` summarizes what the devices did, also after a success.
+
+    `is_done` means success, and `device` then names the devices that achieved it.
+    """
 
     is_done: bool
     is_needless: bool = False
+    """The run was cancelled before any command, so it does not count as a failure."""
     is_deviceless: bool = False
     """It failed because no device could be used for the target."""
     device: str = ""
@@ -61,7 +79,7 @@ class FenceOutcome(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class FenceRun:
-    """The fencing of one node by this member."""
+    """One attempt of this member to fence or unfence one node."""
 
     def __init__(
         self,
@@ -79,13 +97,16 @@ class FenceRun:
         delay_of: Callable[[FenceDevice], int] = lambda _device: 0,
         now_ms: Callable[[], int] = lambda: 0,
     ) -> None:
-        """Prepare; `begin` says what to do first.
+        """Create a run, which does nothing until `begin`.
 
-        `is_urgent`: services wait for it, not a person (`steps_of`).
-        `is_for_loss`: a plan wants it because the target is lost.
-        `delay_of` gives how long a device waits before it switches the target off, in ms.
-        `reset_ms`: after this time the target's own watchdog has reset it; 0 where that does not
-        count, and `why_no_reset` says why, where people might expect it.
+        - `number` makes its operation ids unique, and `timeout_ms` is the devices' default timeout.
+        - `is_urgent`: a failover is waiting for it (see `steps_of`).
+        - `is_for_loss`: a plan has requested it because the target or its daemon is lost, so the
+          target's return may cancel it.
+        - `reset_ms` is the time after which the target's watchdog has certainly reset it, or 0 if
+          that watchdog does not count. `why_no_reset` then gives the reason, if the administrator
+          might expect it to count.
+        - `delay_of` returns a device's configured delay, in milliseconds.
         """
         self.flight = flight
         self.life = life
@@ -93,57 +114,79 @@ class FenceRun:
         self.incident = incident or Incident(life=life, began_ms=0)
         self.is_for_loss = is_for_loss
         self.has_sent_command = False
-        """An agent was started with a command, so a device may have received that."""
+        """Set for good when an agent is started with a command that can affect the target."""
         self.is_waiting = True
-        """It can still begin again: no device was asked for more than whether it answers."""
+        """No command was sent, and only a delay or the gate is in progress. So `begin` may be
+        called again. Cleared by `resume`, and set again if the gate then waits.
+        """
         self.is_delayed = False
-        """A later device waits for its own delay; none is being asked."""
+        """The run is waiting for a later device's delay or gate. Cleared by `resume`."""
         self.is_paused = False
+        """A wait has ended, and the run needs `resume`, which `orders` calls once it may fence."""
         self.is_resetting = False
-        """No device is left: only the watchdog's time is awaited."""
+        """Set for good when no level is left, and only the target's watchdog can end the run."""
         self.is_reset_due = False
+        """The watchdog's timer has expired. Cleared if that timer is restarted or cancelled."""
         self.reset_ms = reset_ms
         self.outcome: FenceOutcome | None = None
+        """Set when the run ends."""
         self.owed: tuple[Owed, ...] = ()
-        """What is left to switch on, once it is done."""
+        """The late `on` steps, which `orders` hands to `power_on` after a success."""
         self.may_switch_on = True
+        """Cleared by `orders` when an `off` of the same target is released."""
         self.agents: dict[str, AgentMetadata] = {}
-        """The metadata that was asked for, by agent type."""
+        """The metadata that this run has read, by agent type."""
         self.learning = ""
-        """The agent type whose metadata is awaited."""
+        """The agent type whose metadata is being read. Cleared by `begin`."""
         self._target_id = target_id
         self._has_run_agent = self._has_answer = False
+        """Whether any device was tried at all, and whether one has answered at the gate. Both only
+        affect how a failure is reported.
+        """
         self._is_urgent = is_urgent
         self._together: dict[OperationId, FenceResult | None] = {}
+        """The calls that run in parallel, and their results so far. Emptied by the last result."""
         self._task = flight.action.task
         self.levels: Levels = ()
+        """The levels that `begin` was given. `_levels` has those that remain to be tried."""
         self._levels: list[tuple[FenceDevice, ...]] = []
         self._gate: Gate | None = None
+        """The gate of the next level, from when that level is reached until its verdict."""
         self._gate_delays: Delays | None = None
         self._now_ms = now_ms
         self._number = number
         self._timeout_ms = timeout_ms
         self._reset_timer = OperationId("")
+        """The id of the timer for the target's watchdog; "" while none counts."""
         self._why_no_reset = why_no_reset and f"nor does its watchdog count: {why_no_reset}"
         self._delay_of = delay_of
         self._delay_served: set[str] = set()
+        """The devices whose own delay has begun or is part of another wait, so none waits twice."""
         self._id_count = 0
         self._steps: list[Step] = []
+        """The remaining steps of the current level. The first is the one in progress."""
         self._tries = self._spent_ms = 0
+        """The failed tries of the current step, and the time that they took."""
         self._able_devices: set[str] = set()
+        """The devices that have confirmed that they know the target, and are not asked again."""
         self._host_query = ""
+        """`list` or `status` while a device is asked whether it knows the target; else ""."""
         self._query_tries = 0
         self._current = OperationId("")
+        """The id of the delay or agent call that the run itself is waiting for."""
         self._used: list[str] = []
+        """The devices of the current level that have succeeded."""
         self._answers: list[str] = []
+        """One text for each result so far, for the fencing history."""
 
     def begin(
         self, levels: Levels, *, delay_ms: int, gate_delays: Delays | None = None
     ) -> tuple[Effect, ...]:
-        """Wait for the delay, if there is one, and then for `resume`; it holds the first device's.
+        """Wait for `delay_ms`, and then for `resume`.
 
-        While it waits it can begin again, with other devices and another delay.
-        With `gate_delays`, each level gets its command only when its gate allows that.
+        The caller has included the first device's own delay in `delay_ms` or `gate_delays`. With
+        `gate_delays`, each level must pass a `Gate` before it gets its command. While `is_waiting`,
+        this may be called again with other levels and delays.
         """
         self.levels, self.learning = levels, ""
         self._gate, self._gate_delays = None, gate_delays
@@ -156,37 +199,37 @@ class FenceRun:
         return (WaitFenceDelay(operation_id=self._current, delay_ms=delay_ms),)
 
     def take_for_gate(self, event: FenceEvent) -> tuple[Effect, ...] | None:
-        """Pass an event to the gate; None if it is not the gate's."""
+        """Pass an event to the gate. Return None if it is not the gate's event."""
         effects = self._gate.handle(event) if self._gate and self.outcome is None else None
         self.is_paused |= effects is not None
         return effects
 
     def hold(self) -> None:
-        """This member may not fence now."""
+        """Note that this member may not fence now, so the gate must later repeat its checks."""
         if self._gate is not None:
             self._gate.hold()
 
     def is_waiting_for(self, operation_id: str) -> bool:
-        """Say whether this answer is the one awaited; late ones are passed over."""
+        """Return whether the run is waiting for this delay or agent call."""
         unanswered = (name for name, result in self._together.items() if result is None)
         return self.outcome is None and operation_id in (self._current, *unanswered)
 
     def ask_for_metadata(self, device: FenceDevice) -> tuple[Effect, ...]:
-        """Find out what a device's agent says about `on`, before the devices are chosen."""
+        """Read an agent's metadata, which says whether and where the agent can run `on`."""
         self.learning, self.is_paused = device.agent_type, False
         return self._run(Step(device=device, task="metadata"), "metadata")
 
     def learn(self, result: FenceResult) -> None:
-        """Take the metadata; the caller begins again, with the devices that follow from it."""
+        """Store the metadata. The caller must then choose the levels again, and call `begin`."""
         self.agents[self.learning] = read_fence_agent(self.learning, result.output.encode())
 
     def resume(self) -> tuple[Effect, ...]:
-        """The delay is over, and this member may fence: begin, or go on with the next device."""
+        """Continue with the delayed step or the next level. The caller has checked quorum."""
         self.is_waiting = self.is_delayed = self.is_paused = False
         return self._act(self._steps[0]) if self._steps else self._next_level()
 
     def start_reset_timer(self) -> tuple[Effect, ...]:
-        """Let the time of the target's watchdog run, from now on."""
+        """Start or restart the wait after which the target's watchdog has reset it."""
         self._reset_timer, self.is_reset_due = self._next_id(), False
         text = f"{self.target} is assumed to be reset by its own watchdog in {self.reset_ms} ms"
         return (
@@ -195,36 +238,37 @@ class FenceRun:
         )
 
     def cancel_reset_timer(self) -> None:
-        """The watchdog's time so far does not count. It begins again when no device is left."""
+        """Discard the time waited for the watchdog. The wait restarts when no level is left."""
         self._reset_timer, self.is_reset_due = OperationId(""), False
 
     def stop_relying_on_reset(self) -> None:
-        """The target is back and feeds its watchdog, so only a device can end this run."""
+        """Let only a device end this run, because the target is back and feeds its watchdog."""
         self.cancel_reset_timer()
         self.reset_ms, self._why_no_reset = 0, f"{self.target} came back"
 
     def take_reset_timer(self, operation_id: str) -> bool:
-        """Note the end of the watchdog's time; False if this is another event."""
+        """Record that the watchdog's timer has expired. Return False if the id is not its id."""
         is_own = bool(self._reset_timer) and operation_id == self._reset_timer
         self.is_reset_due |= is_own
         return is_own
 
     @property
     def may_end_by_reset(self) -> bool:
-        """Whether the watchdog's time is over, and no device is awaited.
+        """Whether the watchdog's timer has expired, and no device is worth waiting for.
 
-        One that answers is, also through its delay: only a device stops a paused virtual machine.
+        A device that has answered is awaited, also through its delay, because only a device can
+        stop a paused virtual machine. So is a command in progress, which could hit the next boot.
         """
         is_silent = self._gate is not None and self._gate.lacks_answer
         return self.outcome is None and self.is_reset_due and (self.is_resetting or is_silent)
 
     def was_reset(self) -> None:
-        """The watchdog's time is over, or the target was seen with a new boot."""
+        """End with success: the watchdog's timer has expired, or the target has a new boot id."""
         self._used = [WATCHDOG]
         self._succeed()
 
     def abandon(self, why: str, *, is_needless: bool = False, is_deviceless: bool = False) -> None:
-        """No device is being asked, and the reason or the means to fence are gone."""
+        """End without success. The caller ensures that no command is in progress."""
         is_unanswered = self.has_sent_command and self._gate_delays and not self._has_answer
         summary = [*self._answers, UNANSWERED] if is_unanswered else self._answers
         self.outcome = FenceOutcome(
@@ -235,7 +279,11 @@ class FenceRun:
         )
 
     def finish(self, result: FenceResult, *, why_not: str) -> tuple[Effect, ...]:
-        """A device answered; `why_not` says why no device may be asked to act any more."""
+        """Take an agent's result, and go on to a retry, the next step or the next level.
+
+        If `why_not` is set, it says why no further command may be sent. The run then fails, unless
+        this result completes the fencing or only optional steps remain.
+        """
         if self._together:
             return self._finish_together(result, why_not)
         step = self._steps[0]
@@ -247,7 +295,8 @@ class FenceRun:
         self._has_run_agent = self._has_run_agent or result.outcome not in _NOT_RUN
         is_unsupported = result.outcome is OperationOutcome.NOT_SUPPORTED
         if is_unsupported and step.task == "reboot" and not why_not:
-            # It stays off then, or shut out, until somebody lets it in again.
+            # The agent cannot reboot, so use `off`. The node then stays off, or cut off, until it
+            # is powered on or unfenced.
             self._steps[0] = Step(device=step.device, task="off")
             return self._act(self._steps[0])
         self._answers.append(answer_text(step.device.id, step.task, result))
@@ -278,6 +327,7 @@ class FenceRun:
         self.incident.has_device_acted |= not device.only_observes
 
     def _next_level(self) -> tuple[Effect, ...]:
+        """Give up the current level, if any, and try the next. Without one, wait or fail."""
         self._steps, self._used = [], []
         self._tries = self._spent_ms = 0
         if not self._levels and self.reset_ms:
@@ -294,7 +344,11 @@ class FenceRun:
         return self._use_level(self._levels.pop(0))
 
     def _open_gate(self, delays: Delays) -> Gate:
-        """The gate also waits in place of the first device, so that its delay can be cancelled."""
+        """Create the gate for the next level.
+
+        The gate takes over the first device's delays, including the agent's own `delay` parameter.
+        A sleep inside the agent could not be cancelled when the target returns.
+        """
         level = self._levels[0]
         first = level[0]
         own_ms = (
@@ -316,6 +370,7 @@ class FenceRun:
         return replace(self._operation(Step(device=device, task=task), task), timeout_ms=timeout_ms)
 
     def _pass_gate(self, delays: Delays) -> tuple[Effect, ...]:
+        """Advance the gate of the next level, and act on its verdict."""
         gate = self._gate = self._gate or self._open_gate(delays)
         effects = gate.advance()
         if gate.verdict is Verdict.WAIT:
@@ -342,6 +397,7 @@ class FenceRun:
         return self._act_together(at_once) if at_once else self._next_step()
 
     def _next_step(self) -> tuple[Effect, ...]:
+        """Begin the next step, after checking as `pcmk_host_check` says that its device applies."""
         step = self._steps[0]
         if step.is_late:
             self.owed = tuple(
@@ -364,9 +420,10 @@ class FenceRun:
     def _finish_host_query(
         self, step: Step, result: FenceResult, *, is_ok: bool
     ) -> tuple[Effect, ...]:
-        """A device said which nodes it knows, or whether it knows this one.
+        """Take the result of `list` or `status`, which shows whether a device knows the target.
 
-        One whose agent can say neither is for every node.
+        If `list` fails, `status` is tried. A device whose agent supports neither is assumed to be
+        able to fence every node.
         """
         query = self._host_query
         is_answer = is_ok or (query == "status" and result.rc == STATUS_OFF)
@@ -393,6 +450,7 @@ class FenceRun:
         return self._next_level()
 
     def _act(self, step: Step) -> tuple[Effect, ...]:
+        """Send a step's command, or first wait for its device's delay."""
         device = step.device
         if step.task in OFF_TASKS and device.id not in self._delay_served:
             self._delay_served.add(device.id)
@@ -412,7 +470,10 @@ class FenceRun:
         return tuple(ExecuteFence(operation=each) for each in operations)
 
     def _finish_together(self, result: FenceResult, why_not: str) -> tuple[Effect, ...]:
-        """Once all have answered, go on as if those that confirmed had been asked first."""
+        """Collect parallel results. After the last, continue as if the steps had run in turn.
+
+        The successful steps count as the first ones, so that `finish` handles the first failure.
+        """
         self._together[result.operation_id] = result
         results = [each for each in self._together.values() if each is not None]
         if len(results) < len(self._together):
@@ -449,7 +510,7 @@ class FenceRun:
         )
 
     def _remaining_ms(self, step: Step, task: str) -> int:
-        """Return what earlier tries of this step left of its time limit."""
+        """Return how much of the step's timeout its earlier tries have left."""
         return step.device.timeout_ms(task, self._timeout_ms) - self._spent_ms
 
     def _next_id(self) -> OperationId:

@@ -29,7 +29,7 @@ class SelfFencing:
         settings: SettingsReader,
         end: Callable[[Leave], None],
     ) -> None:
-        """Begin as a node that never had quorum; `end` ends the daemon."""
+        """Start as a node that has never had quorum. `end` makes the daemon exit."""
         self._node = identity.node
         self._state = state
         self._outlet = outlet
@@ -39,7 +39,7 @@ class SelfFencing:
         self._timer = Timer(name="quorum-lost", owner=self._quorum_stayed_lost)
 
     def quorum_changed(self, event: QuorumChanged) -> None:
-        """Take Corosync's report of quorum."""
+        """Start the timer if quorum is lost and the policy applies; cancel it if quorum is back."""
         if event.is_quorate:
             self._had_quorum = True
             self._outlet.cancel_timer(self._timer)
@@ -47,11 +47,11 @@ class SelfFencing:
             self._outlet.set_timer_once(self._timer, CONFIRM_MS)
 
     def engine_lost(self) -> None:
-        """The next Corosync begins without quorum, as after a boot, and that is no loss."""
+        """Forget that there was quorum. A restarted Corosync begins without it, as after a boot."""
         self._had_quorum = False
 
     def _is_demanded(self) -> bool:
-        """Say whether the policy applies: not in maintenance mode, nor during a clean shutdown."""
+        """Return whether the policy applies. It does not in maintenance mode or a shutdown."""
         settings = self._settings.read()
         is_stopping = dict(self._state.attributes.get(self._node) or ()).get("shutdown", "0") != "0"
         is_exempt = settings.is_in_maintenance or is_stopping

@@ -1,4 +1,8 @@
-"""What the devices of one level are asked for, and which of them at once."""
+"""Turn one fencing level into a list of agent calls, and decide which may run in parallel.
+
+A reboot with several devices, such as two power supplies, must switch all of them off before it
+switches any on. And a failover can begin as soon as the power is off, so it need not wait for `on`.
+"""
 
 from collections.abc import Sequence
 
@@ -11,15 +15,18 @@ from paceline.model.values.node_name import find_name
 IPMI_AGENTS = frozenset({
     "fence_ipmilan", "fence_ipmilanplus", "fence_idrac", "fence_ilo4", "fence_ilo5", "fence_imm",
 })  # fmt: skip
-"""One program. Its reboot is an off and an on; its off sleeps for `power_wait`, and then asks until
-the board says that the power is off. Of other agents that is not known: some have no way back on.
+"""Names of one agent, whose `reboot` we may split into `off` and `on`.
+
+That is what it does internally. Its `off` sleeps for `power_wait`, and then polls until the BMC
+reports that the power is off. We do not know this of other agents, and some have no `on`.
 """
 
 
 class Life(Struct, frozen=True, gc=False, kw_only=True):
-    """Which life of the target is fenced: a confirmation clears only this one.
+    """The incarnation of the target that a fencing is aimed at. A success applies only to it.
 
-    `is_over`: the target was off before; people may want such a machine switched all the same.
+    `is_over` means that the target was already confirmed off when the fencing began. An
+    administrator may want to switch such a machine anyway, so that does not cancel the fencing.
     """
 
     boot_id: str
@@ -28,9 +35,10 @@ class Life(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class Step(Struct, frozen=True, gc=False, kw_only=True):
-    """One thing that a device is to do. An optional one may fail (switching on again).
+    """One call of a device's agent.
 
-    A late one is done after the fencing has been told as done.
+    If `is_optional`, its failure does not fail the level; that is the `on` of a reboot. If
+    `is_late`, it runs after the fencing has been reported as successful (`power_on`).
     """
 
     device: FenceDevice
@@ -40,11 +48,15 @@ class Step(Struct, frozen=True, gc=False, kw_only=True):
 
 
 def steps_of(level: tuple[FenceDevice, ...], task: str, *, is_urgent: bool) -> tuple[Step, ...]:
-    """Return what a level does: several devices reboot by all off, then all on again.
+    """Return the agent calls that carry out `task` with the devices of one level.
 
-    `is_urgent`: services wait for it, so where only power is switched it is done once that is off.
-    Who was shut out lets itself in when it is back: from here this member would be let in.
-    A device that is configured to leave the node off gets no `on`.
+    A reboot with several devices becomes `off` for all, then `on` for all. `is_urgent` means that a
+    failover is waiting. If no device needs unfencing, the `on` steps are then late, and the reboot
+    of a single IPMI device is split in the same way.
+
+    Two kinds of device get no `on`: one that is configured to leave the node off, and one that
+    needs unfencing. The target must unfence itself when it returns, because the same call from here
+    would give access to this member instead.
     """
     powers = [device for device in level if not device.is_unfencing]
     is_hurried = is_urgent and len(powers) == len(level)
@@ -66,10 +78,11 @@ def steps_of(level: tuple[FenceDevice, ...], task: str, *, is_urgent: bool) -> t
 
 
 def together(steps: Sequence[Step], target: str) -> Sequence[Step]:
-    """Return the offs of a level where they may be asked for at once, else none.
+    """Return the `off` steps of a level if they may run in parallel, and otherwise nothing.
 
-    These are switches of one kind at different addresses, as for two power supplies. Among
-    different kinds the order may be meant, and one address may take one login at a time.
+    They may if all use the same agent at different addresses, as with two power supplies, and none
+    needs a query or a delay first. With different agents the order may be intended, and a device at
+    one address may accept only one login at a time.
     """
     offs = [step for step in steps if step.task == "off"]
     devices = [step.device for step in offs]
@@ -91,14 +104,14 @@ def together(steps: Sequence[Step], target: str) -> Sequence[Step]:
 
 
 def _is_plain_ipmi(device: FenceDevice) -> bool:
-    """Say whether it is such an agent, and nobody chose another way for it."""
+    """Return whether the device is one of `IPMI_AGENTS`, with its default method and actions."""
     is_onoff = dict(device.parameters).get("method", "onoff").lower() == "onoff"
     is_as_named = all(device.action_for(task) == task for task in ("reboot", "off", "on"))
     return device.agent_type in IPMI_AGENTS and is_onoff and is_as_named
 
 
 def _without_sleep(device: FenceDevice) -> FenceDevice:
-    """Return the device as it asks at once whether the power is off; a chosen time stays."""
+    """Return an IPMI device with `power_wait=0`, unless the administrator has set that option."""
     names = {name.replace("-", "_") for name, _ in device.parameters}
     if not _is_plain_ipmi(device) or "power_wait" in names:
         return device
@@ -106,7 +119,7 @@ def _without_sleep(device: FenceDevice) -> FenceDevice:
 
 
 def _with_limits_of_reboot(device: FenceDevice) -> FenceDevice:
-    """Return the device with the time and the tries for its off that its reboot has."""
+    """Return the device with the timeout and retries of its `reboot` applied to its `off`."""
     special = (
         (name.replace("pcmk_reboot_", "pcmk_off_"), value)
         for name, value in device.special

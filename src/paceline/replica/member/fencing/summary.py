@@ -1,4 +1,8 @@
-"""What the devices of one fencing did, in the words that go on record with it."""
+"""Format the results of a fencing's agent calls as the text in the fencing history.
+
+That text is replicated, and `devices_ms` and `display.diagnosis.fencing` parse it. So its form must
+stay compatible between releases.
+"""
 
 import re
 from collections.abc import Sequence
@@ -8,19 +12,19 @@ from paceline.model.operation import FenceResult
 from paceline.model.status import OperationOutcome
 
 STATUS_ON, STATUS_OFF = 0, 2
-"""Exit statuses of an agent's `status`: both say that the device knows the node."""
+"""The exit statuses of an agent's `status`. Both show that the device knows the node."""
 SAID_MAX = 8
-"""So many of the last answers go on record; the executor's log has all."""
+"""How many of the last results are kept in the text. The executor's log has all of them."""
 REASON_CHARACTERS_MAX = 200
 
 
 def is_success(result: FenceResult) -> bool:
-    """Say whether the agent ended by itself, and well."""
+    """Return whether the agent ran to its end and exited with status 0."""
     return result.outcome is OperationOutcome.DONE and result.rc == 0
 
 
 def answer_text(device: str, task: str, result: FenceResult) -> str:
-    """Return `ipmi: off took 2.3 s`, or `ipmi: off failed after 20.1 s (the agent's words)`."""
+    """Return `ipmi: off took 2.3 s`, or `ipmi: off failed after 20.1 s (the agent's error)`."""
     time = f"{result.exec_ms // 1000}.{result.exec_ms % 1000 // 100} s"
     if is_success(result):
         return f"{device}: {task} took {time}"
@@ -39,12 +43,12 @@ def answer_text(device: str, task: str, result: FenceResult) -> str:
 
 
 def devices_ms(said: str) -> int:
-    """Return how long the devices of an account took, without delays; 0 if it does not say."""
+    """Return the total time of the agent calls in a text from `account`; 0 if it has none."""
     times = re.findall(r"(?:^|; )\S+: \w+ (?:took|failed after) (\d{1,6})\.(\d) s", said)
     # Each time was rounded down.
     return sum(1000 * int(seconds) + 100 * (int(tenths) + 1) for seconds, tenths in times)
 
 
 def account(said: Sequence[str], end: str = "") -> str:
-    """Return the last answers in their order, and what else ended the fencing."""
+    """Join the last results in order, followed by `end`, a remark on how the fencing ended."""
     return "; ".join(each for each in (*said[-SAID_MAX:], end) if each)

@@ -1,4 +1,9 @@
-"""Gather from the cluster's state what `delays` needs, and begin a run with the result."""
+"""Collect the inputs of `delays` from the cluster's state, and start a run with those delays.
+
+Only a plan's fencing of a lost node goes through the gate, because only such a target may be alive,
+about to rejoin, or fencing this node. Any other run simply waits for its configured delay and,
+unless it is manual, for the backoff.
+"""
 
 from paceline.cib.fencing.agents import Levels
 from paceline.cib.fencing.devices import CONNECT_MS_MAX, FenceDevice, levels_for
@@ -32,28 +37,36 @@ from paceline.replica.member.outlet import Outlet
 from paceline.replica.member.settings import SettingsReader
 
 BOOT_MS_MAX = 120_000
-"""How long a reboot is awaited at most. A node that needs longer is not hit by the next command."""
+"""The longest wait for a reboot. A node that takes longer is not hit by the next command."""
 
 
 class FenceTiming:
-    """When this member's fencings send their commands."""
+    """Computes the delays of this member's fencings, and tracks the events that lengthen them."""
 
     def __init__(
         self, identity: Identity, log: Log, outlet: Outlet, settings: SettingsReader
     ) -> None:
-        """Begin without a view."""
+        """Start without knowledge of views or of Corosync's timeouts."""
         self._identity, self._log, self._state = identity, log, log.state
         self._outlet, self._settings = outlet, settings
         self.token_ms = 0
-        """Corosync's token timeout; 0 if it is not known."""
+        """Corosync's token timeout; 0 if it is not known. `orders` sets this and the next field."""
         self.device_timeout_ms = 0
+        """The quorum device's timeout; 0 without one."""
         self._had_no_quorum = False
+        """The last established view had no quorum."""
         self._stall_counts_until_ms = 0
         self._awaited_until_ms: dict[NodeName, int] = {}
-        """The nodes that are expected back, and until when they are not fenced for being lost."""
+        """Lost nodes that are expected back, and until when their fencing is postponed.
+
+        Set when quorum returns and by `await_reboot`. A view removes nodes that are no longer lost.
+        """
 
     def view_established(self, view: View) -> None:
-        """Note who is missing when quorum returns: after an outage, nodes return one by one."""
+        """When quorum returns, give the nodes that are still lost time to rejoin.
+
+        After a network outage, nodes return one by one.
+        """
         until = self._awaited_until_ms
         if view.is_quorate and self._had_no_quorum:
             end_ms = self._outlet.now_ms + rejoin_ms(self.token_ms)
@@ -62,9 +75,9 @@ class FenceTiming:
         self._had_no_quorum = not view.is_quorate
 
     def stalled(self, stalled_ms: int) -> None:
-        """Note a stall of this member that is long enough for the others to have lost it.
+        """Record a stall of this member, if it was long enough for the others to lose this node.
 
-        Its Corosync may then form a ring alone before its links are up again.
+        After such a stall, its Corosync may form a ring alone before its links are up again.
         """
         if stalled_ms >= self.token_ms > 0:
             self._stall_counts_until_ms = self._outlet.now_ms + rejoin_ms(self.token_ms)
@@ -75,9 +88,10 @@ class FenceTiming:
         return self._outlet.now_ms < self._stall_counts_until_ms
 
     def reset_ms(self, target: NodeName) -> int:
-        """Return how long to wait for a node's watchdog, which counts as its fencing.
+        """Return how long to wait until the target's watchdog has certainly reset it.
 
-        The node is fed while it has quorum, and a quorum device's vote may still give it that.
+        That is `stonith-watchdog-timeout`, or longer with a quorum device: the target may go on
+        counting the device's vote for a while, and feeds its watchdog until then.
         """
         watchdog = find_watchdog(self._state, target)
         is_quorum_new = target in self._awaited_until_ms
@@ -86,16 +100,17 @@ class FenceTiming:
         return max(self._settings.read().watchdog_timeout_ms, least_ms)
 
     def await_reboot(self, run: FenceRun) -> None:
-        """Give a target that has booted during its fencing the same time to boot again.
+        """Give a target that has rebooted during its fencing as much time to boot once more.
 
-        The command may have hit the new boot. Fencing that at once would hit the next one too.
+        The command may have hit the new boot, so that the node is lost again. Fencing it at once
+        could hit the following boot too, and so on.
         """
         now_ms = self._outlet.now_ms
         took_ms = min(now_ms - run.incident.began_ms, BOOT_MS_MAX)
         self._awaited_until_ms[run.target] = now_ms + took_ms + rejoin_ms(self.token_ms)
 
     def begin(self, run: FenceRun, levels: Levels) -> tuple[Effect, ...]:
-        """Begin a run, or begin it again with other devices."""
+        """Compute a run's delays, and start it with these levels. A waiting run is restarted."""
         action = run.flight.action
         waited_ms = 0 if is_manual(action) else backoff_ms(run.incident.failures)
         if action.task not in OFF_TASKS:
@@ -112,7 +127,7 @@ class FenceTiming:
         default_ms = self._settings.read().fence_timeout_ms
         devices = (each for level in (*levels, *(theirs or ())) for each in level)
         timeout_ms = max(each.timeout_ms(action.task, default_ms) for each in devices)
-        # A silent device is asked during the backoff, so that its repair is noticed soon.
+        # Keep querying a silent device during the backoff, to notice soon when it is back.
         patience_ms = waited_ms if levels[-1] in run.incident.silences else 0
         delays = Delays(
             usual_ms=usual_ms,
@@ -125,35 +140,39 @@ class FenceTiming:
         return run.begin(levels, delay_ms=waited_ms - patience_ms, gate_delays=delays)
 
     def device_delay_ms(self, action: PlannedAction, device: FenceDevice) -> int:
-        """Return a device's own delay, which `stonith_admin --delay=-1` switches off."""
+        """Return a device's configured delay; 0 if `stonith_admin --delay=-1` has disabled it."""
         if is_manual(action) and action.fencing_delay_ms < 0:
             return 0
         return device.delay_ms(action.node, *self._rank())
 
     def _rank(self) -> tuple[int, int]:
-        """Return this node's place among all by their ids, and how many there are."""
+        """Return this node's index among all nodes sorted by id, and the number of nodes."""
         node_ids = sorted(row.node_id for row in self._state.nodes.values())
         me = self._identity.node_id
         return (node_ids.index(me) if me in node_ids else 0), len(node_ids)
 
     def _is_lost(self, target: NodeName) -> bool:
-        """Say whether the target may be alive and only cut off."""
+        """Return whether the target has left the ring uncleanly, so it may be alive but cut off."""
         row = self._state.nodes.get(target)
         return row is not None and row.presence is Presence.LOST
 
     def _may_others_fence(self) -> bool:
-        """Say whether a node outside the view may be fencing too. A quorum device prevents that."""
+        """Return whether a node outside the view may be fencing too.
+
+        A majority, or the vote of a quorum device, rules that out unless quorum is ignored.
+        """
         view, is_ignored = self._log.view, self._settings.read().no_quorum_policy == "ignore"
         return view is None or is_ignored or not excludes_others(view)
 
     def _find_other_levels(self, other: NodeName) -> Levels | None:
-        """Return the levels with which the other node fences this one, if there are two."""
+        """Return the levels with which the other node would fence this one, if there are two."""
         configuration, me = self._settings.whole(), self._identity.node
         if self._rank()[1] != 2 or configuration is None:
             return None
         return levels_for(configuration, me, self._state.attributes.get(me) or (), executor=other)
 
     def _race(self, action: PlannedAction, levels: Levels, theirs: Levels) -> Race:
+        """Compute both nodes' delays. `levels` are this node's, and `theirs` the other node's."""
         (rank, _), me, settings = self._rank(), self._identity.node, self._settings.read()
         own_default_ms = default_delay_ms(levels, theirs, me) if rank else 0
         other_default_ms = 0 if rank else default_delay_ms(theirs, levels, action.node)
@@ -181,5 +200,5 @@ def find_active_addresses(state: State) -> tuple[VirtualAddress, ...]:
 
 
 def is_manual(action: PlannedAction) -> bool:
-    """Say whether a person or a tool ordered it, not a plan."""
+    """Return whether an administrator or a tool has requested this fencing, and not a plan."""
     return any(name == "client" for name, _ in action.meta)

@@ -1,13 +1,21 @@
-"""When this machine's own watchdog may be fed (docs/internals/adr/0014).
+"""Decide when this node's watchdog is fed, so that other nodes can rely on its reset (ADR 14).
 
-free  --stonith-watchdog-timeout is set, the own disk has it--> bound
-free   fed as long as events are handled: nobody counts on its reset
-bound  fed for the watchdog's own time after each proof: an own Ping came back in a quorate view
-       fed, too, without quorum where nothing that needs fencing runs here (`emptiness`)
-bound --this life is to be fenced, and has promised its reset--> condemned: never fed again
+The others treat a lost node as fenced once `stonith-watchdog-timeout` has passed. That is safe only
+if the node stops feeding its watchdog when it is cut off. So the node feeds it only on *proof* of
+quorum: its own `Ping` was delivered in a view with quorum. With T as the watchdog's timeout, a
+proof allows feeding until T after the `Ping` was sent. So the reset follows within 2 T.
 
-A daemon that starts where the option is set is bound from the beginning: others may count on what
-the one before it said.
+    free --`stonith-watchdog-timeout` is set and on disk, the watchdog is suitable--> bound
+    bound --nothing was promised yet, and those conditions do not hold--> free
+    bound --a fencing of this node is in flight, and this boot has promised--> condemned
+
+- *Free*: fed as long as the daemon handles events. No other node relies on the reset.
+- *Bound*: fed only on proof, or while the node runs nothing that needs fencing (`emptiness`). The
+  node *promises* this to the others in a `Guarded` entry, and then stays bound until it exits.
+- *Condemned*: never fed again.
+
+If the property is set when the daemon starts, it starts bound, because the others may be relying on
+its predecessor's promise. `watchdog_fencing` is the other nodes' side.
 """
 
 from paceline.model.corosync.watchdog_times import TICK_MS, ring_ms, tick_ms, why_too_short
@@ -28,18 +36,23 @@ from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.settings import SettingsReader
 
 ONCE_MS = 400
-"""Shorter than a tick: the feeding of a free watchdog ends with the handling of events."""
+"""How long a free watchdog may be fed after a tick. This is shorter than a tick, so that the
+feeding stops when the daemon stops handling events.
+"""
 TRUSTED_TICKS = 2
-"""So many ticks, at most tokens, after a proof or a new view none needs another member's answer.
+"""For this many ticks after a proof or a new view, the delivery of our own `Ping` is a proof.
 
-Nobody is lost for the others in less than two tokens: what a Corosync that stood still for so long
-hands out of an old ring makes no node be fed longer than they wait.
+After that, another member must answer it, because a Corosync that has stalled can still deliver a
+message from a ring that the others have left. A tick counts as one token timeout at most, and the
+others need two of those to lose a node. So within this time, no such message can keep the watchdog
+fed for longer than they wait.
 """
 PINGS_KEPT_MAX = 50
+"""How many send times are kept. An older `Ping` is ignored when it is delivered."""
 
 
 class OwnWatchdog:
-    """This member's proofs that its machine may go on."""
+    """This node's watchdog: collects proofs of quorum, and emits `FeedWatchdog`."""
 
     def __init__(
         self,
@@ -50,7 +63,7 @@ class OwnWatchdog:
         disk: Disk,
         emptiness: Emptiness,
     ) -> None:
-        """Begin free, and with nothing proved."""
+        """Start free and without a proof; `begin` reads the configuration."""
         self._identity = identity
         self._log = log
         self._outlet = outlet
@@ -60,25 +73,33 @@ class OwnWatchdog:
         self._is_bound = False
         self._is_condemned = False
         self._fencings: set[str] = set()
-        """The fencings of this node that are in flight."""
+        """The fencings of this node that are in flight; updated by `_follow_fencings`."""
         self._is_armed = False
+        """The device is open. `armed` sets this and the three times below."""
         self._reset_ms = 0
         self._token_ms = 0
         self._ring_ms = 0
         self._ping_count = 0
         self._ping_sent_ms: dict[int, int] = {}
+        """When each recent `Ping` was sent, by its nonce."""
         self._began_ms = 0
         self._proved_ms = 0
+        """The time of the newest proof of quorum or of emptiness; 0 before the first."""
         self._needs_feeding_ms = 0
+        """T/2 after the last proof of quorum. Until then, an empty node need not feed."""
         self._view_ms = 0
+        """When the last view was established."""
         self._has_promised = False
+        """Set for good when this daemon first decides to send `Guarded`."""
         self._last_promise: tuple[str, int] = ("", 0)
+        """The view and the timeout of the last `Guarded` that was sent."""
         self._logged: list[str] = []
+        """The messages that were logged since the last view was established."""
         self._tick = Timer(name="watchdog", owner=self._on_tick)
 
     @property
     def reset_ms(self) -> int:
-        """The time limit of the watchdog that is fed; 0 where there is none, or it is not known."""
+        """The watchdog's own timeout; 0 if there is no watchdog or its timeout is not known."""
         return self._reset_ms
 
     @property
@@ -91,20 +112,20 @@ class OwnWatchdog:
         return tick_ms(self._reset_ms)
 
     def begin(self) -> None:
-        """The first event came."""
+        """Start the periodic tick, if the node has a watchdog. Called at the first event."""
         if self._identity.has_watchdog:
             self._began_ms = self._outlet.now_ms
             self._is_bound = self._settings.read().watchdog_timeout_ms > 0
             self._on_tick()
 
     def armed(self, event: WatchdogArmed) -> None:
-        """The device is open, and says how long it waits."""
+        """Record that the device is open, with its timeout and Corosync's timers."""
         self._is_armed = True
         self._reset_ms, self._token_ms = event.reset_ms, event.token_ms
         self._ring_ms = event.ring_ms or ring_ms(event.token_ms)
 
     def view_established(self, _: ViewEstablished) -> None:
-        """Everybody said Hello: what is proved in this view is of now."""
+        """Note the time: every member has just sent a `Hello`, so the ring is known to be live."""
         self._view_ms = self._outlet.now_ms
         self._logged = []
         if self._is_bound and not self._proved_ms:
@@ -112,7 +133,7 @@ class OwnWatchdog:
             self._outlet.set_timer(self._tick, 0)
 
     def flight_began(self, happening: FlightBegan) -> None:
-        """Something is in flight; a fencing of this very life ends the feeding."""
+        """Stop feeding if the released action is a fencing of this node that may rely on that."""
         if self._is_own_fencing(happening.flight.action):
             self._fencings.add(happening.flight.ref)
             self._follow_fencings()
@@ -122,20 +143,23 @@ class OwnWatchdog:
         return self._identity.has_watchdog and is_fencing and action.node == self._identity.node
 
     def _follow_fencings(self) -> None:
-        """Give up once a fencing may count on the watchdog. Without a promise it has failed."""
+        """Become condemned if a fencing of this node is in flight, and this boot has promised.
+
+        Without a promise, the executor does not rely on the watchdog, so a reset would not help.
+        """
         state = self._log.state
         self._fencings = {ref for ref in self._fencings if ref in state.flights}
         promise = state.watchdogs.get(self._identity.node)
         has_promised = promise is not None and promise.boot_id == self._identity.boot_id
         if self._fencings and has_promised and not self._is_condemned:
             self._is_condemned = True
-            # The others must also miss this node before their wait ends, so it gives up at once.
+            # The others must see this node vanish before their wait ends, so stop feeding now.
             self._outlet.emit(FeedWatchdog(until_ms=0))
 
-    # Looking
+    # Feeding
 
     def _on_tick(self) -> None:
-        """Feed, or ask for the proof that allows it; again after a while."""
+        """Feed the watchdog or ask for a proof, as the state requires, and set the next tick."""
         self._outlet.set_timer(self._tick, self._tick_ms)
         self._follow_fencings()
         self._update_binding()
@@ -158,19 +182,27 @@ class OwnWatchdog:
             self._log_once("error", text)
 
     def feed_if_empty(self) -> None:
-        """The inbox is empty. The last stop may just have ended, with little time to spare."""
+        """Feed at once if a proof is overdue and the node is empty. The inbox is empty.
+
+        The last resource may just have stopped, and the next tick could come too late.
+        """
         is_overdue = self._outlet.now_ms > self._proved_ms + self._tick_ms
         if is_overdue and self._is_bound and not self._is_condemned and self._emptiness.is_proved():
             self._feed_empty()
 
     def _feed_empty(self) -> None:
-        """Feeding costs the record of being up to date. A short loss of quorum needs neither."""
+        """Feed without quorum, because nothing that needs fencing runs here.
+
+        The others may count this node as off and acknowledge changes without it. So it must first
+        give up its record of being current. To keep that record through a short loss of quorum,
+        nothing is done until the watchdog really needs feeding.
+        """
         if self._outlet.now_ms >= self._needs_feeding_ms:
             self._disk.mark_not_current()
             self._feed(self._outlet.now_ms)
 
     def _send_ping(self, view: View) -> None:
-        """Send a word that must come back; its number is one that nobody else's has."""
+        """Send a `Ping`. Its nonce is negative, to differ from those of other components."""
         self._ping_count += 1
         self._ping_sent_ms[-self._ping_count] = self._outlet.now_ms
         for old in list(self._ping_sent_ms)[:-PINGS_KEPT_MAX]:
@@ -178,18 +210,19 @@ class OwnWatchdog:
         self._outlet.send(Ping(view=view.id, nonce=-self._ping_count, wants_answer=True))
 
     def ping_heard(self, happening: PingHeard) -> None:
-        """A Ping was delivered in its view."""
+        """Take the delivery of this member's own `Ping` as a possible proof."""
         if happening.sender.node_id == self._identity.node_id:
             self._ping_returned(happening.nonce, is_answered=False)
 
     def pong_heard(self, happening: PongHeard) -> None:
-        """Another member answered this one's Ping."""
+        """Take another member's answer to our `Ping` as a proof."""
         self._ping_returned(happening.nonce, is_answered=True)
 
     def _ping_returned(self, nonce: int, *, is_answered: bool) -> None:
-        """An own Ping was delivered in its view, or another member answered it.
+        """Feed the watchdog if this `Ping` proves quorum (see `TRUSTED_TICKS`).
 
-        When it was sent, nobody had a newer view without this node, or the view were another.
+        The proof is for the time when it was sent. Had the others agreed on a view without this
+        node by then, the `Ping` would not have been delivered in its view.
         """
         self._follow_fencings()
         view, sent_ms = self._log.view, self._ping_sent_ms.get(nonce)
@@ -205,12 +238,14 @@ class OwnWatchdog:
         self._proved_ms = max(self._proved_ms, proved_ms)
         self._outlet.emit(FeedWatchdog(until_ms=proved_ms + (self._reset_ms or TICK_MS)))
 
-    # Being bound
+    # The promise to the other nodes
 
     def _update_binding(self) -> None:
-        """Promise to be fed on proof only, and tell the others, where that is worth something.
+        """Become bound and promise it, if the others can rely on this watchdog; else become free.
 
-        In a quorate view all know this life, and that it promised nothing yet: there it is free.
+        This is decided only in a view with quorum. There the others know this incarnation, and no
+        longer rely on its predecessor's promise. A daemon that has promised stays bound. If its
+        watchdog then fails, it withdraws the promise with a timeout of 0.
         """
         view = self._log.view
         if view is None or not view.is_quorate or not self._is_armed or self._is_condemned:
@@ -230,12 +265,12 @@ class OwnWatchdog:
             self._promise(view, 0)
 
     def _has_on_disk(self) -> bool:
-        """Say whether the next daemon of this boot would find the option, and be bound, too."""
+        """Return whether the configuration is in our journal, so that a new daemon starts bound."""
         durable = self._log.durable.get(self._identity.node_id)
         return durable is not None and durable.lineage >= self._log.state.core.value.lineage
 
     def _promise(self, view: View, reset_ms: int) -> None:
-        """Tell the others, once in a view, where they do not know it."""
+        """Send `Guarded` once per view, unless the replicated state already has this promise."""
         me = self._identity
         mine = Watchdog(boot_id=me.boot_id, incarnation=me.incarnation, reset_ms=reset_ms)
         is_sent = self._last_promise == (view.id, reset_ms)
@@ -255,7 +290,7 @@ class OwnWatchdog:
         )
 
     def _why_not_bound(self, view: View) -> str:
-        """Return why the others could not count on the watchdog; nothing where they can."""
+        """Return why the others could not rely on this watchdog, or "" if they can."""
         settings, reset_ms = self._settings.read(), self._reset_ms
         if any(hello.is_two_node for hello in view.proposal.hellos):
             return (

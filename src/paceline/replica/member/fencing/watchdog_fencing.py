@@ -1,7 +1,8 @@
-"""When a lost node's own watchdog counts as its fencing (docs/internals/adr/0014).
+"""Decide whether another node's watchdog counts as its fencing (ADR 14).
 
-A node says `Guarded`: it is fed on proof only, so that it is reset at most twice its watchdog's own
-time after the others lost it. They wait for `stonith-watchdog-timeout`, in views without it.
+With a `Guarded` entry, a node promises to feed its watchdog only on proof of quorum (`watchdog`).
+It is then reset within twice the watchdog's timeout after it has lost quorum. So the others may
+treat it as fenced after `stonith-watchdog-timeout`, if it cannot have had quorum in that time.
 """
 
 from paceline.model.identifiers import NodeName
@@ -10,11 +11,13 @@ from paceline.replica.log.views import View
 from paceline.replica.member.settings import Settings
 
 TIMES_MIN = 2
-"""How many times a watchdog's own time must be over: once it is still fed, once it counts."""
+"""The wait must cover the watchdog's timeout twice: the last proof allows feeding for one timeout,
+and the watchdog then needs another to expire.
+"""
 
 
 def find_watchdog(state: State, node: NodeName) -> Watchdog | None:
-    """Return what the newest known life of a node said of its watchdog; None: nothing."""
+    """Return the promise of the node's latest known incarnation, or None if it has made none."""
     row, watchdog = state.nodes.get(node), state.watchdogs.get(node)
     if row is None or watchdog is None or not watchdog.reset_ms:
         return None
@@ -23,12 +26,12 @@ def find_watchdog(state: State, node: NodeName) -> Watchdog | None:
 
 
 def is_long_enough(watchdog: Watchdog, settings: Settings) -> bool:
-    """Say whether the configured time leaves the watchdog its own."""
+    """Return whether `stonith-watchdog-timeout` is at least twice this watchdog's timeout."""
     return settings.watchdog_timeout_ms >= TIMES_MIN * watchdog.reset_ms
 
 
 def why_not_counted(state: State, view: View, settings: Settings, target: NodeName) -> str:
-    """Return why a node does not count as reset by its watchdog after a while; "" where it does."""
+    """Return why the target's watchdog does not count as its fencing, or "" if it does."""
     watchdog = find_watchdog(state, target)
     if settings.watchdog_timeout_ms <= 0:
         return "stonith-watchdog-timeout is not set"
@@ -42,9 +45,10 @@ def why_not_counted(state: State, view: View, settings: Settings, target: NodeNa
 
 
 def excludes_others(view: View) -> bool:
-    """Say whether nobody outside of the view can have quorum.
+    """Return whether it is impossible for nodes outside this view to have quorum.
 
-    Its members hold more than half of all configured votes, a quorum device's among them.
+    That is so if the view has quorum and more than half of all configured votes. A quorum device's
+    votes count for the view, because the device votes for only one partition.
     """
     hello = view.proposal.hellos[0]
     present = [member.node_id for member in view.proposal.members]
@@ -55,9 +59,9 @@ def excludes_others(view: View) -> bool:
 
 
 def has_watchdog_fencing(state: State, view: View | None, settings: Settings) -> bool:
-    """Say whether watchdogs are a way to fence here: some node's would count if it were lost.
+    """Return whether the cluster can fence by watchdog: some node's would count if it were lost.
 
-    Not where two nodes have no quorum device: after a cut both go on.
+    Two nodes without a quorum device never can, because both keep quorum in a split brain.
     """
     if settings.watchdog_timeout_ms <= 0:
         return False
