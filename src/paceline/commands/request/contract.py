@@ -120,6 +120,8 @@ class Request:
     dialogue: Dialogue = field(default_factory=Dialogue)
     bare_options: Mapping[str, int | None] = field(default_factory=dict)
     """As `ParsedWords.bare`."""
+    steps_taken: list[str] = field(default_factory=list)
+    """What `steps.Steps` has changed for this request so far, or would have in a dry run."""
 
     def has(self, option: str) -> bool:
         """Say whether the option was given."""

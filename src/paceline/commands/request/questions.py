@@ -93,6 +93,11 @@ def ask_yes_no(
     return answer.lower() not in _NO
 
 
+def is_granted(request: Request, option: str) -> bool:
+    """Say whether an option declared as `OPTION[=yes|no]` is given, and not as "no"."""
+    return request.has(option) and ask_yes_no(request, option, "", default=False)
+
+
 def ask_secret(request: Request, ports: Ports, option: str, question: str) -> str:
     """Return the first line of the file of `--OPTION FILE`, or ask without echo.
 

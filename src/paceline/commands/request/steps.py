@@ -89,7 +89,7 @@ class Steps:
 
     def attempt(self, *words: str, answers: Sequence[str] = ()) -> StepResult:
         """Like `run`, but return a failure instead of raising it. Its errors are not shown."""
-        self._request.progress(f"+ {masked_command(words)}")
+        self._announce(masked_command(words))
         if self.is_dry_run:
             return StepResult()
         terminal = _StepTerminal(request=self._request, is_shown=True, answers=list(answers))
@@ -122,7 +122,7 @@ class Steps:
         else has changed since this command began. Raises InvalidRequestError, UnreachableError.
         """
         for words in commands:
-            self._request.progress(f"+ {masked_command(words)}")
+            self._announce(masked_command(words))
         if self.is_dry_run:
             before = self._dry_document or self._ports.cib.read().document
             self._dry_document = self._play(commands, before, warns=warns)
@@ -148,9 +148,13 @@ class Steps:
 
     def do(self, description: str, action: Callable[[], object]) -> None:
         """Print and do a step that is no pcs command: `worker2: systemctl disable apache2`."""
-        self._request.progress(f"+ {description}")
+        self._announce(description)
         if not self.is_dry_run:
             action()
+
+    def _announce(self, step: str) -> None:
+        self._request.steps_taken.append(step)
+        self._request.progress(f"+ {step}")
 
     def _play(
         self, commands: Sequence[Sequence[str]], document: bytes, *, warns: bool = True
@@ -175,6 +179,12 @@ class Steps:
         lines = result.err.splitlines()
         if text := "\n".join(x for x in lines if not x.endswith(_NEEDLESS_ENDINGS)).strip():
             self._request.findings.inform("step-output", _indented(text))
+
+
+def changes_line(request: Request) -> str:
+    """Return the line that tells a script whether a command has changed anything, or would."""
+    how = "needed" if request.has("dry-run") else "made"
+    return f"Changes: {how if request.steps_taken else 'none'}"
 
 
 def step_failure(words: Sequence[str], result: StepResult, advice: str = "") -> InvalidRequestError:

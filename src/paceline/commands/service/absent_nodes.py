@@ -3,6 +3,7 @@
 from collections.abc import Collection
 from dataclasses import replace
 
+from paceline.commands.request.questions import is_granted
 from paceline.commands.request.snapshots import status_of
 from paceline.commands.service import stateless
 from paceline.commands.service.answers import NEEDS
@@ -20,7 +21,7 @@ _ONLY_CONFIGURED = {ADDRESS.name, MORE_ADDRESSES.name, NEEDS.name}
 def without_absent(recipe: Recipe, job: Job, changed: Collection[str]) -> Job:
     """Return the job for the nodes that an update of these options has to ask, and warn."""
     harmless = _ONLY_CONFIGURED | ({PREFER, PREFER_AFTER} if can_prefer(recipe) else set())
-    is_enough = harmless.issuperset(changed) and not job.request.has("open-ports")
+    is_enough = harmless.issuperset(changed) and not is_granted(job.request, "open-ports")
     can_be_stateless = not recipe.is_of_plugin or stateless.OPTION in recipe.options
     if not (is_enough and can_be_stateless and job.answers["stateless"]):
         return job

@@ -12,11 +12,11 @@ from paceline.cib.tree import has_id, parse_cib
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
-from paceline.commands.request.steps import DRY_RUN_NOTICE
+from paceline.commands.request.steps import DRY_RUN_NOTICE, changes_line
 from paceline.commands.request.unfenced import check_can_finish, configuring
 from paceline.commands.request.waiting import check_wait
 from paceline.commands.service.addresses import with_interfaces
-from paceline.commands.service.answers import NEEDS, NONE, all_options, declaration, read_answers
+from paceline.commands.service.answers import NEEDS, all_options, declaration, read_answers
 from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import (
     BUILT_IN,
@@ -28,7 +28,7 @@ from paceline.commands.service.kinds import (
     refused_options,
     why_unavailable,
 )
-from paceline.commands.service.lookup import make_job, read_configured
+from paceline.commands.service.lookup import make_job
 from paceline.commands.service.needs import check_needs, check_needs_run, order_changes
 from paceline.commands.service.parts import render
 from paceline.commands.service.plugins import Kinds, load_plugins
@@ -38,6 +38,14 @@ from paceline.commands.service.preparing import disable_units, prepare_nodes
 from paceline.commands.service.preview import describe_result
 from paceline.commands.service.recipe import Check, Job, Plan, Recipe, addresses_in
 from paceline.commands.service.releases import check_known
+from paceline.commands.service.repeating import (
+    UPDATE,
+    already_exists,
+    check_same_options,
+    find_update,
+    has_other_check,
+    wants_update,
+)
 from paceline.commands.service.settings import (
     bans,
     correct_check,
@@ -67,23 +75,33 @@ from paceline.commands.service.take_over import (
     was_serving,
 )
 from paceline.commands.service.unit_timeouts import with_unit_timeouts
+from paceline.commands.service.update import update
 from paceline.commands.service.verify import examine_standbys
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
 from paceline.model.service.services import FIRST_KINDS, Service
-from paceline.services.checks.configured import make_check, read_checks
+from paceline.services.checks.configured import make_check
 from paceline.services.records import check_unambiguous, present_answers, read_services
-
-_AS_SAVED = {"": "yes", "no": "", NONE: ""}
 
 
 def add(recipes: Sequence[Recipe], request: Request, ports: Ports) -> Outcome:
-    """Add a service, or finish adding it. `recipes` are those of its kind."""
+    """Add a service, finish adding it, or update it. `recipes` are those of its kind."""
     recipe = _choose_recipe(recipes, request, ports)
     request = read_for(recipe, request)
     check_options(recipe, request)
     check_wait(request, ports)
-    job = _make_job(recipe, request, ports)
+    is_update, change = wants_update(recipe, request), None
+    if request.is_forced and not is_update:
+        raise UsageError(f"--force is only for --{UPDATE}")
+    job, service = _make_job(recipe, request, ports)
+    if service is not None and is_update:
+        change = find_update(recipe, job, service, cluster_names(ports))
+    text = _add(recipe, job) if change is None else update(change, ports).text
+    return Outcome(text=f"{text}\n{changes_line(request)}" if service or is_update else text)
+
+
+def _add(recipe: Recipe, job: Job) -> str:
+    request, ports = job.request, job.ports
     if not job.is_configured:
         check_needs(job)
         check_known(recipe, job)
@@ -105,7 +123,7 @@ def add(recipes: Sequence[Recipe], request: Request, ports: Ports) -> Outcome:
         plan = agree_on_files(recipe, job, plan)
         found = _set_up(recipe, job, plan)
     if job.steps.is_dry_run:
-        return Outcome(text=DRY_RUN_NOTICE)
+        return DRY_RUN_NOTICE
     try:
         lines = [wait_until_running(job, plan.resources)]
     except InvalidRequestError as error:
@@ -119,7 +137,7 @@ def add(recipes: Sequence[Recipe], request: Request, ports: Ports) -> Outcome:
         correct_check(job, plan)
     lines += [wait_for_check(job, plan.resources[0]), examine_standbys(job)]
     lines += advise_on_files(recipe, job, plan)
-    return Outcome(text="\n".join(filter(None, (*lines, *plan.notes))))
+    return "\n".join(filter(None, (*lines, *plan.notes)))
 
 
 def _choose_recipe(recipes: Sequence[Recipe], request: Request, ports: Ports) -> Recipe:
@@ -155,7 +173,8 @@ def _is_complete(recipe: Recipe, request: Request) -> bool:
     return False
 
 
-def _make_job(recipe: Recipe, request: Request, ports: Ports) -> Job:
+def _make_job(recipe: Recipe, request: Request, ports: Ports) -> tuple[Job, Service | None]:
+    """Return the job, and the service if it exists."""
     if len(request.arguments) > 1:
         raise UsageError()
     root, nodes, options = read_cib(ports), cluster_names(ports), all_options(recipe)
@@ -178,34 +197,22 @@ def _make_job(recipe: Recipe, request: Request, ports: Ports) -> Job:
         )
     if service is not None:
         service = replace(service, answers=present_answers(configuration, service))
-        _check_same(recipe, request, service)
+        _check_same_recipe(recipe, request, service)
+        if not wants_update(recipe, request):
+            check_same_options(recipe, request, service)
     if answers is None or service is not None:
         answers = read_answers(request, options, nodes, service.answers if service else None)
-    return make_job(request, ports, name, answers, is_configured=service is not None)
+    return make_job(request, ports, name, answers, is_configured=service is not None), service
 
 
-def _check_same(recipe: Recipe, request: Request, service: Service) -> None:
-    """Refuse to repeat `add` with other options: they would be ignored."""
-    differences = [f"kind {service.kind}"] * (service.kind != recipe.kind)
-    if not (differences or _has_made(recipe, service)):
-        differences.append("the other recipe of its kind")
-    for option in all_options(recipe):
-        given, saved = request.value(option.name), service.answers.get(option.name, "")
-        if (
-            option.is_saved
-            and given is not None
-            and (
-                given if given in option.choices else _AS_SAVED.get(given, option.normalize(given))
-            )
-            != saved
-        ):
-            differences.append(f"--{option.name} {saved}" if saved else f"no --{option.name}")
-    if differences:
+def _check_same_recipe(recipe: Recipe, request: Request, service: Service) -> None:
+    if not _has_made(recipe, service):
+        is_same_kind = service.kind == recipe.kind
+        what = "the other recipe of its kind" if is_same_kind else f"kind {service.kind}"
         raise refusal(
             "service-exists",
-            f"service '{service.name}' already exists, with {', '.join(differences)}",
-            advice=f"  To change it: {request.program} service update {service.name} ...\n"
-            "  To add a second one: give it another name",
+            f"service '{service.name}' already exists, with {what}",
+            advice=f"  Choose another name: {request.program} service add {recipe.kind} NAME ...",
         )
 
 
@@ -216,13 +223,8 @@ def _with_given_check(job: Job, plan: Plan) -> Plan:
     main = plan.resources[0]
     if fault := make_check(main, CheckMeta(url=url)).fault:
         raise refusal("invalid-check", f"invalid check: {fault}")
-    present = read_checks(read_configured(job)).get(main)
-    if job.is_configured and (present is None or present.url != url):
-        raise refusal(
-            "service-exists",
-            f"service '{job.name}' already exists, without this check",
-            advice=f"  To change it: {job.request.program} service update {job.name} --check URL",
-        )
+    if job.is_configured and has_other_check(job, main):
+        raise already_exists(job.request, job.name, "without this check")
     planned = plan.check or Check("")
     check = Check(url, planned.host if url.startswith("http") else "", timeout=planned.timeout)
     return replace(plan, check=check, find_check=None)
@@ -279,6 +281,8 @@ _COMMON_OPTIONS = (
     ("check=<url>", "URL of the end-to-end check, in place of the one that is chosen for you."),
     ("take-over[=yes|no]", "Stop and disable units that run outside the cluster, without asking."),
     ("open-ports[=yes|no]", "Open the service's port in firewalld or ufw, without asking."),
+    (UPDATE, "If the service exists, change it to match this command line."),
+    ("force", "With --update: go on if a new check fails now, or a new port is not found."),
     ("wait", "How long to wait for the service to run."),
     ("dry-run", "Show what would happen, without changing anything."),
 )
@@ -290,12 +294,14 @@ def _command(recipe: Recipe, *hidden: Recipe) -> Command:
     # The refused ones are declared to say why not.
     others = (*refused_options(recipe), *(x for each in hidden for x in each.options))
     declared = merge_declarations(map(declaration, (*options, *others)))
+    own = {each.name for each in (*options, *others)}
+    common = tuple(each for each in _COMMON_OPTIONS if each[0] not in own)
     described = (
         *(
             (declaration(x), f"{x.help}{f' (default: {x.default})' if x.default else ''}.")
             for x in options
         ),
-        *_COMMON_OPTIONS,
+        *common,
     )
     return Command(
         words=f"service add {recipe.kind}",
@@ -303,11 +309,14 @@ def _command(recipe: Recipe, *hidden: Recipe) -> Command:
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
         arguments="[<name>]",
-        options=(*declared, *(each for each, _ in _COMMON_OPTIONS)),
+        options=(*declared, *(each for each, _ in common)),
         unlisted_options=tuple(x.name for x in others if not has_options(recipe, (x.name,))),
         help=recipe.help,
         details="All nodes are checked before anything is changed. The command waits until the "
-        "service runs, and can be repeated after an interruption.",
+        "service runs, and can be repeated after an interruption. With --update, an option that "
+        "is left out is turned off or returns to its default, if 'service update' can do that. "
+        "A repeated command, and any with --update, ends with the line 'Changes: none', "
+        "'Changes: made' or, with --dry-run, 'Changes: needed'.",
         option_help=described,
     )
 

@@ -43,6 +43,11 @@ def changeable_of(recipe: Recipe) -> tuple[str, ...]:
     return (*recipe.changeable, NEEDS.name)
 
 
+def is_removable(option: Option) -> bool:
+    """Say whether the value `none` removes an option."""
+    return option.type in _LISTS or option.can_be_none
+
+
 def declaration(option: Option) -> str:
     """Return an option as a `Command` declares it."""
     if option.type is OptionType.FLAG:
@@ -71,7 +76,7 @@ def read_answers(
             answers[name] = "yes"
         elif option.type is OptionType.SWITCH and request.has(name):
             answers[name] = "yes" * ask_yes_no(request, name, "", default=False)
-        elif (option.type in _LISTS or option.can_be_none) and request.value(name) == NONE:
+        elif is_removable(option) and request.value(name) == NONE:
             answers[name] = ""
         elif request.has(name) or (option.is_required and name not in saved):
             given = ask_value(

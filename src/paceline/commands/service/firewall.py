@@ -3,6 +3,7 @@
 from paceline.commands.peers.asking import ask_all
 from paceline.commands.peers.firewall import offer_to_open
 from paceline.commands.peers.trouble import report_problem
+from paceline.commands.request.questions import is_granted
 from paceline.commands.service.recipe import Job, Plan
 from paceline.model.errors import InvalidRequestError
 from paceline.ports.peers import PeerProblem
@@ -16,7 +17,7 @@ def offer_ports(job: Job, plan: Plan) -> None:
     """
     request, peers = job.request, job.ports.open_peers()
     if not plan.ports:
-        if request.has("open-ports"):
+        if is_granted(request, "open-ports"):
             request.findings.warn("no-port", "--open-ports opens nothing without --port")
         return
     ports = (*plan.ports, *plan.more_ports)

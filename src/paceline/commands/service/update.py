@@ -19,6 +19,7 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.options import EVERYWHERE, option_name
 from paceline.commands.request.own_reads import OVERTAKEN
+from paceline.commands.request.questions import is_granted
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.unfenced import check_can_finish, configuring
@@ -317,7 +318,7 @@ def _try_check(job: Job, main: str, check: Check) -> None:
 def _apply(
     job: Job, plan: Plan, commands: tuple[Words, ...], found: Found, *, offers_ports: bool
 ) -> None:
-    if offers_ports or job.request.has("open-ports"):
+    if offers_ports or is_granted(job.request, "open-ports"):
         offer_ports(job, plan)
     prepare_nodes(job, plan)
     try:

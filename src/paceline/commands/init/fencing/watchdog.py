@@ -9,7 +9,7 @@ from paceline.commands.init.fencing.plan import FencingPlan, Site
 from paceline.commands.init.quorum_device import check_device_votes, host_problem
 from paceline.commands.init.timers import planned_conf
 from paceline.commands.request.daemon_restart import restart_daemon
-from paceline.commands.request.questions import ask_value, ask_yes_no
+from paceline.commands.request.questions import ask_value, ask_yes_no, is_granted
 from paceline.commands.request.watchdog import own_watchdog_ms, watched_nodes
 from paceline.model.corosync.watchdog_times import WatchdogTimes, fit_watchdog
 from paceline.model.errors import InvalidRequestError, refusal
@@ -62,7 +62,7 @@ def _offer_softdog(site: Site) -> list[str]:
     request = site.request
     lacking = [node for node in site.targets if not site.machines[node].has.watchdog]
     if not lacking or request.has("watchdog") or not site.is_in_place:
-        if request.has(SOFTDOG):
+        if is_granted(request, SOFTDOG):
             request.progress(f"No node needs a software watchdog. Not used: --{SOFTDOG}.")
         return []
     request.progress(f"There is no watchdog on {', '.join(lacking)}.\n{_SOFTDOG_LIMIT}")
