@@ -7,7 +7,7 @@ from replica_plans import action
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.plan import PlannedAction
 from paceline.model.status import OperationOutcome, Reach
-from paceline.replica.log.apply_nodes import forget_life
+from paceline.replica.log.apply_nodes import mark_node_down
 from paceline.replica.log.apply_remotes import WITH_REMOTES, apply_change, lose_holders
 from paceline.replica.log.apply_requests import apply_request
 from paceline.replica.log.apply_results import put_result
@@ -63,7 +63,7 @@ class Cluster:
         return self.reach
 
     def fence_source(self) -> None:
-        forget_life(self.state, SOURCE, Presence.OFF, is_fenced=True)
+        mark_node_down(self.state, SOURCE, Presence.OFF, is_fenced=True)
 
     def clean_up(self) -> None:
         cleared = HistoryCleared(

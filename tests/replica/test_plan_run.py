@@ -33,9 +33,9 @@ def test_action_is_eligible_when_all_it_waits_for_is_done() -> None:
     )
     run = run_of(State(b""), plan)
     assert refs(run_through(run.begin())) == ["v/1/1", "v/1/2"]
-    assert run.settle("v/1/1", is_done=True) == ()
-    assert refs(run.settle("v/1/2", is_done=True)) == ["v/1/3"]
-    run.settle("v/1/3", is_done=True)
+    assert run.take_result("v/1/1", is_done=True) == ()
+    assert refs(run.take_result("v/1/2", is_done=True)) == ["v/1/3"]
+    run.take_result("v/1/3", is_done=True)
     assert run.is_complete and run.is_done
 
 
@@ -43,7 +43,7 @@ def test_what_waits_for_a_failed_action_never_begins() -> None:
     plan = Plan(actions=(action(1, "stop", "A", "n1"), action(2, "start", "A", "n2", after=(1,))))
     run = run_of(State(b""), plan)
     run_through(run.begin())
-    assert run.settle("v/1/1", is_done=False) == ()
+    assert run.take_result("v/1/1", is_done=False) == ()
     assert run.is_complete and not run.is_done and run.has_failed.value
 
 
@@ -52,7 +52,7 @@ def test_nothing_becomes_eligible_after_a_halt() -> None:
     run = run_of(State(b""), plan)
     run_through(run.begin())
     run.halt()
-    assert run.settle("v/1/1", is_done=True) == ()
+    assert run.take_result("v/1/1", is_done=True) == ()
 
 
 def flying(state: State, planned: PlannedAction, ref: str = "old/1/1") -> None:
@@ -75,7 +75,7 @@ def test_action_in_flight_is_carried_over_when_the_new_plan_wants_it_too() -> No
     plan = Plan(actions=(action(1, "stop", "A", "n1"), action(2, "start", "A", "n2", after=(1,))))
     run = run_of(state, plan, number=2)
     assert run_through(run.begin()) == ()
-    assert refs(run.settle("old/1/1", is_done=True)) == ["v/2/2"]
+    assert refs(run.take_result("old/1/1", is_done=True)) == ["v/2/2"]
 
 
 @pytest.mark.parametrize(
@@ -138,7 +138,7 @@ def test_fencing_is_carried_over_by_its_target() -> None:
     )
     run = run_of(state, Plan(actions=(fence(1, "n2"),)), number=2)
     assert run_through(run.begin()) == ()
-    run.settle("old/1/4", is_done=True)
+    run.take_result("old/1/4", is_done=True)
     assert run.is_done
 
 
@@ -149,7 +149,7 @@ def test_batch_limit_lets_the_highest_priority_go_first() -> None:
     plan = Plan(actions=(low, msgspec.structs.replace(high, priority=5)), batch_limit=1)
     run = run_of(State(b""), plan)
     assert refs(run_through(run.begin())) == ["v/1/2"]
-    assert refs(run.settle("v/1/2", is_done=True)) == ["v/1/1"]
+    assert refs(run.take_result("v/1/2", is_done=True)) == ["v/1/1"]
 
 
 def test_what_needs_no_agent_is_not_limited() -> None:
@@ -167,10 +167,10 @@ def test_rolled_back_settlement_can_be_done_again() -> None:
     run = run_of(state, plan)
     run_through(run.begin())
     state.undo.begin()
-    first = run.settle("v/1/1", is_done=True)
+    first = run.take_result("v/1/1", is_done=True)
     state.undo.roll_back()
     state.undo.begin()
-    second = run.settle("v/1/1", is_done=True)
+    second = run.take_result("v/1/1", is_done=True)
     state.undo.commit()
     assert first == second and len(second) == 1
 
@@ -185,7 +185,7 @@ def test_node_is_let_go_after_all_else_that_the_plan_does_there() -> None:
     )
     run = run_of(State(b""), plan)
     assert refs(run_through(run.begin())) == ["v/1/1", "v/1/2"]
-    assert refs(run.settle("v/1/1", is_done=True)) == ["v/1/3"]
+    assert refs(run.take_result("v/1/1", is_done=True)) == ["v/1/3"]
 
 
 def test_node_is_not_let_go_when_a_probe_found_something() -> None:
@@ -194,7 +194,7 @@ def test_node_is_not_let_go_when_a_probe_found_something() -> None:
     )
     run = run_of(State(b""), plan)
     run_through(run.begin())
-    assert run.settle("v/1/1", is_done=False) == ()
+    assert run.take_result("v/1/1", is_done=False) == ()
 
 
 def test_node_is_not_let_go_while_an_older_plans_work_goes_on_there() -> None:

@@ -32,7 +32,7 @@ _ROLE_BY_EXIT_STATUS = {
 }
 _REJECTED = (2, 5, 6)
 """Invalid arguments, not installed, not configured: the agent refused before it did anything."""
-_SETTLED = (OperationOutcome.DONE, OperationOutcome.NOT_INSTALLED, OperationOutcome.CANCELLED)
+_CONCLUSIVE = (OperationOutcome.DONE, OperationOutcome.NOT_INSTALLED, OperationOutcome.CANCELLED)
 """The agent has answered, or does not exist. A remote node reports later what was cancelled."""
 _FAILURE_ACCEPTED = ("ignore", "restart-container")
 """Values of `on-fail` by which the administrator counts a failed stop or demotion as done."""
@@ -105,7 +105,7 @@ def begun_by(action: PlannedAction, known: Activation | None) -> Activation | No
         record = record_of(action)  # A monitor's "not running" has ended it, and this is recovery.
     if record is None or action.task not in CHANGES:
         return None
-    return replace(record, interrupted=_outlasting(action, known) or action.task)
+    return replace(record, interrupted=_remaining_interruption(action, known) or action.task)
 
 
 def activated_by(action: PlannedAction, known: Activation | None) -> Activation | None:
@@ -123,7 +123,7 @@ def activated_by(action: PlannedAction, known: Activation | None) -> Activation 
     return replace(known, role=ActiveRole.PROMOTED)
 
 
-def _outlasting(action: PlannedAction, known: Activation | None) -> str:
+def _remaining_interruption(action: PlannedAction, known: Activation | None) -> str:
     """Return the interrupted operation that this one does not make up for, if there is one."""
     interrupted = known.interrupted if known is not None else ""
     is_partial = action.task in _ROLE_TASKS and interrupted not in _ROLE_TASKS
@@ -143,8 +143,8 @@ def is_found(outcome: OperationOutcome, rc: int) -> bool:
 
 def is_cut_short(action: PlannedAction, outcome: OperationOutcome) -> bool:
     """Say whether an operation that changes the resource has ended without its agent's answer."""
-    is_open = outcome not in _SETTLED
-    return action.task in CHANGES and is_open and action.on_fail not in _FAILURE_ACCEPTED
+    is_unanswered = outcome not in _CONCLUSIVE
+    return action.task in CHANGES and is_unanswered and action.on_fail not in _FAILURE_ACCEPTED
 
 
 def proven_by(
@@ -173,18 +173,18 @@ def proven_by(
             return replace(seen, role=ActiveRole.STOPPED)  # It was stored for this stop only.
     if action.ignores_record:
         return replace(seen, role=_ROLE_BY_EXIT_STATUS[rc]) if is_found(outcome, rc) else None
-    proof = _answered(action, rc if outcome is OperationOutcome.DONE else None, seen, known)
+    proof = _proof_of_answer(action, rc if outcome is OperationOutcome.DONE else None, seen, known)
     if known is None or (proof is None and outcome is OperationOutcome.CANCELLED):
         return proof
-    interrupted = _outlasting(action, known)
+    interrupted = _remaining_interruption(action, known)
     if is_cut_short(action, outcome):
         interrupted = interrupted or action.task
     if proof is None:
         return None if interrupted == known.interrupted else replace(known, interrupted=interrupted)
-    return _despite(interrupted, action, proof, known) if interrupted else proof
+    return _weaken_proof(interrupted, action, proof, known) if interrupted else proof
 
 
-def _despite(
+def _weaken_proof(
     interrupted: str, action: PlannedAction, proof: Activation, known: Activation
 ) -> Activation | None:
     """Weaken a proof: what a killed agent has begun may go on, where no monitor sees it."""
@@ -196,7 +196,7 @@ def _despite(
     return replace(proof, role=known.role if is_lowered else proof.role, interrupted=interrupted)
 
 
-def _answered(
+def _proof_of_answer(
     action: PlannedAction, status: int | None, seen: Activation, known: Activation | None
 ) -> Activation | None:
     if action.task in (*_STARTS, *_RELOADS) and status == _OK:

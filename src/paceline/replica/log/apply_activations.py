@@ -98,12 +98,12 @@ def apply_proof(state: State, proof: Activation) -> None:
     """Write a record as a result has left it."""
     known = find_activation(state, proof.node, proof.resource)
     put_activation(state, proof)
-    doubt_arrival(state, proof)
+    mark_arrival_interrupted(state, proof)
     if known is not None and known.interrupted and not proof.interrupted:
         state.want_plan(f"the interrupted {known.interrupted} of {known.resource} is settled")
 
 
-def doubt_successors(state: State, proof: Activation, leftovers: Sequence[Activation]) -> None:
+def reprobe_successors(state: State, proof: Activation, leftovers: Sequence[Activation]) -> None:
     """Before a leftover ends, have what may be the same service on its node probed again.
 
     A renamed resource may have been found running there, and is down after its old name's stop.
@@ -124,7 +124,7 @@ def note_neighbours(state: State, limits: Limits) -> None:
     for found in limits.side_by_side if state.core.value.level >= WITH_NEIGHBOURS else ():
         known = find_activation(state, found.node, found.resource)
         if known is not None and known.service == found.service:
-            _exchange(state, known, replace(known, beside=found.beside))
+            _replace_record(state, known, replace(known, beside=found.beside))
             if any(_is_at(each, known.node, known.resource) for each in limits.leftovers):
                 state.want_plan(f"other resources need not wait for {known.resource}")
 
@@ -137,10 +137,10 @@ def load_activation(state: State, record: Activation) -> None:
 
 def drop_activation(state: State, record: Activation) -> None:
     """End exactly this record, which may be a stranded one."""
-    _exchange(state, record, None)
+    _replace_record(state, record, None)
 
 
-def _exchange(state: State, old: Activation, new: Activation | None) -> None:
+def _replace_record(state: State, old: Activation, new: Activation | None) -> None:
     if new != old:
         name = base_name(old.resource)
         records = (new if each == old else each for each in state.activations.get(name) or ())
@@ -213,7 +213,7 @@ def begin_activation(state: State, wanted: Activation) -> bool:
     return known is None or known.role is not wanted.role
 
 
-def take_back(state: State, action: PlannedAction) -> None:
+def undo_activation(state: State, action: PlannedAction) -> None:
     """Undo `begin_activation` for an action that its node dropped before the agent ran."""
     node = action.migrate_target if action.task == "migrate_to" else action.node
     known = find_activation(state, node, action.resource)
@@ -243,11 +243,11 @@ def enter_boot(state: State, node: NodeName, boot_id: str, machine: Machine | No
     for record in records_of(state, node):
         here = replace(record, boot_id=boot_id, machine=machine, is_stranded=False)
         if record.boot_id == boot_id:
-            _exchange(state, record, here)
+            _replace_record(state, record, here)
         elif record.machine and machine and record.machine.differs_from(machine):
-            _exchange(state, record, replace(record, is_stranded=True))
+            _replace_record(state, record, replace(record, is_stranded=True))
         else:
-            _exchange(state, record, None if is_boot_sure else here)
+            _replace_record(state, record, None if is_boot_sure else here)
 
 
 def write_off_lost_machines(state: State) -> None:
@@ -255,17 +255,17 @@ def write_off_lost_machines(state: State) -> None:
     names = (*state.nodes.keys(), *state.remotes.keys())
     for node in filter(lambda name: is_lost(state, name), names):
         for record in activations_on(state, node):
-            _exchange(state, record, replace(record, machine=None))
+            _replace_record(state, record, replace(record, machine=None))
 
 
 def note_interruption(state: State, node: NodeName, resource: str, task: str) -> None:
     """Note that an operation on a recorded resource was killed, or that its result is unknown."""
     known = find_activation(state, node, resource)
     if known is not None and has_strict_proofs(state):
-        _exchange(state, known, replace(known, interrupted=known.interrupted or task))
+        _replace_record(state, known, replace(known, interrupted=known.interrupted or task))
 
 
-def doubt_arrival(state: State, source: Activation) -> None:
+def mark_arrival_interrupted(state: State, source: Activation) -> None:
     """An interrupted migration may still arrive, so no probe ends the record at its target."""
     if source.interrupted == "migrate_to":
         for each in state.activations.get(base_name(source.resource)) or ():
@@ -277,7 +277,7 @@ def _adapt_to_level(state: State) -> None:
     """Add or drop the fields of the feature level, which a new view may have changed."""
     for records in state.activations.values():
         for record in records:
-            _exchange(state, record, _at_level(state, record))
+            _replace_record(state, record, _at_level(state, record))
     if not has_strict_proofs(state):
         for name, row in state.nodes.items():
             state.nodes.put(name, replace(row, machine=UNSET))
@@ -310,7 +310,7 @@ def merge_activations(state: State, hellos: Sequence[Hello], *, had_activations:
             put_activation(state, replace(record, node=hello.node, role=role))
     for hello in hellos:
         for record in hello.activations:
-            doubt_arrival(state, replace(record, node=hello.node))
+            mark_arrival_interrupted(state, replace(record, node=hello.node))
     if not had_activations:
         for node in sorted(state.history):
             if node not in present:

@@ -10,7 +10,7 @@ from paceline.model.status import (
     UNFENCED_ATTRIBUTE,
     FencingRecord,
 )
-from paceline.replica.log.apply_nodes import client_of, forget_life
+from paceline.replica.log.apply_nodes import client_of, mark_node_down
 from paceline.replica.log.entries import FenceReported
 from paceline.replica.log.happenings import FencingEnded, Happening, NodeChanged, RequestApplied
 from paceline.replica.log.tables import Answered, NodeRow, Presence, State
@@ -42,7 +42,7 @@ def find_executor(state: State, view: View | None, action: PlannedAction) -> Nod
 
     Unfencing (`on`) is done by the target itself: some devices can be freed only from there.
     """
-    target, able = action.node, action.fencers
+    target, fencers = action.node, action.fencers
     if view is None:
         return None
     if action.task == "on" and (row := find_present(state, view, target)) is not None:
@@ -52,7 +52,7 @@ def find_executor(state: State, view: View | None, action: PlannedAction) -> Nod
         rows,
         key=lambda row: (
             row.name == target,
-            able.index(row.name) if row.name in able else len(able),
+            fencers.index(row.name) if row.name in fencers else len(fencers),
             row.name != view.coordinator,
             row.node_id,
         ),
@@ -68,7 +68,7 @@ def record_pending(
 
 
 def _record(
-    state: State, view: View | None, action: PlannedAction, executor: NodeName, word: str
+    state: State, view: View | None, action: PlannedAction, executor: NodeName, progress: str
 ) -> FencingRecord:
     meta = dict(action.meta)
     return FencingRecord(
@@ -77,7 +77,7 @@ def _record(
         executor=executor,
         origin=meta.get("origin", view.coordinator if view is not None else NodeName("")),
         client=client_of(state, action),
-        state=word,
+        state=progress,
     )
 
 
@@ -100,16 +100,16 @@ def end_fencing(
     elif entry.is_needless:
         state.drop_pending_fencing(action.node, action.task)
     else:
-        happened.append(_tell_end(state, view, action, executor, entry))
+        happened.append(_record_end(state, view, action, executor, entry))
     if entry.is_done:
-        _note_unfencing(state, entry, is_let_in=action.task not in OFF_TASKS)
+        _note_unfencing(state, entry, is_unfenced=action.task not in OFF_TASKS)
     if entry.is_done and action.task in OFF_TASKS and entry.target not in state.remotes:
-        happened.extend(_clear_life(state, view, entry))
+        happened.extend(_mark_fenced(state, view, entry))
     happened.extend(_answer_clients(state, entry))
     return happened
 
 
-def _tell_end(
+def _record_end(
     state: State, view: View, action: PlannedAction, executor: NodeName, entry: FenceReported
 ) -> FencingEnded:
     state.record_fencing(
@@ -130,17 +130,17 @@ def _tell_end(
     )
 
 
-def _note_unfencing(state: State, entry: FenceReported, *, is_let_in: bool) -> None:
+def _note_unfencing(state: State, entry: FenceReported, *, is_unfenced: bool) -> None:
     """Note that the node was let in, so that it is not done again, or that it is shut out."""
     values = dict(state.attributes.get(entry.target) or ())
     for name in (UNFENCED_ATTRIBUTE, DIGESTS_ATTRIBUTE, SECURE_DIGESTS_ATTRIBUTE):
         values.pop(name, None)
-    if is_let_in:
+    if is_unfenced:
         values[UNFENCED_ATTRIBUTE] = str(max(1, entry.time_ms // 1000))
     state.set_attributes(entry.target, values)
 
 
-def _clear_life(state: State, view: View, entry: FenceReported) -> tuple[NodeChanged, ...]:
+def _mark_fenced(state: State, view: View, entry: FenceReported) -> tuple[NodeChanged, ...]:
     """Clear the life that was fenced, and only that one.
 
     A node that only the configuration names had none that anybody knew of: it is known as
@@ -154,7 +154,7 @@ def _clear_life(state: State, view: View, entry: FenceReported) -> tuple[NodeCha
         state.want_plan(f"{entry.target} is a new life, and not barred any more")
         return ()
     is_awaited = row.node_id in view.proposal.awaited
-    forget_life(state, entry.target, Presence.OFF, is_fenced=True, is_awaited=is_awaited)
+    mark_node_down(state, entry.target, Presence.OFF, is_fenced=True, is_awaited=is_awaited)
     off = Presence.OFF.value
     return (NodeChanged(node=entry.target, before=row.presence.value, after=off),)
 

@@ -40,20 +40,20 @@ def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list
     _add_configured(state, proposal)
     for hello in proposal.hellos:
         row = state.nodes.get(hello.node) or NodeRow(name=hello.node, node_id=hello.node_id)
-        is_new_life = (row.boot_id, row.incarnation) != (hello.boot_id, hello.incarnation)
+        is_new_incarnation = (row.boot_id, row.incarnation) != (hello.boot_id, hello.incarnation)
         if row.boot_id != hello.boot_id:
             _take_attributes(state, hello)
         state.witnesses.drop(hello.node)
-        if is_new_life:
+        if is_new_incarnation:
             _drop_attribute(state, hello.node, SHUTDOWN_ATTRIBUTE)
         if is_continuing:
             pass
         elif hello.owned is not None:
             state.replace_owned(hello.node, hello.owned)
-        elif is_new_life:
+        elif is_new_incarnation:
             state.drop_flights(hello.node)
             state.history_of(hello.node).clear()
-        was_present = row.presence is Presence.PRESENT and not is_new_life
+        was_present = row.presence is Presence.PRESENT and not is_new_incarnation
         state.nodes.put(
             hello.node,
             replace(
@@ -78,12 +78,12 @@ def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list
         updated = _ring_membership(state, row, in_ring)
         if row.name not in present:
             if in_ring and row.node_id in away:
-                _forget_settled(state, row.name)
-            updated = _absent(state, updated, in_ring)
+                _forget_finished_results(state, row.name)
+            updated = _mark_absent(state, updated, in_ring)
         if updated != row:
             state.nodes.put(row.name, updated)
-    if any(_has_lost_its_knowledge(state, row) for row in before.values()):
-        _doubt_what_is_down(state)
+    if any(_is_unheard_and_gone(state, row) for row in before.values()):
+        _mark_down_nodes_unseen(state)
     _end_forgotten_fencings(state)
     return [
         NodeChanged(
@@ -104,7 +104,7 @@ def _take_attributes(state: State, hello: Hello) -> None:
         state.set_private_attributes(hello.node, dict(hello.private_attributes))
 
 
-def _has_lost_its_knowledge(state: State, before: NodeRow) -> bool:
+def _is_unheard_and_gone(state: State, before: NodeRow) -> bool:
     """Say whether a member that went on unheard is now lost or has rebooted."""
     now = state.nodes.get(before.name)
     if now is None or not is_unheard(before) or state.core.value.level < WITH_VOLATILE_STATE:
@@ -112,7 +112,7 @@ def _has_lost_its_knowledge(state: State, before: NodeRow) -> bool:
     return now.presence is Presence.LOST or before.boot_id not in ("", now.boot_id)
 
 
-def _doubt_what_is_down(state: State) -> None:
+def _mark_down_nodes_unseen(state: State) -> None:
     """Nodes that were down may have rejoined meanwhile, and nobody is left who would know."""
     for row in state.nodes.values():
         if row.presence in (Presence.LEFT, Presence.OFF):
@@ -122,7 +122,7 @@ def _doubt_what_is_down(state: State) -> None:
             state.remotes.put(name, replace(remote, reach=Reach.UNSEEN))
 
 
-def forget_life(
+def mark_node_down(
     state: State, node: NodeName, presence: Presence, *, is_fenced: bool, is_awaited: bool = False
 ) -> None:
     """A daemon's life is over for certain: its volatile state goes.
@@ -168,7 +168,7 @@ def apply_departure(
     if isinstance(entry, Left):
         if sender != entry.node:
             return "not-yours"
-        forget_life(state, entry.node, Presence.LEFT, is_fenced=False)
+        mark_node_down(state, entry.node, Presence.LEFT, is_fenced=False)
         if state.core.value.level >= WITH_ANSWERED_LEAVES:
             state.witnesses.put(entry.node, entry.witness_of)
         happened.append(
@@ -195,8 +195,10 @@ def apply_departure(
 
 def note_guarded(state: State, entry: Guarded) -> None:
     """Note that a node resets itself: from here on that may count as its fencing."""
-    life = Watchdog(boot_id=entry.boot_id, incarnation=entry.incarnation, reset_ms=entry.reset_ms)
-    state.watchdogs.put(entry.node, life)
+    watchdog = Watchdog(
+        boot_id=entry.boot_id, incarnation=entry.incarnation, reset_ms=entry.reset_ms
+    )
+    state.watchdogs.put(entry.node, watchdog)
     state.want_plan(f"{entry.node} resets itself when it is lost")
 
 
@@ -243,7 +245,7 @@ def _end_forgotten_fencings(state: State) -> None:
             state.remember_answer(request_id, Answered(answer=answer))
 
 
-def _keep_unknown(state: State, executor: NodeName) -> None:
+def _keep_flights_as_pending(state: State, executor: NodeName) -> None:
     """What was in flight at a lost member may have happened: unknown counts as running.
 
     Or it may not: until a demotion is known to have ended its resource is promoted, as it was.
@@ -256,7 +258,7 @@ def _keep_unknown(state: State, executor: NodeName) -> None:
             table.put((row.resource, row.entry_id), row)
 
 
-def _forget_settled(state: State, node: NodeName) -> None:
+def _forget_finished_results(state: State, node: NodeName) -> None:
     """A node went on without us for a while: what ran there says nothing of what runs now."""
     table = state.history_of(node)
     for key, row in table.items():
@@ -277,7 +279,7 @@ def _ring_membership(state: State, row: NodeRow, in_ring: bool) -> NodeRow:
     return replace(row, is_ring_member=in_ring, ring_since_ms=since_ms)
 
 
-def _absent(state: State, row: NodeRow, in_ring: bool) -> NodeRow:
+def _mark_absent(state: State, row: NodeRow, in_ring: bool) -> NodeRow:
     """Say what becomes of a node that is not in the view.
 
     Lost without its goodbye it is lost, or its daemon is missing while its Corosync lives.
@@ -286,7 +288,7 @@ def _absent(state: State, row: NodeRow, in_ring: bool) -> NodeRow:
     match row.presence:
         case Presence.PRESENT:
             abandon_fencings(state, row.name)
-            _keep_unknown(state, row.name)
+            _keep_flights_as_pending(state, row.name)
             state.drop_flights(row.name)
             lost = Presence.MISSING if in_ring else Presence.LOST
             return replace(row, presence=lost, since_ms=now_ms)

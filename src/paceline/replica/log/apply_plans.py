@@ -20,7 +20,7 @@ from paceline.replica.log.apply_fencing import (
     is_cancelled,
     record_pending,
 )
-from paceline.replica.log.apply_results import apply_at_once, doubt_result, put_result
+from paceline.replica.log.apply_results import apply_without_agent, discard_late_result, put_result
 from paceline.replica.log.cluster_time import follow_clock
 from paceline.replica.log.entries import (
     FenceReported,
@@ -48,8 +48,8 @@ from paceline.replica.log.happenings import (
 from paceline.replica.log.interlock import Limits, find_predecessor, find_refusal
 from paceline.replica.log.plan_run import (
     SHUTDOWN_TASK,
-    Eligible,
     PlanRun,
+    ReleasedAction,
     is_same_work,
 )
 from paceline.replica.log.tables import Answered, Cell, NodeRow, Presence, State, Table
@@ -59,7 +59,7 @@ from paceline.replica.requests import Outcome, RequestAnswer
 from paceline.replica.steps import Steps, in_portions
 
 PlanEntry = Halted | Results | FenceReported | SeenDeadline
-WITH_PATIENT_HOLDS = 4
+WITH_DEFERRED_REPLANNING = 4
 """From this feature level on, an action that is held behind older work in flight gets its next plan
 when that work ends. Planning at once only repeated the notifications of the other nodes."""
 WITH_AWAITED_ANSWERS = 7
@@ -81,12 +81,12 @@ class PlanApplier:
         self._run: Cell[PlanRun | None] = Cell(state.undo, None)
         self._planned: Cell[Planned | None] = Cell(state.undo, None)
         self._closing: Cell[tuple[PlanRun, ...]] = Cell(state.undo, ())
-        self._over: Cell[tuple[PlanRun, ...]] = Cell(state.undo, ())
+        self._retired: Cell[tuple[PlanRun, ...]] = Cell(state.undo, ())
         self.view: View | None = None
-        self.floor: Cell[int] = Cell(state.undo, 0)
+        self._based_position_min: Cell[int] = Cell(state.undo, 0)
         self.based: Cell[int] = Cell(state.undo, -1)
-        self._finished: Table[int, tuple[PlannedAction, ...]] = Table(state.undo)
-        self._ended: Cell[int] = Cell(state.undo, 0)
+        self._finished_by_position: Table[int, tuple[PlannedAction, ...]] = Table(state.undo)
+        self._ended_number: Cell[int] = Cell(state.undo, 0)
         self._happened: list[Happening] = []
 
     # Views
@@ -95,9 +95,9 @@ class PlanApplier:
         """A view is established: plans must be computed from here on."""
         self.view = view
         self._replace_run(None, closing=())
-        self.floor.value = view.position
+        self._based_position_min.value = view.position
         self.based.value = -1
-        self._finished.clear()
+        self._finished_by_position.clear()
 
     def end_view(self) -> None:
         """The view is over: it halted its plan itself, and members that join know nothing of it."""
@@ -139,9 +139,9 @@ class PlanApplier:
             case Halted():
                 code = self._halt(view, sender, entry)
             case Results():
-                code = yield from self._take_results(sender, entry)
+                code = yield from self._apply_results(sender, entry)
             case FenceReported():
-                code = self._take_fencing(view, sender, entry)
+                code = self._apply_fence_report(view, sender, entry)
             case SeenDeadline():
                 self._state.update_core(is_seen_deadline_over=True)
                 self._state.want_plan("the wait for nodes not seen is over")
@@ -161,7 +161,7 @@ class PlanApplier:
     def _plan_refusal(self, view: View, sender: NodeName, entry: Planned) -> str:
         if sender != view.coordinator:
             return "not-coordinator"
-        if entry.based_position < self.floor.value:
+        if entry.based_position < self._based_position_min.value:
             return "plan-outdated"
         if self.run is not None and not (self.run.is_halted.value or self.run.is_complete):
             return "plan-runs"
@@ -193,21 +193,21 @@ class PlanApplier:
             activations.write_off_lost_machines(state)
         late = [
             action
-            for position, actions in self._finished.items()
+            for position, actions in self._finished_by_position.items()
             if position > entry.based_position
             for action in actions
         ]
         first = yield from run.begin(late)
-        if len(self._finished):
-            may_be_outdated = bool(late) or core.level < WITH_PATIENT_HOLDS
-            if may_be_outdated and (run.has_held or not run.knows(late)):
+        if len(self._finished_by_position):
+            may_be_outdated = bool(late) or core.level < WITH_DEFERRED_REPLANNING
+            if may_be_outdated and (run.has_held or not run.covers(late)):
                 state.want_plan("results came while the plan was computed")
-            self._finished.clear()
+            self._finished_by_position.clear()
         for old in self._closing.value:
-            old.let_go(run)
+            old.hand_over(run)
         self._happened.append(PlanBegan(number=run.number, actions=len(run.actions)))
         for portion in in_portions(first):
-            self._start(run, portion)
+            self._release(run, portion)
             yield
 
     def _runs(self) -> tuple[PlanRun, ...]:
@@ -215,8 +215,8 @@ class PlanApplier:
         return self._closing.value if self.run is None else (*self._closing.value, self.run)
 
     def _replace_run(self, run: PlanRun | None, closing: Sequence[PlanRun]) -> None:
-        over = tuple(old for old in self._runs() if old not in closing)
-        self._over.value = (*self._over.value, *over)
+        retired = tuple(old for old in self._runs() if old not in closing)
+        self._retired.value = (*self._retired.value, *retired)
         self._run.value = run
         self._closing.value = tuple(closing)
 
@@ -226,76 +226,78 @@ class PlanApplier:
         The loss of a node ends a plan. To free thousands of actions just then, on all members at
         once, made the new view wait.
         """
-        if self._over.value:
-            self._over.value = tuple(run for run in self._over.value if run.free_some())
+        if self._retired.value:
+            self._retired.value = tuple(run for run in self._retired.value if run.free_some())
 
     def _halt(self, view: View, sender: NodeName, entry: Halted) -> str:
         if sender != view.coordinator:
             return "not-coordinator"
         if self.run is None or self.run.number != entry.plan:
             return "plan-moved"
-        self._start(self.run, self.run.halt())
-        self.floor.value = self._state.core.value.position
+        self._release(self.run, self.run.halt())
+        self._based_position_min.value = self._state.core.value.position
         self._happened.append(FlightsHalted())
         return ""
 
     def _note_end(self) -> None:
         run = self.run
-        if run is None or self._ended.value == run.number or run.is_halted.value:
+        if run is None or self._ended_number.value == run.number or run.is_halted.value:
             return
         if run.is_complete:
-            self._ended.value = run.number
+            self._ended_number.value = run.number
             if run.is_done and run.head.has_more:
                 self._state.want_plan("more is to be done after the last plan")
             self._happened.append(PlanEnded(number=run.number, is_done=run.is_done))
 
     # What becomes eligible
 
-    def _settle(self, ref: str, *, is_done: bool) -> None:
+    def _pass_result(self, ref: str, *, is_done: bool) -> None:
         """Tell the plans, replaced ones first, of an action's one result."""
         for run in self._runs():
-            self._start(run, run.settle(ref, is_done=is_done))
+            self._release(run, run.take_result(ref, is_done=is_done))
 
     def _note_finished(self, action: PlannedAction) -> None:
         """Keep what ended for a plan that is being computed, and knows nothing of it."""
         position = self._state.core.value.position
-        self._finished.put(position, (*(self._finished.get(position) or ()), action))
+        self._finished_by_position.put(
+            position, (*(self._finished_by_position.get(position) or ()), action)
+        )
 
-    def _start(self, run: PlanRun, eligible: Sequence[Eligible]) -> None:
+    def _release(self, run: PlanRun, released: Sequence[ReleasedAction]) -> None:
         """Put actions in flight; those that need no agent are applied here and now."""
-        queue = deque(eligible)
+        queue = deque(released)
         while queue:
             each = queue.popleft()
-            queue.extend(self._start_one(run, each))
+            queue.extend(self._release_one(run, each))
 
-    def _start_one(self, run: PlanRun, each: Eligible) -> tuple[Eligible, ...]:
+    def _release_one(self, run: PlanRun, each: ReleasedAction) -> tuple[ReleasedAction, ...]:
         action = each.action
         match action.kind:
             case ActionKind.PSEUDO if action.task == AWAIT_ANSWER:
                 is_known = self._state.core.value.level >= WITH_AWAITED_ANSWERS
-                return run.leave_open() if is_known else run.finish_at_once(action)
+                return run.exempt_from_limit() if is_known else run.finish_without_agent(action)
             case ActionKind.PSEUDO:
                 if action.task == remotes.GUEST_FENCED and action.node in self._state.remotes:
-                    self._happened.extend(remotes.put_down(self._state, action.node))
-                return run.finish_at_once(action)
+                    self._happened.extend(remotes.mark_remote_down(self._state, action.node))
+                return run.finish_without_agent(action)
             case ActionKind.CLUSTER:
                 if action.task == SHUTDOWN_TASK:
                     unmanaged_on = tuple(dict(action.facts).get(UNMANAGED_ON, "").split())
                     self._happened.append(
                         ShutdownReached(node=action.node, unmanaged_on=unmanaged_on)
                     )
-                apply_at_once(self._state, action)
-                return run.finish_at_once(action)
+                apply_without_agent(self._state, action)
+                return run.finish_without_agent(action)
             case ActionKind.FENCE:
-                return self._start_fencing(run, each)
+                return self._release_fencing(run, each)
             case ActionKind.RESOURCE if action.task == "delete":
                 # Forgetting a removed resource's history needs no agent.
-                apply_at_once(self._state, action)
+                apply_without_agent(self._state, action)
                 remotes.forget_remote(self._state, NodeName(action.resource))
-                return run.finish_at_once(action)
+                return run.finish_without_agent(action)
             case ActionKind.RESOURCE:
-                doer = remotes.find_doer(self._state, action)
-                row = find_present(self._state, self.view, doer) if doer else None
+                executor = remotes.find_doer(self._state, action)
+                row = find_present(self._state, self.view, executor) if executor else None
                 if row is None:
                     # A lost daemon's node, or a remote one without a holder: its return plans anew.
                     return run.skip(each.ref)
@@ -359,7 +361,7 @@ class PlanApplier:
         flight = Flight(
             ref=ref,
             executor=executor.name,
-            action=_settled(action),
+            action=_without_fencers(action),
             boot_id=executor.boot_id,
             incarnation=executor.incarnation,
             position=self._state.core.value.position,
@@ -415,7 +417,7 @@ class PlanApplier:
         state = self._state
         for flight in state.flights.values():
             if is_same_work(flight.action, action):
-                ordered = replace(flight, action=_settled(action))
+                ordered = replace(flight, action=_without_fencers(action))
                 state.flights.put(flight.ref, ordered)
                 self._happened.append(FlightBegan(flight=ordered))
                 record_pending(state, view, action, flight.executor)
@@ -427,7 +429,7 @@ class PlanApplier:
         record_pending(state, view, action, executor.name)
         return ref
 
-    def _start_fencing(self, run: PlanRun, each: Eligible) -> tuple[Eligible, ...]:
+    def _release_fencing(self, run: PlanRun, each: ReleasedAction) -> tuple[ReleasedAction, ...]:
         action = each.action
         target = self._state.nodes.get(action.node)
         is_early = target is None or target.presence is Presence.UNSEEN
@@ -438,12 +440,12 @@ class PlanApplier:
             return run.skip(each.ref)
         executor = find_executor(self._state, self.view, action)
         if executor is None or not self._may_fence(self._planned.value):
-            return run.settle(each.ref, is_done=False)
+            return run.take_result(each.ref, is_done=False)
         self._put_in_flight(each.ref, action, executor)
         record_pending(self._state, self.view, action, executor.name)
         return ()
 
-    def _take_fencing(self, view: View, sender: NodeName, entry: FenceReported) -> str:
+    def _apply_fence_report(self, view: View, sender: NodeName, entry: FenceReported) -> str:
         state = self._state
         flight = state.flights.get(entry.ref)
         if flight is None or flight.executor != sender:
@@ -456,8 +458,8 @@ class PlanApplier:
         is_done, remote = entry.is_done, state.remotes.get(action.node)
         if is_done and remote is not None and action.task in OFF_TASKS:
             is_done = remote.hold == flight.hold
-            self._happened.extend(remotes.put_down(state, action.node) if is_done else ())
-        self._settle(entry.ref, is_done=is_done)
+            self._happened.extend(remotes.mark_remote_down(state, action.node) if is_done else ())
+        self._pass_result(entry.ref, is_done=is_done)
         if is_done:
             self._retry_refused()
         else:
@@ -467,7 +469,7 @@ class PlanApplier:
 
     # Results
 
-    def _take_results(self, sender: NodeName, entry: Results) -> Steps[str]:
+    def _apply_results(self, sender: NodeName, entry: Results) -> Steps[str]:
         row = self._state.nodes.get(sender)
         if entry.node != sender or row is None:
             return "not-yours"
@@ -475,33 +477,33 @@ class PlanApplier:
             return "old-life"
         for portion in in_portions(entry.results):
             for reported in portion:
-                self._take_result(sender, reported)
+                self._apply_result(sender, reported)
             yield
         self._happened.append(
             BatchApplied(node=sender, incarnation=row.incarnation, number=entry.number)
         )
         return ""
 
-    def _take_result(self, sender: NodeName, reported: Reported) -> None:
+    def _apply_result(self, sender: NodeName, reported: Reported) -> None:
         state = self._state
         flight: Flight | None = None
-        if not remotes.has_the_say(state, sender, reported):
+        if not remotes.is_authoritative(state, sender, reported):
             reported = Reported(node=reported.node, ref=reported.ref, is_expected=False)
         if reported.ref:
             flight = state.flights.get(reported.ref)
             if flight is None or flight.executor != sender:
-                doubt_result(state, reported)
+                discard_late_result(state, reported)
                 return
             state.flights.drop(reported.ref)
             self._note_finished(flight.action)
             if flight.has_recorded and not reported.was_begun:
-                activations.take_back(state, flight.action)
+                activations.undo_activation(state, flight.action)
         for proof in reported.proofs:
             if (planned := self._planned.value) is not None:
-                activations.doubt_successors(state, proof, planned.limits.leftovers)
+                activations.reprobe_successors(state, proof, planned.limits.leftovers)
             activations.apply_proof(state, proof)
             self._retry_refused()
-        remotes.forget_broken(state, reported)
+        remotes.forget_broken_connection(state, reported)
         self._happened.extend(put_result(state, sender, reported))
         is_as_planned, change = reported.is_expected, reported.change
         if change is not None and change.hold.node in state.remotes:
@@ -511,25 +513,29 @@ class PlanApplier:
             if not is_as_planned:
                 state.want_plan(f"the connection to {change.hold.node} is {change.step}")
         if flight is not None:
-            self._settle(reported.ref, is_done=is_as_planned)
+            self._pass_result(reported.ref, is_done=is_as_planned)
         if not reported.is_expected:
             what = reported.rows[0].entry_id if reported.rows else "an action"
             state.want_plan(f"{what} on {reported.node} did not end as planned")
-        elif flight is not None and self._is_news(flight, reported):
+        elif flight is not None and self._needs_new_plan(flight, reported):
             state.want_plan("what the plan had to leave out is settled")
 
-    def _is_news(self, flight: Flight, reported: Reported) -> bool:
+    def _needs_new_plan(self, flight: Flight, reported: Reported) -> bool:
         """Say whether the plan did not count with what has ended: older work only.
 
         It may have left something out for it. Or it did not want that work any more, and what came
         of it is left: a resource that was removed while it was probed is still to be forgotten.
         """
         run = self.run
-        if run is None or flight.position >= run.position or flight.ref in run.carried_notices:
+        if (
+            run is None
+            or flight.position >= run.position
+            or flight.ref in run.carried_notifications
+        ):
             return False
         return run.has_held or (bool(reported.rows) and not run.carries(flight.ref))
 
 
-def _settled(action: PlannedAction) -> PlannedAction:
+def _without_fencers(action: PlannedAction) -> PlannedAction:
     """Return an action whose executor was chosen; an older release that joins keeps no more."""
     return replace(action, fencers=()) if action.fencers else action

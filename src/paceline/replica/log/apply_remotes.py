@@ -33,7 +33,7 @@ from paceline.replica.log.happenings import RemoteChanged
 from paceline.replica.log.history_rows import is_stopped, pending_row, rows_by_resource
 from paceline.replica.log.plan_run import START_LIKE, executor_of
 from paceline.replica.log.tables import RemoteRow, State
-from paceline.replica.log.unheard_migrations import find_arrivals, is_awaited
+from paceline.replica.log.unheard_migrations import expects_arrival, find_arrivals
 from paceline.replica.remote.messages import CONNECTION_AGENT, is_interrupted
 
 WITH_REMOTES = 3
@@ -81,7 +81,7 @@ def is_being_fenced(state: State, node: NodeName) -> bool:
     )
 
 
-def has_the_say(state: State, sender: NodeName, reported: Reported) -> bool:
+def is_authoritative(state: State, sender: NodeName, reported: Reported) -> bool:
     """Say whether a result counts: not of another's remote node, nor an overtaken take."""
     change = reported.change
     if change is not None and change.step is HoldStep.TAKEN:
@@ -94,7 +94,7 @@ def has_the_say(state: State, sender: NodeName, reported: Reported) -> bool:
     return row is None or row.holder == sender
 
 
-def forget_broken(state: State, reported: Reported) -> None:
+def forget_broken_connection(state: State, reported: Reported) -> None:
     """Of a connection that broke only its failure stays: cleared, it must not seem to run."""
     change = reported.change
     if change is None or change.step is not HoldStep.LOST or reported.ref:
@@ -116,11 +116,11 @@ def apply_change(state: State, change: HoldChange) -> tuple[RemoteChanged, ...]:
         taken = replace(row, hold=change.hold, boot_id=change.boot_id, machine=machine)
         state.remotes.put(node, taken)
         enter_boot(state, node, change.boot_id, change.machine)
-        unheard = _take_deeds(state, change)
+        new_results = _merge_last_operations(state, change)
         record_history(state, node)
-        for deed in unheard if has_strict_proofs(state) else ():
-            _note_if_cut_short(state, node, deed)
-        return _move(state, node, Reach.HELD)
+        for deed in new_results if has_strict_proofs(state) else ():
+            _note_if_interrupted(state, node, deed)
+        return _set_reach(state, node, Reach.HELD)
     if row.reach is not Reach.HELD or row.hold != change.hold:
         return ()
     if change.step is HoldStep.LEAVING:
@@ -132,16 +132,16 @@ def apply_change(state: State, change: HoldChange) -> tuple[RemoteChanged, ...]:
     if change.step is HoldStep.LOST:
         return _lose(state, node)
     if change.step is HoldStep.CLOSED:
-        if is_awaited(state, node):
+        if expects_arrival(state, node):
             return _lose(state, node)
         if activations_on(state, node):
             state.want_plan(f"resources were left running on {node}")
         elif all(map(is_stopped, _rows_by_resource(state, node).values())):
-            return put_down(state, node)
-    return _move(state, node, Reach.IDLE)
+            return mark_remote_down(state, node)
+    return _set_reach(state, node, Reach.IDLE)
 
 
-def is_let_go(state: State, node: NodeName) -> bool:
+def is_closed_or_closing(state: State, node: NodeName) -> bool:
     """Say whether a remote node's history is relied on, while no probe will come to mend it."""
     row = state.remotes.get(node)
     if row is None or row.reach is not Reach.HELD:
@@ -156,18 +156,18 @@ def is_let_go(state: State, node: NodeName) -> bool:
 def forget_arrivals(state: State, gone: NodeName) -> None:
     """Forget what was known of a resource where a node may have sent it before it ended."""
     for resource, target in find_arrivals(state, (gone,)):
-        _doubt(state, NodeName(target), resource)
+        _require_probe(state, NodeName(target), resource)
 
 
-def _doubt(state: State, node: NodeName, resource: str) -> tuple[RemoteChanged, ...]:
+def _require_probe(state: State, node: NodeName, resource: str) -> tuple[RemoteChanged, ...]:
     """Have a resource probed on a node; one that cannot be asked must not seem empty for that."""
     state.forget_resource(node, resource)
-    return _lose(state, node) if is_let_go(state, node) else ()
+    return _lose(state, node) if is_closed_or_closing(state, node) else ()
 
 
-def _take_deeds(state: State, change: HoldChange) -> list[HistoryEntry]:
+def _merge_last_operations(state: State, change: HoldChange) -> list[HistoryEntry]:
     """Bring the history to what the node says of itself; return the results that are new."""
-    node, unheard = change.hold.node, []
+    node, new_results = change.hold.node, []
     table, known = state.history_of(node), _rows_by_resource(state, node)
     deeds = {deed.rows[-1].resource: deed for deed in change.deeds if deed.rows}
     for key, row in table.items():
@@ -177,18 +177,18 @@ def _take_deeds(state: State, change: HoldChange) -> list[HistoryEntry]:
             table.drop(key)
     for resource, deed in deeds.items():
         rows = known.get(resource, [])
-        is_heard = any(row.call_id == deed.rows[-1].call_id for row in rows)
-        if not is_heard and (rows or not is_stopped(deed.rows)):
-            is_excused = has_strict_proofs(state) and is_interrupted(deed.rows[-1])
-            failure = None if is_excused else deed.failure
+        is_known = any(row.call_id == deed.rows[-1].call_id for row in rows)
+        if not is_known and (rows or not is_stopped(deed.rows)):
+            was_interrupted = has_strict_proofs(state) and is_interrupted(deed.rows[-1])
+            failure = None if was_interrupted else deed.failure
             put_result(
                 state, change.hold.member, Reported(node=node, rows=deed.rows, failure=failure)
             )
-            unheard.append(deed.rows[-1])
-    return unheard
+            new_results.append(deed.rows[-1])
+    return new_results
 
 
-def _note_if_cut_short(state: State, node: NodeName, row: HistoryEntry) -> None:
+def _note_if_interrupted(state: State, node: NodeName, row: HistoryEntry) -> None:
     """The end of the node's own daemon is no failure of the resource: the record keeps it."""
     if row.task in CHANGES and row.outcome is not OperationOutcome.DONE:
         note_interruption(state, node, row.resource, row.task)
@@ -196,15 +196,15 @@ def _note_if_cut_short(state: State, node: NodeName, row: HistoryEntry) -> None:
             state.forget_resource(node, row.resource)
 
 
-def put_down(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:
+def mark_remote_down(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:
     """Nothing runs on the node for certain: its history and its attributes go."""
-    _keep_unheard(state, node)
+    _keep_starts_as_pending(state, node)
     forget_arrivals(state, node)
     state.history_of(node).clear()
     state.forget_attributes(node)
     end_activations(state, node)
     state.want_plan(f"{node} is down")
-    return _move(state, node, Reach.DOWN)
+    return _set_reach(state, node, Reach.DOWN)
 
 
 def forget_remote(state: State, node: NodeName) -> None:
@@ -242,18 +242,18 @@ def lose_holders(state: State, staying: Container[NodeName]) -> list[RemoteChang
     if not len(state.remotes):
         return []
     gone = [row.name for row in state.nodes.values() if row.name not in staying]
-    doubted = [
+    changes = [
         change
         for resource, target in find_arrivals(state, gone)
         if NodeName(target) in state.remotes
-        for change in _doubt(state, NodeName(target), resource)
+        for change in _require_probe(state, NodeName(target), resource)
     ]
     taken = {
         NodeName(flight.action.resource)
         for flight in state.flights.values()
         if flight.executor in gone and is_taking(flight.action)
     }
-    return doubted + [
+    return changes + [
         change
         for node, row in state.remotes.items()
         if row.holder in gone or node in taken
@@ -262,16 +262,16 @@ def lose_holders(state: State, staying: Container[NodeName]) -> list[RemoteChang
 
 
 def _lose(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:
-    _keep_unheard(state, node)
+    _keep_starts_as_pending(state, node)
     table = state.history_of(node)
     for rows in _rows_by_resource(state, node).values():
         for row in rows if is_stopped(rows) else ():
             table.drop((row.resource, row.entry_id))
     state.want_plan(f"the connection to {node} is lost")
-    return _move(state, node, Reach.LOST)
+    return _set_reach(state, node, Reach.LOST)
 
 
-def _keep_unheard(state: State, node: NodeName) -> None:
+def _keep_starts_as_pending(state: State, node: NodeName) -> None:
     """What was being started there, or sent away, may come to run, and nobody will hear of it."""
     for flight in state.flights.values():
         may_run = flight.action.node == node and flight.action.task in START_LIKE
@@ -279,7 +279,7 @@ def _keep_unheard(state: State, node: NodeName) -> None:
             state.history_of(node).put((row.resource, row.entry_id), row)
 
 
-def _move(state: State, node: NodeName, reach: Reach) -> tuple[RemoteChanged, ...]:
+def _set_reach(state: State, node: NodeName, reach: Reach) -> tuple[RemoteChanged, ...]:
     """A hold begins or ends; monitors and the wish to leave were those of the one before."""
     before = state.remotes.get(node) or RemoteRow()
     state.remotes.put(node, replace(before, reach=reach))

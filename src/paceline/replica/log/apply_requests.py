@@ -17,8 +17,8 @@ from paceline.replica.log.apply_activations import (
     records_of,
 )
 from paceline.replica.log.apply_attributes import set_attributes
-from paceline.replica.log.apply_nodes import forget_life
-from paceline.replica.log.apply_remotes import is_let_go, put_down
+from paceline.replica.log.apply_nodes import mark_node_down
+from paceline.replica.log.apply_remotes import is_closed_or_closing, mark_remote_down
 from paceline.replica.log.descendants import follow_change
 from paceline.replica.log.durability import ERA
 from paceline.replica.log.entries import (
@@ -46,7 +46,7 @@ from paceline.replica.requests import Outcome, RequestAnswer
 TRUE_WORDS = ("true", "1")
 """Not those of `model.values.booleans`: every release must apply a ticket's entry alike."""
 WITH_FORCED_TICKETS = 3
-UNSURE = (Presence.LOST, Presence.MISSING, Presence.FAILED)
+UNCLEAN = (Presence.LOST, Presence.MISSING, Presence.FAILED)
 """Where a node may still run something, as nobody has seen it end."""
 
 ClientEntry = (
@@ -102,7 +102,7 @@ def apply_request(state: State, view: View, entry: ClientEntry, happened: list[H
     return code
 
 
-def _advance(state: State, view: View, *, is_forced: bool) -> str:
+def _advance_lineage(state: State, view: View, *, is_forced: bool) -> str:
     """Count one more durable change; return why that may not be.
 
     Before the view is opened nothing is counted in its epoch: it may never be, and then the change
@@ -129,7 +129,7 @@ def _change(state: State, view: View, entry: Changed) -> str:
     core, is_by_client = state.core.value, bool(entry.request_id)
     if is_by_client and _begins_history(state, view):
         state.update_core(promised=core.promised + ERA)
-    refused = _advance(state, view, is_forced=entry.is_forced)
+    refused = _advance_lineage(state, view, is_forced=entry.is_forced)
     if refused:
         return refused
     version = say_version(state.core.value.lineage, view.id)
@@ -161,7 +161,7 @@ def _begins_history(state: State, view: View) -> bool:
 
 def _set_ticket(state: State, view: View, entry: TicketSet) -> str:
     is_forced = entry.is_forced and state.core.value.level >= WITH_FORCED_TICKETS
-    refused = _advance(state, view, is_forced=is_forced)
+    refused = _advance_lineage(state, view, is_forced=is_forced)
     if refused:
         return refused
     if entry.is_removed:
@@ -199,14 +199,14 @@ def changed_ticket(
 
 
 def _clear_history(state: State, entry: HistoryCleared) -> str:
-    meant = Failures(resources=entry.resources, task=entry.task, interval_ms=entry.interval_ms)
+    selected = Failures(resources=entry.resources, task=entry.task, interval_ms=entry.interval_ms)
     nodes = entry.nodes or tuple(sorted({*state.history, *state.nodes.keys()}))
     for node in nodes:
         table = state.history_of(node)
         # What runs on a remote node that nobody can ask is not found again by a probe.
-        is_kept = is_let_go(state, node)
+        is_kept = is_closed_or_closing(state, node)
         for (resource, entry_id), row in () if is_kept else table.items():
-            if not meant.include(resource, row.task, row.interval_ms):
+            if not selected.include(resource, row.task, row.interval_ms):
                 continue
             if not entry.only_failed or entry_id == f"{resource}_last_failure_0":
                 table.drop((resource, entry_id))
@@ -216,13 +216,13 @@ def _clear_history(state: State, entry: HistoryCleared) -> str:
         kept = {
             name: value
             for name, value in state.attributes.get(node) or ()
-            if not meant.include_attribute(name)
+            if not selected.include_attribute(name)
         }
         state.set_attributes(node, kept)
         if not entry.only_failed:
-            end_locks(state, node, lambda resource: meant.include(resource, "stop", 0))
+            end_locks(state, node, lambda resource: selected.include(resource, "stop", 0))
     state.refusals.value = tuple(
-        each for each in state.refusals.value if not meant.include(each.resource, each.task, 0)
+        each for each in state.refusals.value if not selected.include(each.resource, each.task, 0)
     )
     state.want_plan("history was cleared")
     return ""
@@ -263,7 +263,7 @@ def _forget_node(state: State, view: View, entry: NodeForgotten) -> str:
     row = state.nodes.get(entry.node)
     if entry.node in view.nodes or (row is not None and row.is_ring_member):
         return "node-present"
-    if row is not None and row.presence in UNSURE and not entry.is_off:
+    if row is not None and row.presence in UNCLEAN and not entry.is_off:
         return "node-unclean"
     remote = state.remotes.get(entry.node)
     if remote is not None and remote.reach is Reach.HELD:
@@ -322,12 +322,12 @@ def _confirm_off(state: State, view: View, entry: ConfirmedOff, happened: list[H
     if not view.is_quorate and not entry.is_allowed_without_quorum:
         return "no-quorum"
     if row is None:
-        happened.extend(put_down(state, entry.target))
+        happened.extend(mark_remote_down(state, entry.target))
     else:
         core = state.core.value
         if row.node_id in view.awaited_of(core.electorate):
             state.update_core(promised=core.promised + ERA)
-        forget_life(state, entry.target, Presence.OFF, is_fenced=True)
+        mark_node_down(state, entry.target, Presence.OFF, is_fenced=True)
         happened.append(
             NodeChanged(node=entry.target, before=row.presence.value, after=Presence.OFF.value)
         )

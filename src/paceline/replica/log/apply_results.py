@@ -32,14 +32,14 @@ def put_result(state: State, sender: NodeName, reported: Reported) -> tuple[Reso
     return (ResourceReported(row=reported.rows[0], node=reported.node, executor=sender),)
 
 
-def doubt_result(state: State, reported: Reported) -> None:
+def discard_late_result(state: State, reported: Reported) -> None:
     """A late result is not applied; what it speaks of is not known any more and is probed."""
     for row in reported.rows:
         state.forget_resource(reported.node, row.resource)
         state.want_plan(f"a late result of {row.resource} on {reported.node}")
 
 
-def apply_at_once(state: State, action: PlannedAction) -> None:
+def apply_without_agent(state: State, action: PlannedAction) -> None:
     """Apply an action that needs no agent: it changes what is on record, or nothing."""
     match action.task:
         case "lrm_delete" | "delete":

@@ -64,12 +64,12 @@ def forked_members(hellos: Sequence[Hello], base: Hello) -> tuple[Hello, ...]:
                 and hello.lineage.epoch_id != base.lineage.epoch_id
             )
             or hello.lineage.forced > 0
-            or _is_vouched_away(hello.lineage, base)
+            or _is_from_skipped_era(hello.lineage, base)
         )
     )
 
 
-def _is_vouched_away(lineage: Lineage, base: Hello) -> bool:
+def _is_from_skipped_era(lineage: Lineage, base: Hello) -> bool:
     """Say whether the base went on without this copy on a person's word, and may lack changes."""
     era = base.lineage.epoch // ERA
     if base.promised // ERA > era and lineage.number > base.lineage.number:

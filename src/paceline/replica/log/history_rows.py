@@ -13,7 +13,7 @@ from paceline.replica.log.entries import Flight
 from paceline.replica.log.plan_run import MIGRATIONS
 
 MONITORS = ("monitor", "status")
-NOT_THERE = (2, 5, 7)
+NOT_RUNNING = (2, 5, 7)
 """A probe's word for what does not run: bad arguments, not installed, not running."""
 RUNNING_PROMOTED = (8, 9, 191)
 
@@ -70,7 +70,7 @@ def is_stopped(rows: Iterable[HistoryEntry]) -> bool:
     """Say whether the last that is known of a resource is that it does not run."""
     last = _last(rows)
     if last.task in MONITORS:
-        return last.rc in NOT_THERE and (not last.interval_ms or last.rc == last.target_rc)
+        return last.rc in NOT_RUNNING and (not last.interval_ms or last.rc == last.target_rc)
     return (last.task, last.outcome, last.rc) == ("stop", OperationOutcome.DONE, 0)
 
 

@@ -121,11 +121,11 @@ class Log:
         self.cleared_failures = ClearedFailures(state)
         self._awaited: tuple[NodeName, ...] = ()
         self._forming: Proposal | None = None
-        self._donor: NodeId | None = None
+        self._snapshot_sender: NodeId | None = None
         self._adopter: Hello | None = None
         """The base of the forming view, if it adopts a descendant's configuration."""
-        self._laggards: tuple[NodeId, ...] = ()
-        self._synced: tuple[Hello, ...] = ()
+        self._out_of_sync: tuple[NodeId, ...] = ()
+        self._previous_hellos: tuple[Hello, ...] = ()
         self._happened: list[Happening] = []
 
     # What comes in
@@ -134,7 +134,7 @@ class Log:
         """The group is another from here on: the view ends, Hellos begin anew."""
         self._happened = []
         self.hellos.begin(members)
-        self._synced, self._awaited = (), ()
+        self._previous_hellos, self._awaited = (), ()
         self._close()
         return tuple(self._happened)
 
@@ -152,10 +152,10 @@ class Log:
         if isinstance(entry, EntryError):
             self._happened.append(Garbled(sender=sender, error=entry))
         else:
-            yield from self._apply_whole(sender, entry)
+            yield from self._apply_atomically(sender, entry)
         return tuple(self._happened)
 
-    def _apply_whole(self, sender: MemberAddress, entry: Entry) -> Steps[None]:
+    def _apply_atomically(self, sender: MemberAddress, entry: Entry) -> Steps[None]:
         """The one border: an entry is applied as a whole or refused as a whole."""
         undo = self.state.undo
         undo.begin()
@@ -180,16 +180,16 @@ class Log:
 
     def _apply(self, sender: MemberAddress, entry: Entry) -> Steps[None]:
         if isinstance(entry, Hello):
-            is_back = self.hellos.is_left_out(sender)
+            is_back = self.hellos.is_excluded(sender)
             if self.hellos.take(sender, entry):
                 self._take_hello(is_back=is_back)
         elif isinstance(entry, Suspect):
             if self.hellos.suspect(sender, entry):
                 self._happened.append(MemberDropped(address=entry.target))
-                self._consider()
+                self._try_to_establish()
         elif isinstance(entry, Vouched):
             if self.hellos.vouch(sender, entry):
-                self._consider()
+                self._try_to_establish()
         elif isinstance(entry, Transfer):
             self._take_transfer(sender, entry)
         elif self.view is None or entry.view != self.view.id:
@@ -293,7 +293,7 @@ class Log:
     def promised(self) -> tuple[NodeId, ...]:
         """Return the members whose disks have promised this view's epoch."""
         epoch = self.state.core.value.promised
-        return tuple(n for n, said in sorted(self.durable.items()) if said.promised >= epoch)
+        return tuple(n for n, report in sorted(self.durable.items()) if report.promised >= epoch)
 
     def behind(self) -> tuple[NodeName, ...]:
         """Return the nodes whose disks may lack some of the configuration, in their order.
@@ -305,12 +305,12 @@ class Log:
         if self.awaited or (view is not None and not view.is_quorate):
             return ()
         lineage = self.state.core.value.lineage
-        said = self.durable.items() if view is not None else ()
-        keepers = {node_id for node_id, durable in said if durable.lineage >= lineage}
+        reports = self.durable.items() if view is not None else ()
+        up_to_date = {node_id for node_id, durable in reports if durable.lineage >= lineage}
         return tuple(
             row.name
             for row in self.state.nodes.values()
-            if row.node_id not in keepers and row.presence not in (Presence.LEFT, Presence.OFF)
+            if row.node_id not in up_to_date and row.presence not in (Presence.LEFT, Presence.OFF)
         )
 
     def missing(self, view: View, durable: Sequence[NodeId]) -> Missing:
@@ -345,8 +345,8 @@ class Log:
             self._happened.append(ViewClosed())
         self.view = None
         self._forming = None
-        self._donor = None
-        self._laggards = ()
+        self._snapshot_sender = None
+        self._out_of_sync = ()
         self.plans.end_view()
 
     def _take_hello(self, *, is_back: bool) -> None:
@@ -355,28 +355,28 @@ class Log:
         Their states are still from here on, so that the new Hellos tell what each really has.
         """
         if is_back:
-            self._synced = ()
+            self._previous_hellos = ()
             self._close()
             self.hellos.begin(self.hellos.members)
             self._happened.append(HelloWanted())
             return
-        self._consider()
+        self._try_to_establish()
 
-    def _consider(self) -> None:
+    def _try_to_establish(self) -> None:
         proposal = self.hellos.find_proposal()
         if proposal is None or all(m.node_id != self.node_id for m in proposal.members):
             self._close()
             return
         if not proposal.may_be_established:
             self._close()
-            self._await_copies(proposal)
+            self._report_awaited(proposal)
             return
         if self.view is not None and self.view.proposal.fits(proposal):
             return
         if (
             self._forming is not None
             and self._forming.fits(proposal)
-            and self._same_copies(self._forming, proposal)
+            and self._has_same_states(self._forming, proposal)
         ):
             # Said again while the state is on its way: what each has is as in its newest Hello.
             self._forming = replace(self._forming, hellos=proposal.hellos)
@@ -384,20 +384,22 @@ class Log:
         self._close()
         self._forming = proposal
         base = pick_base(proposal.hellos)
-        self._laggards = () if self._is_continuing(proposal) else _not_in_step(proposal, base)
+        self._out_of_sync = (
+            () if self._is_continuing(proposal) else _find_out_of_sync(proposal, base)
+        )
         for hello in proposal.hellos:
             if hello.is_damaged:
                 self._happened.append(CopyDamaged(node=hello.node, lineage=hello.lineage))
-        if not self._laggards:
+        if not self._out_of_sync:
             self._establish(proposal, was_replaced=False)
             return
         descendant = find_descendant(proposal.hellos, base)
         self._adopter = base if descendant is not None else None
-        self._await_state(proposal, descendant or base)
+        self._await_snapshot(proposal, descendant or base)
 
-    def _await_state(self, forming: Proposal, donor: Hello, descendant: bytes = b"") -> None:
-        self._donor = donor.node_id
-        if donor.node_id == self.node_id:
+    def _await_snapshot(self, forming: Proposal, sender: Hello, descendant: bytes = b"") -> None:
+        self._snapshot_sender = sender.node_id
+        if sender.node_id == self.node_id:
             state = encode_photograph(self.state.photograph())
             self._happened.append(
                 TransferWanted(view=forming.view, state=state, descendant=descendant)
@@ -408,17 +410,17 @@ class Log:
 
         Corosync may tell one member alone that the others went and came: it says so in its Hello.
         """
-        synced = {hello.node_id: hello.group_changes for hello in self._synced}
-        return all(synced.get(h.node_id) == h.group_changes for h in proposal.hellos)
+        previous = {hello.node_id: hello.group_changes for hello in self._previous_hellos}
+        return all(previous.get(h.node_id) == h.group_changes for h in proposal.hellos)
 
-    def _await_copies(self, proposal: Proposal) -> None:
+    def _report_awaited(self, proposal: Proposal) -> None:
         known = dict(configured_nodes(proposal.hellos))
         awaited = tuple(known.get(n, NodeName(f"node {n}")) for n in proposal.awaited)
         if awaited != self._awaited:
             self._awaited = awaited
             self._happened.append(CopiesAwaited(nodes=awaited))
 
-    def _same_copies(self, left: Proposal, right: Proposal) -> bool:
+    def _has_same_states(self, left: Proposal, right: Proposal) -> bool:
         """Say whether the members' copies are as they were when the base was chosen."""
         return [(h.lineage, h.position, h.digest) for h in left.hellos] == [
             (h.lineage, h.position, h.digest) for h in right.hellos
@@ -426,24 +428,27 @@ class Log:
 
     def _take_transfer(self, sender: MemberAddress, entry: Transfer) -> None:
         forming = self._forming
-        if forming is None or entry.view != forming.view or sender.node_id != self._donor:
+        if forming is None or entry.view != forming.view or sender.node_id != self._snapshot_sender:
             self._refuse(sender, entry, "view-moved")
             return
         if self._adopter is not None and sender.node_id != self._adopter.node_id:
-            self._await_state(forming, self._adopter, descendant=entry.state)
+            self._await_snapshot(forming, self._adopter, descendant=entry.state)
             return
         superseded: DurableState | None = None
         why = ""
-        is_laggard = self._adopter is not None or self.node_id in self._laggards
-        if is_laggard:
-            base, photograph = pick_base(forming.hellos), decode_photograph(entry.state)
-            if self._loses_changes(forming, photograph):
+        is_out_of_sync = self._adopter is not None or self.node_id in self._out_of_sync
+        if is_out_of_sync:
+            base, snapshot = pick_base(forming.hellos), decode_photograph(entry.state)
+            if self._loses_changes(forming, snapshot):
                 superseded = durable_state(self.state)
                 why = (
-                    f"the configuration of {base.node} ({_say(base.lineage)}) replaces this node's"
+                    f"the configuration of {base.node} ({_describe(base.lineage)}) "
+                    "replaces this node's"
                 )
-            self.state.adopt(photograph)
-        self._establish(forming, was_replaced=is_laggard, superseded=superseded, why_superseded=why)
+            self.state.adopt(snapshot)
+        self._establish(
+            forming, was_replaced=is_out_of_sync, superseded=superseded, why_superseded=why
+        )
 
     def _loses_changes(self, forming: Proposal, base: Photograph) -> bool:
         """Say whether this member's configuration has changes that the base's may lack."""
@@ -496,11 +501,13 @@ class Log:
             state.ancestry.value = ()
         drop_private_for_older_members(state)
         drop_unnotified_for_older_members(state)
-        in_step = [hello.node for hello in proposal.hellos if hello.node_id not in self._laggards]
+        in_sync = [
+            hello.node for hello in proposal.hellos if hello.node_id not in self._out_of_sync
+        ]
         me = next(hello.node for hello in proposal.hellos if hello.node_id == self.node_id)
         own_row, own_history = state.nodes.get(me), state.history.get(me)
         own_rows = own_history.values() if own_history is not None else ()
-        self._happened.extend(lose_holders(state, in_step))
+        self._happened.extend(lose_holders(state, in_sync))
         self._happened.extend(enter_view(state, proposal, is_continuing=is_continuing))
         follow_view(state, proposal)
         if not is_continuing:
@@ -513,8 +520,8 @@ class Log:
             nodes=tuple(sorted(hello.node for hello in proposal.hellos)),
             position=state.core.value.position,
         )
-        self._forming, self._donor, self._laggards = None, None, ()
-        self._synced = proposal.hellos
+        self._forming, self._snapshot_sender, self._out_of_sync = None, None, ()
+        self._previous_hellos = proposal.hellos
         self.durable, self._awaited = {}, ()
         self.plans.begin_view(self.view)
         state.want_plan("a new view")
@@ -533,12 +540,14 @@ class Log:
 
     def holding_up(self, me: MemberAddress) -> tuple[MemberAddress, ...]:
         """Return the members that keep the next view from being established."""
-        if self._donor is not None:
-            return tuple(m for m in self.hellos.members if m.node_id == self._donor and m != me)
+        if self._snapshot_sender is not None:
+            return tuple(
+                m for m in self.hellos.members if m.node_id == self._snapshot_sender and m != me
+            )
         return self.hellos.holding_up(me)
 
 
-def _not_in_step(proposal: Proposal, base: Hello) -> tuple[NodeId, ...]:
+def _find_out_of_sync(proposal: Proposal, base: Hello) -> tuple[NodeId, ...]:
     """Return who must take over the base's state."""
     return tuple(
         hello.node_id
@@ -548,5 +557,5 @@ def _not_in_step(proposal: Proposal, base: Hello) -> tuple[NodeId, ...]:
     )
 
 
-def _say(lineage: Lineage) -> str:
+def _describe(lineage: Lineage) -> str:
     return f"epoch {lineage.epoch}, number {lineage.number}"

@@ -16,7 +16,7 @@ from paceline.replica.log.plan_run import Subject
 from paceline.replica.log.tables import State
 
 
-class Sent(NamedTuple):
+class Migration(NamedTuple):
     """A resource that was sent to another node, by an order of this position."""
 
     resource: ResourceId
@@ -28,17 +28,17 @@ class Sent(NamedTuple):
 
 def find_arrivals(state: State, gone: Container[NodeName]) -> tuple[Subject, ...]:
     """Return what these nodes were sending away when they were lost, and where to."""
-    return tuple((each.resource, each.target) for each in _find_unheard(state, gone))
+    return tuple((each.resource, each.target) for each in _find_unconfirmed(state, gone))
 
 
-def is_awaited(state: State, node: NodeName) -> bool:
+def expects_arrival(state: State, node: NodeName) -> bool:
     """Say whether a resource is on its way to a node, or has come, and its history does not say so.
 
     A sending that its source has left behind is over where the node has no word of the resource.
     """
     if any(flight.action.migrate_target == node for flight in state.flights.values()):
         return True
-    sent = [each for each in _find_unheard(state, state.history) if each.target == node]
+    sent = [each for each in _find_unconfirmed(state, state.history) if each.target == node]
     changed, seen = _last_positions(state, {node, *(each.source for each in sent)})
     return any(
         (each.resource, node) in seen
@@ -47,23 +47,23 @@ def is_awaited(state: State, node: NodeName) -> bool:
     )
 
 
-def _find_unheard(state: State, senders: Container[NodeName]) -> list[Sent]:
+def _find_unconfirmed(state: State, senders: Container[NodeName]) -> list[Migration]:
     """What was started or stopped there since is known; once the sending ended, what was seen."""
     sent = [
-        Sent(action.resource, action.node, action.migrate_target, flight.position, False)
+        Migration(action.resource, action.node, action.migrate_target, flight.position, False)
         for flight in state.flights.values()
         if flight.executor in senders and (action := flight.action).task == "migrate_to"
     ]
     sent += [
-        Sent(
+        Migration(
             row.resource,
-            place,
+            node,
             NodeName(row.migrate_target),
             row.position,
             row.outcome is not OperationOutcome.PENDING,
         )
-        for place, table in state.history.items()
-        if place in senders
+        for node, table in state.history.items()
+        if node in senders
         for row in table.values()
         if row.task == "migrate_to"
     ]
@@ -97,7 +97,7 @@ def without_arrivals(owned: Owned, arrivals: Container[Subject]) -> Owned:
     return replace(
         owned,
         history=tuple(
-            (place, tuple(row for row in rows if (row.resource, place) not in arrivals))
-            for place, rows in owned.history
+            (node, tuple(row for row in rows if (row.resource, node) not in arrivals))
+            for node, rows in owned.history
         ),
     )

@@ -42,7 +42,7 @@ class Proposal(Struct, frozen=True, gc=False, kw_only=True):
     ring_nodes: tuple[NodeId, ...]
     is_quorate: bool
     hellos: tuple[Hello, ...]
-    left_out: tuple[MemberAddress, ...] = ()
+    excluded: tuple[MemberAddress, ...] = ()
     awaited: tuple[NodeId, ...] = ()
     is_vouched: bool = False
 
@@ -65,7 +65,7 @@ class Proposal(Struct, frozen=True, gc=False, kw_only=True):
             and self.ring_nodes == other.ring_nodes
             and self.is_quorate == other.is_quorate
             and (self.is_quorate or self.awaited == other.awaited)
-            and lives(self) == lives(other)
+            and _incarnations(self) == _incarnations(other)
             and not self._loses_a_voter_in(other)
         )
 
@@ -76,7 +76,7 @@ class Proposal(Struct, frozen=True, gc=False, kw_only=True):
         return bool(dict(votes_of(self.hellos)).keys() - dict(votes_of(other.hellos)).keys())
 
 
-def lives(proposal: Proposal) -> tuple[tuple[NodeId, str, int], ...]:
+def _incarnations(proposal: Proposal) -> tuple[tuple[NodeId, str, int], ...]:
     """Return which life of each node is in the view."""
     return tuple((h.node_id, h.boot_id, h.incarnation) for h in proposal.hellos)
 
@@ -87,18 +87,18 @@ class Hellos:
     def __init__(self) -> None:
         """Begin without a group."""
         self.members: tuple[MemberAddress, ...] = ()
-        self._said: dict[MemberAddress, Hello] = {}
+        self._latest: dict[MemberAddress, Hello] = {}
         self._suspicions: dict[MemberAddress, tuple[MemberAddress, ...]] = {}
-        self._left_out: tuple[MemberAddress, ...] = ()
-        self._is_left_out_by_minority = False
+        self._excluded: tuple[MemberAddress, ...] = ()
+        self._is_excluded_by_minority = False
         self._vouched: tuple[NodeId, ...] = ()
 
     def begin(self, members: tuple[MemberAddress, ...]) -> None:
         """A new group: what was said before it does not count."""
         self.members = tuple(sorted(members))
-        self._said.clear()
+        self._latest.clear()
         self._suspicions.clear()
-        self._left_out, self._is_left_out_by_minority = (), False
+        self._excluded, self._is_excluded_by_minority = (), False
         self._vouched = ()
 
     def take(self, sender: MemberAddress, hello: Hello) -> bool:
@@ -110,22 +110,22 @@ class Hellos:
         if sender not in self.members:
             return False
         if hello.members != self.members:
-            return self._said.pop(sender, None) is not None
-        self._said[sender] = hello
+            return self._latest.pop(sender, None) is not None
+        self._latest[sender] = hello
         self._suspicions.pop(sender, None)
-        if hello.is_quorate and self._is_left_out_by_minority:
+        if hello.is_quorate and self._is_excluded_by_minority:
             # A view with quorum may leave a daemon out only by the stricter rule in `suspect`.
-            self._left_out, self._is_left_out_by_minority = (), False
+            self._excluded, self._is_excluded_by_minority = (), False
             self._suspicions.clear()
         return True
 
-    def is_left_out(self, member: MemberAddress) -> bool:
+    def is_excluded(self, member: MemberAddress) -> bool:
         """Say whether a member was silent, and the others go on without it."""
-        return member in self._left_out
+        return member in self._excluded
 
     def find_hello(self, member: MemberAddress) -> Hello | None:
         """Return what a member said last."""
-        return self._said.get(member)
+        return self._latest.get(member)
 
     def suspect(self, sender: MemberAddress, suspicion: Suspect) -> bool:
         """Note a suspicion; True where it leaves its target out from here on.
@@ -139,25 +139,27 @@ class Hellos:
         target = suspicion.target
         if suspicion.members != self.members or sender not in self.members:
             return False
-        if target not in self.members or target in self._left_out or sender == target:
+        if target not in self.members or target in self._excluded or sender == target:
             return False
         senders = tuple(sorted({*self._suspicions.get(target, ()), sender}))
         self._suspicions[target] = senders
-        hellos = [self._said[member] for member in senders if member in self._said]
-        if self._is_whole_minority(senders, target):
-            self._is_left_out_by_minority = True
-        elif not _may_leave_out(hellos, senders):
+        hellos = [self._latest[member] for member in senders if member in self._latest]
+        if self._is_unanimous_minority(senders, target):
+            self._is_excluded_by_minority = True
+        elif not _may_exclude(hellos, senders):
             return False
-        self._left_out = tuple(sorted((*self._left_out, target)))
-        self._said.pop(target, None)
+        self._excluded = tuple(sorted((*self._excluded, target)))
+        self._latest.pop(target, None)
         return True
 
-    def _is_whole_minority(self, senders: Sequence[MemberAddress], target: MemberAddress) -> bool:
+    def _is_unanimous_minority(
+        self, senders: Sequence[MemberAddress], target: MemberAddress
+    ) -> bool:
         """Say whether these are all others that said Hello, and none of them has quorum."""
-        said = {member: hello for member, hello in self._said.items() if member != target}
-        return bool(said) and all(
+        others = {member: hello for member, hello in self._latest.items() if member != target}
+        return bool(others) and all(
             member in senders and not hello.is_quorate and hello.level >= WITH_MINORITY_VIEWS
-            for member, hello in said.items()
+            for member, hello in others.items()
         )
 
     def vouch(self, sender: MemberAddress, vouched: Vouched) -> bool:
@@ -171,7 +173,7 @@ class Hellos:
 
     def find_node_id(self, node: NodeName) -> NodeId | None:
         """Return the id of a configured node, as the members know it."""
-        for hello in self._said.values():
+        for hello in self._latest.values():
             for node_id, name in hello.nodes:
                 if name == node:
                     return node_id
@@ -179,20 +181,20 @@ class Hellos:
 
     def holding_up(self, me: MemberAddress) -> tuple[MemberAddress, ...]:
         """Return the others of whom no Hello came, or one of another ring than ours."""
-        mine = self._said.get(me)
+        mine = self._latest.get(me)
         found: list[MemberAddress] = []
         for member in self.members:
-            said = self._said.get(member)
-            if member == me or member in self._left_out:
+            hello = self._latest.get(member)
+            if member == me or member in self._excluded:
                 continue
-            if said is None or (mine is not None and said.ring_id != mine.ring_id):
+            if hello is None or (mine is not None and hello.ring_id != mine.ring_id):
                 found.append(member)
         return tuple(found)
 
     def find_proposal(self) -> Proposal | None:
         """Return the view that all considered members agree on, or None."""
-        considered = tuple(m for m in self.members if m not in self._left_out)
-        hellos = [self._said.get(member) for member in considered]
+        considered = tuple(m for m in self.members if m not in self._excluded)
+        hellos = [self._latest.get(member) for member in considered]
         known = [hello for hello in hellos if hello is not None]
         if not known or len(known) != len(considered):
             return None
@@ -211,7 +213,7 @@ class Hellos:
             ring_nodes=first.ring_nodes,
             is_quorate=is_quorate,
             hellos=tuple(sorted(known, key=lambda hello: hello.node_id)),
-            left_out=self._left_out,
+            excluded=self._excluded,
             awaited=tuple(n for n in awaited if n not in self._vouched),
             is_vouched=any(n in self._vouched for n in awaited),
         )
@@ -234,20 +236,22 @@ class Hellos:
         cluster never comes.
         """
         base = pick_base(hellos)
-        whole = [hello for hello in hellos if _is_copy_whole(hello, base)]
-        ids = [hello.node_id for hello in whole]
-        has_all = holds_majority(hellos, ids) and holds_majority(hellos, ids, base.voters)
+        intact = [hello for hello in hellos if _is_journal_intact(hello, base)]
+        ids = [hello.node_id for hello in intact]
+        has_all_changes = holds_majority(hellos, ids) and holds_majority(hellos, ids, base.voters)
         others = [n for n, _ in votes_of(hellos) if n not in ids]
-        is_outvoted = len(whole) < len(hellos) and holds_majority(hellos, others)
-        if has_all or (any(hello.is_current for hello in whole) and not is_outvoted):
+        is_outvoted = len(intact) < len(hellos) and holds_majority(hellos, others)
+        if has_all_changes or (any(hello.is_current for hello in intact) and not is_outvoted):
             return ()
         present = [member.node_id for member in members]
         electorate = base.electorate
         # A copy that never was in an opened view knows nothing at all. A member of its last view
         # may have gone on with any others, and with a damaged copy cannot say with whom.
-        has_forgotten = any(each.node_id in electorate and each not in whole for each in hellos)
+        has_damaged_elector = any(
+            each.node_id in electorate and each not in intact for each in hellos
+        )
         is_strict = min(hello.level for hello in hellos) >= WITH_LOST_ELECTORS
-        if not electorate or (has_forgotten and is_outvoted and is_strict):
+        if not electorate or (has_damaged_elector and is_outvoted and is_strict):
             electorate = tuple(node_id for node_id, _ in votes_of(hellos))
         configured = {node_id for hello in hellos for node_id, _ in hello.nodes}
         if configured:  # Without a node list nobody knows who was removed.
@@ -255,7 +259,7 @@ class Hellos:
         return tuple(n for n in electorate if n not in present)
 
 
-def _may_leave_out(hellos: list[Hello], senders: tuple[MemberAddress, ...]) -> bool:
+def _may_exclude(hellos: list[Hello], senders: tuple[MemberAddress, ...]) -> bool:
     """Say whether these daemons may form a view with quorum without one that they suspect."""
     if not hellos or not holds_votes(hellos, senders):
         return False
@@ -263,7 +267,7 @@ def _may_leave_out(hellos: list[Hello], senders: tuple[MemberAddress, ...]) -> b
     return holds_majority(hellos, ids) or any(hello.was_quorate for hello in hellos)
 
 
-def _is_copy_whole(hello: Hello, base: Hello) -> bool:
+def _is_journal_intact(hello: Hello, base: Hello) -> bool:
     """Say whether it has all that it confirmed: not after a damage, nor on another disk."""
     return not hello.is_damaged and (bool(hello.voters) or hello.node_id not in base.voters)
 
@@ -273,12 +277,12 @@ def holds_votes(hellos: list[Hello], members: tuple[MemberAddress, ...]) -> bool
 
     The votes are as the lowest node says them; a quorum device's own count as Corosync gave them.
     """
-    witness = min(hellos, key=lambda hello: hello.node_id)
+    lowest = min(hellos, key=lambda hello: hello.node_id)
     present = [member.node_id for member in members]
-    held = sum(count for node_id, count in witness.votes if node_id in present)
-    if not witness.votes:
+    held = sum(count for node_id, count in lowest.votes if node_id in present)
+    if not lowest.votes:
         held = len(present)
-    return held + witness.device_votes >= max(1, witness.quorum_votes)
+    return held + lowest.device_votes >= max(1, lowest.quorum_votes)
 
 
 def holds_majority(
@@ -300,8 +304,8 @@ def configured_nodes(hellos: Sequence[Hello]) -> tuple[tuple[NodeId, NodeName], 
 
 def votes_of(hellos: Sequence[Hello]) -> tuple[tuple[NodeId, int], ...]:
     """Return each configured node's votes, as the lowest of these knows them."""
-    witness = min(hellos, key=lambda hello: hello.node_id)
-    return witness.votes or tuple((node_id, 1) for node_id, _ in witness.nodes)
+    lowest = min(hellos, key=lambda hello: hello.node_id)
+    return lowest.votes or tuple((node_id, 1) for node_id, _ in lowest.nodes)
 
 
 def _view_id(hellos: list[Hello]) -> str:
