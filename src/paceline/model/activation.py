@@ -1,7 +1,7 @@
 """Activation records: the cluster's memory of each resource that may be active on a node.
 
 A record is written before an agent starts or promotes a resource, and stays until something proves
-that the activation is over (docs/internals/design.md, "Why a resource never runs twice").
+that the activation is over (docs/internals/protocol.md, "Why a resource never runs twice").
 """
 
 from collections.abc import Mapping

@@ -1,43 +1,32 @@
 """The replicated state machine of one member: `handle(event) -> effects`, without I/O.
 
+Read docs/internals/protocol.md first. It explains the protocol in Raft's terms, defines the terms
+of this package, and follows one start, one fencing and one merge through the code.
+
 Every node's daemon holds the whole state. The state changes only when Corosync delivers an entry,
-also on the node that sent it (docs/internals/design.md). The driver, which is the daemon or the
-simulator, feeds events in the order in which they happened and carries out the effects in order:
+also on the node that sent it. The driver, which is the daemon or the simulator, feeds events in the
+order in which they happened, and carries out the effects in order:
 
     replica = Replica(identity, stored)
     effects = replica.handle(event, now_ms=boot_clock_ms, wall_ms=since_1970_ms)
 
-`now_ms` is the boot-time clock, for timers and durations. `wall_ms` is used only where the
-coordinator stamps the cluster's time. Between events the driver may read:
+`now_ms` is the boot-time clock, for timers and durations. `wall_ms` is the time of day, for
+timestamps and for rechecks that depend on the date. Between events the driver may read:
 
     replica.status() -> ClusterStatus        the current status
     replica.configuration -> bytes           the `<cib>` document without its status
     replica.version -> str                   its version, for `Configure.based_on`
     replica.is_idle() -> bool                no plan runs or is needed, nothing is in flight
-    replica.internals() -> dict[str, str]    view, position, epoch and queues, for people
+    replica.internals() -> dict[str, str]    view, position, epoch and queues, for display
 
-The parts:
+The package consists of:
 
     events, effects, requests, identity   the input and the output
-    replica   the hub, which hands each event to the parts that it concerns
-    log       what is the same on every member; it knows no clock and nothing local
-    member    what this member does: membership, planning, operations, fencing, its disk
-    remote    the state machine of a remote node
-
-Begin by following the loss of a node:
-
-    1. events, replica        Corosync reports a new membership and quorum
-    2. log/log                `group_changed` closes the view; its entries no longer apply
-    3. member/membership      each member sends `Hello`: whom it sees, its copy, what it runs
-    4. log/views              after the last `Hello` all members derive the same view, and
-                              `log/apply_nodes` marks the missing node as lost
-    5. member/disk            the journal records the view's epoch
-    6. member/coordinator     one member runs the scheduler and sends the plan
-    7. log/plan_run           the plan begins on all members; its first action is the fencing
-    8. member/fencing/orders  the executing member tries the devices in order, and reports
-    9. log/apply_fencing      the node is off, so its resources count as stopped
-    10. member/execution      each member runs its actions, once `log/interlock` allows them;
-                              `log/apply_results` adds the results to the history
+    replica       the hub, which passes each event to the components that it concerns
+    log           the deterministic half, which computes the same state on every member
+    member        the local half: membership, planning, operations, fencing and the disk
+    remote        the state machine of a remote node
+    activations   the rules by which operations begin and end activation records
 """
 
 from typing import TYPE_CHECKING

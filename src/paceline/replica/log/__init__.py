@@ -1,4 +1,20 @@
-"""The replicated half: the same entries in the same order give every member the same state.
+"""The deterministic half of the replica: the same entries give every member the same state.
 
-Begin with `entries`, then `log`, which applies them.
+Nothing here reads a clock, the configuration document or a local callback of Corosync. If a rule
+needs such a fact, the sender puts it into the entry. docs/internals/protocol.md explains the
+protocol and its terms.
+
+    entries, tables, happenings    the input, the state and the output
+    log                            the entry point: applies one entry, and forms views
+    views, durability              agreement on a view; epochs and acknowledgements
+    ancestry, descendants          which configuration descends from which
+    apply_plans, plan_run          plans: which action is released when
+    interlock                      the check before each start and promotion
+    apply_*                        what the other entries do to the state
+    journal_records                what the journal stores
+    volatile_state, kept_failures  what /run stores for the next daemon of the same boot
+
+Members of different releases must apply each entry identically, or their digests differ. So a
+changed rule takes effect only from a feature level on (the constants `WITH_...`), and a text that
+is stored in the state can never be reworded. That includes the reasons given to `State.want_plan`.
 """
