@@ -98,6 +98,7 @@ nav:
           - guide/ansible.md
           - guide/fencing.md
           - guide/two-nodes-and-quorum.md
+          - guide/tuning.md
       - Operation:
           - guide/everyday-commands.md
           - guide/patching.md
@@ -105,7 +106,6 @@ nav:
           - guide/backup-and-restore.md
           - guide/upgrading.md
           - guide/yaml-configuration.md
-          - guide/tuning.md
       - When something breaks:
           - guide/troubleshooting.md
           - guide/split-brain.md

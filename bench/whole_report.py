@@ -3,10 +3,13 @@
 from collections import Counter
 from pathlib import Path
 
+import guide_table
+import readme_table
 from origin import CHECKOUT, FOLDER, IS_DRAFT, Origin, read_origins
-from readme_table import NotMeasuredError, with_table
+from readme_table import NotMeasuredError
 
-README = CHECKOUT / "README.md"
+TABLES = {"README.md": readme_table.with_table, "docs/guide/tuning.md": guide_table.with_table}
+"""The other pages that show results, each with the function that updates its table."""
 INTRODUCTION = """\
 # Benchmark results
 
@@ -23,13 +26,15 @@ Memory is the proportional set size (PSS) where nodes are compared.
 
 
 def rewrite_report(folder: Path = FOLDER) -> None:
-    """Write RESULTS.md into `folder`, and with the committed results also the README's table."""
+    """Write RESULTS.md into `folder`, and with the committed results also the other tables."""
     (folder / "RESULTS.md").write_text(report(folder), encoding="utf-8")
     if folder == FOLDER and not IS_DRAFT:
-        try:
-            README.write_text(with_table(README.read_text(encoding="utf-8")), encoding="utf-8")
-        except NotMeasuredError as error:
-            print(f"README.md is left as it is: {error}")
+        for name, with_table in TABLES.items():
+            page = CHECKOUT / name
+            try:
+                page.write_text(with_table(page.read_text(encoding="utf-8")), encoding="utf-8")
+            except NotMeasuredError as error:
+                print(f"{name} is left as it is: {error}")
 
 
 def find_problems() -> list[str]:
@@ -42,12 +47,13 @@ def find_problems() -> list[str]:
     ]
     if report() != (FOLDER / "RESULTS.md").read_text(encoding="utf-8"):
         problems.append(f"bench/RESULTS.md does not match bench/results; {generate}")
-    readme = README.read_text(encoding="utf-8")
-    try:
-        if with_table(readme) != readme:
-            problems.append(f"README.md: its table does not match bench/results; {generate}")
-    except NotMeasuredError as error:
-        problems.append(f"{error}; {measure}")
+    for name, with_table in TABLES.items():
+        page = (CHECKOUT / name).read_text(encoding="utf-8")
+        try:
+            if with_table(page) != page:
+                problems.append(f"{name}: its table does not match bench/results; {generate}")
+        except NotMeasuredError as error:
+            problems.append(f"{error}; {measure}")
     return problems
 
 
