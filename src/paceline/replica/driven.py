@@ -1,4 +1,4 @@
-"""The replica as its drivers see it: the daemon's loop, and the simulator's."""
+"""The interface of a replica that its drivers use: the daemon's event loop and the simulator."""
 
 from collections.abc import Iterator
 from typing import Protocol
@@ -10,14 +10,14 @@ from paceline.replica.events import Event
 
 
 class DrivenReplica(Protocol):
-    """A state machine that is driven by events and answers with effects."""
+    """A state machine that takes events and returns effects, without doing any I/O."""
 
     def handle(self, event: Event, *, now_ms: int, wall_ms: int) -> tuple[Effect, ...]:
-        """Return what to do next, in order."""
+        """Handle one event, and return the effects that the driver must carry out in order."""
         ...
 
     def status(self) -> ClusterStatus:
-        """Return what is known now."""
+        """Return the cluster's current status, as this member knows it."""
         ...
 
     def status_for_client(self, *, with_private: bool, with_history: bool) -> ClusterStatus:
@@ -36,39 +36,39 @@ class DrivenReplica(Protocol):
 
     @property
     def format(self) -> int:
-        """The format in which entries are sent (`docs/guide/upgrading.md`)."""
+        """The format in which entries are sent (`docs/reference/formats.md`)."""
         ...
 
     def has_majority(self) -> bool:
-        """Say whether the members hold most of the votes, and have the latest configuration."""
+        """Return whether the members hold most of the votes, and have the latest configuration."""
         ...
 
     def is_vote_needed(self) -> bool:
-        """Say whether the other members would have no quorum without this one."""
+        """Return whether the other members would have no quorum without this one."""
         ...
 
     def era(self) -> int:
-        """Return how often the configuration has skipped epochs to outrank an absent node's."""
+        """Return how often the epoch has jumped ahead to outrank an absent node's journal."""
         ...
 
     def is_settled(self) -> bool:
-        """Say whether there is quorum, the configuration is durable, and no node is in doubt."""
+        """Return whether there is quorum, no pending change, and no unclean or silent node."""
         ...
 
     def is_idle(self) -> bool:
-        """Say whether nothing is wanted and nothing runs."""
+        """Return whether no plan is running or needed, and no action or request is in progress."""
         ...
 
     def internals(self) -> dict[str, str]:
-        """Return figures for people."""
+        """Return the internal state for display, as in `status --internals`."""
         ...
 
 
 class SteppedReplica(DrivenReplica, Protocol):
-    """One that can be driven in steps, so that a loop turns between them."""
+    """A replica that can handle an event in short steps, so that the event loop is not blocked."""
 
     def steps(self, event: Event, *, now_ms: int, wall_ms: int) -> Iterator[tuple[Effect, ...]]:
-        """Yield what `handle` returns, step by step; no other event before the last one."""
+        """Yield the effects of `handle` in parts. No other event may be handled in between."""
         ...
 
     @property

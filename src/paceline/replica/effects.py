@@ -1,4 +1,8 @@
-"""What a replica asks of the world: the closed union of effects that `handle` returns, in order."""
+"""The effects that `Replica.handle` returns: all the I/O that a replica can ask for.
+
+The driver must carry them out in order. If an effect has a result, that comes back as an event
+(`events`), which the effect's docstring names.
+"""
 
 from msgspec import Struct
 
@@ -12,16 +16,16 @@ from paceline.replica.requests import RequestAnswer
 
 
 class Send(Struct, frozen=True, gc=False, kw_only=True):
-    """Multicast one entry to the group (the engine fragments and queues)."""
+    """Multicast one entry to the process group. The driver fragments and queues it as needed."""
 
     payload: bytes
 
 
 class WriteJournal(Struct, frozen=True, gc=False, kw_only=True):
-    """Append these records to the journal, one sync for all; then `JournalWritten(sequence)`.
+    """Append these records to the journal with one sync; `JournalWritten(sequence)` follows.
 
-    `checkpoint`, where it is not None, is the whole durable state: the journal may begin anew with
-    it (written aside and renamed), before the records.
+    If that fails, `JournalFailed` follows instead. A `checkpoint` is the whole durable state. With
+    one, the driver may replace the journal atomically by a new file that begins with it.
     """
 
     sequence: int
@@ -30,26 +34,31 @@ class WriteJournal(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class WriteCib(Struct, frozen=True, gc=False, kw_only=True):
-    """Write cib.xml aside and rename it (for people and tools; the journal is the truth)."""
+    """Replace cib.xml atomically. It is a copy for users and tools; the journal is the original."""
 
     configuration: bytes
     version: str
 
 
 class KeepCib(Struct, frozen=True, gc=False, kw_only=True):
-    """Keep a configuration that lost at a merge in a file of its own: for people, never used."""
+    """Save a configuration that was discarded in a merge, so that an administrator can read it."""
 
     configuration: bytes
     version: str
     winner: bytes = b""
-    """What replaces it, unless tickets were lost too. Some differences from it need no file."""
+    """The configuration that replaces it; empty if tickets were lost too.
+
+    The driver compares the two, because some differences are not worth a file.
+    """
 
 
 class KeepStanding(Struct, frozen=True, gc=False, kw_only=True):
-    """Keep, until this machine's boot ends, whether this boot took part in an opened view.
+    """Store until the next reboot whether this node's journal is *current*.
 
-    Before the effects that follow. A daemon that starts again in the same boot gets it back as
-    `Stored.was_current`, and with it the epoch that this disk had promised by then.
+    It is current if this boot has been in an opened view and has not left since, so that no
+    acknowledged change can have bypassed it. `promised` is the epoch that the journal had promised
+    by then. Both must be stored before any later effect. The next daemon of this boot gets them as
+    `Stored.was_current` and `Stored.promised`.
     """
 
     is_current: bool
@@ -57,28 +66,29 @@ class KeepStanding(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class KeepVolatile(Struct, frozen=True, gc=False, kw_only=True):
-    """Keep this until the machine's boot ends, before the effects that follow.
+    """Store the volatile state until the next reboot, before carrying out any later effect.
 
-    The next daemon gets it as `Stored.volatile`. If it cannot be kept, nothing older may remain.
+    The next daemon gets it as `Stored.volatile`. If it cannot be stored, the older content must be
+    removed, because that would be stale.
     """
 
     content: bytes
 
 
 class FeedWatchdog(Struct, frozen=True, gc=False, kw_only=True):
-    """The machine's watchdog may be fed until this moment of the boot-time clock.
+    """Allow the watchdog to be fed until this time on the boot-time clock.
 
-    The first one opens the device, which arms it; then `WatchdogArmed`.
+    The first of these effects opens the device, which arms it, and `WatchdogArmed` follows.
     """
 
     until_ms: int
 
 
 class Execute(Struct, frozen=True, gc=False, kw_only=True):
-    """Begin an operation; `OperationFinished` follows (for a recurring one at each change).
+    """Start an operation. `OperationFinished` follows; for a recurring one, at each new result.
 
-    From now on at most `at_once` that are not recurring run beside one another; 0: the executor's
-    own limit.
+    `at_once` sets how many non-recurring operations may run in parallel from now on. With 0, the
+    executor uses its own limit.
     """
 
     operation: Operation
@@ -86,7 +96,7 @@ class Execute(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class CancelRecurring(Struct, frozen=True, gc=False, kw_only=True):
-    """End a recurring operation; a run that is under way is let finish and not reported."""
+    """Cancel a recurring operation. A run in progress may finish, but is not reported."""
 
     resource: ResourceId
     task: str
@@ -94,7 +104,11 @@ class CancelRecurring(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class Dial(Struct, frozen=True, gc=False, kw_only=True):
-    """Open a line to a remote node, both sides verified; `LineHeard` or `LineClosed` follow."""
+    """Open a mutually authenticated connection to a remote node.
+
+    `line` is the number that identifies the connection in `Say`, `HangUp`, and the events
+    `LineHeard` and `LineClosed` that follow.
+    """
 
     line: int
     node: NodeName
@@ -103,27 +117,30 @@ class Dial(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class Say(Struct, frozen=True, gc=False, kw_only=True):
-    """Send on a line, in order, as soon as it is open; on one that has ended it is lost."""
+    """Send a message to a remote node, in order, once the connection is open.
+
+    If the connection has closed, the message is dropped.
+    """
 
     line: int
     message: ToNode
 
 
 class HangUp(Struct, frozen=True, gc=False, kw_only=True):
-    """End a line."""
+    """Close a connection to a remote node."""
 
     line: int
 
 
 class WaitFenceDelay(Struct, frozen=True, gc=False, kw_only=True):
-    """Wait, then say `FenceDelayOver`."""
+    """Wait for `delay_ms`; `FenceDelayOver` follows."""
 
     operation_id: str
     delay_ms: int
 
 
 class HoldDeviceChecks(Struct, frozen=True, gc=False, kw_only=True):
-    """Let the starts and monitors of fence devices wait for so long, as during a fence agent."""
+    """Postpone the starts and monitors of fence devices, to keep the devices free for fencing."""
 
     lasts_ms: int
 
@@ -135,10 +152,10 @@ class ExecuteFence(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class ProbeNetwork(Struct, frozen=True, gc=False, kw_only=True):
-    """Test the carrier and the gateway on the clients' networks; `NetworkProbed` follows.
+    """Test the carrier and the gateway on the networks of `addresses`; `NetworkProbed` follows.
 
-    `devices` are the addresses of the fence devices for `target`, to be asked by ARP or NDP.
-    Without `is_for_clients`, only they are tested.
+    `devices` are the addresses of the fence devices for `target`, which are tested by ARP or NDP.
+    If `is_for_clients` is false, only they are tested.
     """
 
     operation_id: str
@@ -155,34 +172,40 @@ class ProbeAddress(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class ClaimAddress(Struct, frozen=True, gc=False, kw_only=True):
-    """Let the requests of a probe that has just succeeded go on for so long; 0 ends them."""
+    """Keep sending the requests of a successful probe for `lasts_ms`; 0 stops them.
+
+    They make other nodes' probes fail while the agent is still adding the address.
+    """
 
     address: str
     lasts_ms: int
 
 
 class AnnounceAddress(Struct, frozen=True, gc=False, kw_only=True):
-    """Tell the network that this node has the address, if it has."""
+    """Announce on the network that this node has the address, if it really has it."""
 
     address: str
 
 
 class LimitLifetimes(Struct, frozen=True, gc=False, kw_only=True):
-    """From now on, exactly these addresses expire unless renewed. This outlasts the daemon."""
+    """Give exactly these addresses a lifetime, so that the kernel removes them unless renewed.
+
+    The choice stays in effect after the daemon exits.
+    """
 
     addresses: tuple[str, ...]
 
 
 class WatchLinks(Struct, frozen=True, gc=False, kw_only=True):
-    """From now on, say `LinksChanged` when one of these nodes falls silent or is heard again."""
+    """From now on, report `LinksChanged` when one of these nodes falls silent or is heard again."""
 
     node_ids: tuple[NodeId, ...]
 
 
 class ComputePlan(Struct, frozen=True, gc=False, kw_only=True):
-    """Ask the scheduler; `PlanComputed(token)` follows. A newer request replaces an older one.
+    """Run the scheduler; `PlanComputed(token)` follows. A newer request replaces an older one.
 
-    `configuration` may be left out by the driver where the scheduler has that `version` already.
+    The driver need not pass `configuration` on if the scheduler already has that `version`.
     """
 
     token: int
@@ -192,21 +215,24 @@ class ComputePlan(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class KeepPlanInput(Struct, frozen=True, gc=False, kw_only=True):
-    """Save what the scheduler was asked, for a bug report: the interlock refused its plan."""
+    """Save the scheduler's input for a bug report, because the interlock has refused its plan."""
 
     configuration: bytes
     status: ClusterStatus
 
 
 class SetTimer(Struct, frozen=True, gc=False, kw_only=True):
-    """Fire `TimerFired(name)` at `at_ms` of the boot-time clock; replaces one of the same name."""
+    """Deliver `TimerFired(name)` at `at_ms` on the boot-time clock.
+
+    This replaces any timer of the same name.
+    """
 
     name: str
     at_ms: int
 
 
 class CancelTimer(Struct, frozen=True, gc=False, kw_only=True):
-    """Forget a timer; unknown names are fine."""
+    """Cancel a timer. An unknown name is ignored."""
 
     name: str
 
@@ -219,9 +245,10 @@ class Reply(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class Note(Struct, frozen=True, gc=False, kw_only=True):
-    """A decision or an observation for the log, as data; one line each.
+    """Write one line about a decision or an observation to the daemon's log.
 
-    `level` is debug, info, notice, warning or error; `code` a stable word.
+    `level` is debug, info, notice, warning or error. `code` is a stable identifier for programs,
+    and `position` is the position in the replicated log at that time.
     """
 
     level: str
@@ -232,7 +259,7 @@ class Note(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class RaiseAlert(Struct, frozen=True, gc=False, kw_only=True):
-    """Something that alert agents are told: `kind` is node, fencing, resource or attribute."""
+    """Notify the alert agents. `kind` is node, fencing, resource or attribute."""
 
     kind: str
     node: NodeName
@@ -241,16 +268,17 @@ class RaiseAlert(Struct, frozen=True, gc=False, kw_only=True):
 
 
 EXIT_STAYS_DOWN = 100
-"""Pacemaker's habit for states that only a person can end."""
+"""The exit status after which systemd does not restart the daemon, because an administrator must
+act first. Pacemaker uses the same.
+"""
 
 
 class Leave(Struct, frozen=True, gc=False, kw_only=True):
-    """Leave the group and end the daemon; `exit_status` 0 after a clean shutdown.
+    """Leave the process group and exit. `exit_status` is 0 after a clean shutdown.
 
-    `EXIT_STAYS_DOWN` asks the service runner not to start it again.
-    `is_clean` says that nothing runs here unknown to the others, so watchdog and sbd may stop.
-    `self_fencing` (`reboot` or `off`) is done to the machine first. If that fails, the next daemon
-    stops the services.
+    `is_clean` says that nothing runs here without the others knowing it, so the watchdog and sbd
+    may be stopped. If `self_fencing` is `reboot` or `off`, the driver first does that to the
+    machine. If that fails, the next daemon stops the resources.
     """
 
     exit_status: int = 0

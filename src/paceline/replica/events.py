@@ -1,8 +1,10 @@
-"""What can happen to a replica: the closed union of events that `handle` takes.
+"""The events that `Replica.handle` takes: everything that can happen to a replica.
 
-Engine events come from Corosync (or the simulator) in the order in which it gave them. The ring's
-own order holds for `Delivered` and `GroupChanged` only: `RingChanged` and `QuorumChanged` come from
-other sockets, at any place between them (measured: up to 9,900 messages late).
+Most are results of earlier effects (`effects`). The *engine* events come from Corosync or its
+simulation, in the order in which the driver received them. Only `Delivered` and `GroupChanged` have
+the same order on all members. `RingChanged` and `QuorumChanged` arrive on other sockets, and can
+fall anywhere between those: they were measured up to 9,900 messages late. So they must never decide
+whether an entry is accepted.
 """
 
 from enum import StrEnum
@@ -26,14 +28,14 @@ class MemberAddress(Struct, frozen=True, gc=False, order=True):
 
 
 class RingId(Struct, frozen=True, gc=False, order=True):
-    """Corosync's name for one membership. Compared for equality only: it is no order."""
+    """Corosync's id of one membership. Compare it only for equality: a newer one can be lower."""
 
     node_id: int
     sequence: int
 
 
 class Departure(StrEnum):
-    """Why a member is out of the group, as Corosync says it."""
+    """The reason that Corosync gives for a member's departure from the process group."""
 
     LEFT = "left"
     PROCESS_DOWN = "process-down"
@@ -41,24 +43,24 @@ class Departure(StrEnum):
 
 
 class EngineConnected(Struct, frozen=True, gc=False, kw_only=True):
-    """This daemon joined the group (again); what was known of the ring before is void."""
+    """This daemon has joined the process group. What it knew of an earlier ring is now invalid."""
 
     address: MemberAddress
 
 
 class EngineLost(Struct, frozen=True, gc=False, kw_only=True):
-    """Corosync died or cannot be reached: quorum is lost at once."""
+    """Corosync has died or cannot be reached, so this member has lost quorum."""
 
 
 class Delivered(Struct, frozen=True, gc=False, kw_only=True):
-    """One entry, whole, in the ring's order; also our own."""
+    """Corosync has delivered one complete entry, in total order. That includes our own entries."""
 
     sender: MemberAddress
     payload: bytes
 
 
 class GroupChanged(Struct, frozen=True, gc=False, kw_only=True):
-    """The members of the process group from here on, in the ring's order."""
+    """The process group's membership has changed. This event is ordered with the entries."""
 
     members: tuple[MemberAddress, ...]
     joined: tuple[MemberAddress, ...] = ()
@@ -66,14 +68,18 @@ class GroupChanged(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class RingChanged(Struct, frozen=True, gc=False, kw_only=True):
-    """Corosync's own membership: the nodes whose Corosync is in this ring."""
+    """Corosync has formed a new ring of these nodes. Their daemons need not be running."""
 
     ring_id: RingId
     node_ids: tuple[NodeId, ...]
 
 
 class QuorumChanged(Struct, frozen=True, gc=False, kw_only=True):
-    """Corosync's word on quorum, as of this ring id. `votes` are those configured, node by node."""
+    """Corosync reports the quorum state of this ring.
+
+    `quorum_votes` is how many votes quorum needs, `votes` are each node's configured votes, and
+    `device_votes` are those of the quorum device.
+    """
 
     ring_id: RingId
     is_quorate: bool
@@ -84,9 +90,9 @@ class QuorumChanged(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class NodesConfigured(Struct, frozen=True, gc=False, kw_only=True):
-    """The node list of corosync.conf, at the start and after each reload.
+    """The node list of corosync.conf, at startup and after each reload.
 
-    A node that the file has no name for is called "", but by itself.
+    Another node that has no name in that file has the name "" here.
     """
 
     cluster_name: str
@@ -98,20 +104,20 @@ class NodesConfigured(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class Submitted(Struct, frozen=True, gc=False, kw_only=True):
-    """A local client wants something; exactly one `Answer` with this id follows."""
+    """A local client has made a request. Exactly one `Reply` with this id follows."""
 
     request_id: RequestId
     request: Request
 
 
 class OperationFinished(Struct, frozen=True, gc=False, kw_only=True):
-    """An operation ended, or a recurring one changed its result."""
+    """An operation has ended, or a recurring one has changed its result."""
 
     result: OperationResult
 
 
 class LineHeard(Struct, frozen=True, gc=False, kw_only=True):
-    """A remote node said something."""
+    """A remote node has sent a message on the connection `line`."""
 
     line: int
     node: NodeName
@@ -119,22 +125,22 @@ class LineHeard(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class LineClosed(Struct, frozen=True, gc=False, kw_only=True):
-    """A line to a remote node ended, or never came about."""
+    """A connection to a remote node has closed, or could not be opened."""
 
     line: int
     why: str
     is_refused: bool = False
-    """The machine answers, and nothing listens on the port."""
+    """The connection was refused: the machine is up, but nothing listens on the port."""
 
 
 class FenceDelayOver(Struct, frozen=True, gc=False, kw_only=True):
-    """The delay of a fencing is over; the replica looks at the view again before it goes on."""
+    """A `WaitFenceDelay` has ended. The replica checks the view again before it goes on."""
 
     operation_id: str
 
 
 class FenceFinished(Struct, frozen=True, gc=False, kw_only=True):
-    """A fence agent answered, or its time was over."""
+    """A fence agent has exited or timed out."""
 
     result: FenceResult
 
@@ -151,9 +157,9 @@ FenceEvent = FenceDelayOver | FenceFinished | NetworkProbed
 
 
 class AddressProbed(Struct, frozen=True, gc=False, kw_only=True):
-    """The answer to `ProbeAddress`. `hardware` is the MAC of the host that is in the way.
+    """The answer to `ProbeAddress`. `hardware` is the MAC address of the host in the way, if any.
 
-    `is_heard`: the gateway or another host has answered this node, and nothing is in the way.
+    `is_heard` means that there is no obstacle, and the gateway or another host has answered.
     """
 
     probe: AddressProbe
@@ -163,13 +169,13 @@ class AddressProbed(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class LinksChanged(Struct, frozen=True, gc=False, kw_only=True):
-    """The watched nodes with a link that has fallen silent, and when it was last heard."""
+    """The watched nodes that now have a silent link, each with the time when it was last heard."""
 
     silent: tuple[tuple[NodeId, int], ...]
 
 
 class PlanComputed(Struct, frozen=True, gc=False, kw_only=True):
-    """The scheduler's answer to `ComputePlan` with this token; `error` where it failed."""
+    """The answer to the `ComputePlan` with this token: a plan, or the scheduler's `error`."""
 
     token: int
     plan: PackedPlan | None
@@ -177,13 +183,16 @@ class PlanComputed(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class JournalWritten(Struct, frozen=True, gc=False, kw_only=True):
-    """Everything up to this sequence number is on disk."""
+    """Every `WriteJournal` up to this sequence number is on disk."""
 
     sequence: int
 
 
 class JournalFailed(Struct, frozen=True, gc=False, kw_only=True):
-    """The disk refused; what was not confirmed is not on it. Writing is tried again later."""
+    """A write to the journal has failed. Nothing after the last `JournalWritten` counts as stored.
+
+    The replica retries later.
+    """
 
     sequence: int
     error: str
@@ -196,12 +205,13 @@ class TimerFired(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class WatchdogArmed(Struct, frozen=True, gc=False, kw_only=True):
-    """The machine's watchdog is open: it resets the machine `reset_ms` after it was fed last.
+    """The watchdog device is open, and resets the machine `reset_ms` after it was last fed.
 
-    `reset_ms` is 0 where the device does not say it, or fails. `token_ms` is the time limit of
-    Corosync's token (0: not known): so long and longer nothing is proved when a node is lost.
-    `ring_ms` is how long at most, with consensus and quorum device (0: by the token alone). The
-    event comes again when Corosync's timers change.
+    `reset_ms` is 0 if the device does not report its timeout, or has failed. `token_ms` is
+    Corosync's token timeout, or 0 if that is unknown. `ring_ms` is the longest time for which
+    Corosync may deliver nothing after a node is lost, including consensus and the quorum device; if
+    it is 0, it is derived from the token. The watchdog must outlast that time, because no proof of
+    quorum is possible during it. The event is repeated when Corosync's timers change.
     """
 
     reset_ms: int
@@ -210,17 +220,20 @@ class WatchdogArmed(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class InboxEmpty(Struct, frozen=True, gc=False, kw_only=True):
-    """Nothing more waits to be dispatched: starts and promotes may be released."""
+    """The driver has no more events queued, so the replica's knowledge is as fresh as it can be.
+
+    Starts, promotions and fence commands are launched only at this event.
+    """
 
 
 class StartsHeld(Struct, frozen=True, gc=False, kw_only=True):
-    """Hold this node's starts back while it changes its own standby state, or allow them again."""
+    """Hold back this node's starts, or allow them again, while it puts itself in standby mode."""
 
     is_held: bool
 
 
 class LoopStalled(Struct, frozen=True, gc=False, kw_only=True):
-    """The loop did not turn for this long (boot-time clock)."""
+    """The daemon's event loop has not run for this long, measured on the boot-time clock."""
 
     stalled_ms: int
 

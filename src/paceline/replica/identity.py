@@ -1,4 +1,4 @@
-"""Who this replica is, and what it brings from its disk."""
+"""The arguments with which a replica is created: its identity, and the state from its disk."""
 
 from msgspec import Struct
 
@@ -10,10 +10,10 @@ Started = Activation
 
 
 class Identity(Struct, frozen=True, gc=False, kw_only=True):
-    """One life of one node's daemon.
+    """One incarnation of a node's daemon, which is one run from its start to its exit.
 
-    `boot_id` names the node's boot, `incarnation` counts daemons started within it (from 1).
-    `has_watchdog` says that there is a device to feed.
+    `boot_id` changes when the node reboots, and `incarnation` counts the daemons within one boot,
+    from 1. `version` is the Paceline release. `has_watchdog` says that a watchdog is configured.
     """
 
     node: NodeName
@@ -23,28 +23,37 @@ class Identity(Struct, frozen=True, gc=False, kw_only=True):
     version: str
     has_watchdog: bool = False
     machine_id: str = ""
-    """The same in every boot of one machine."""
+    """Identifies the machine across reboots, so that a replacement with the same name is noticed.
+    """
 
     def is_life(self, node: NodeName, boot_id: str, incarnation: int) -> bool:
-        """Say whether this very life of this node is meant."""
+        """Return whether these values name this very incarnation."""
         return (node, boot_id, incarnation) == (self.node, self.boot_id, self.incarnation)
 
 
 class CibCopy(Struct, frozen=True, gc=False, kw_only=True):
-    """cib.xml as it was written, proved by its digest, with the version that it is of."""
+    """The content of cib.xml, verified against its checksum, and its version."""
 
     configuration: bytes
     version: str
 
 
 class Stored(Struct, frozen=True, gc=False, kw_only=True):
-    """What the journal held: its last checkpoint and the records after it, oldest first.
+    """Everything that earlier daemons on this node have left for this one.
 
-    `was_damaged` says that a torn or altered end was put aside, now or by an earlier daemon that
-    wrote nothing after it; `detail` says what and where.
-    `was_current` and `promised` are what the last `KeepStanding` of this boot said, `started` what
-    it began and nobody stopped. `cib` is there only where the journal holds nothing at all.
-    `volatile` is the content of this boot's last `KeepVolatile`.
+    From the disk, so it survives a reboot:
+
+    - `checkpoint` and `records` are the journal: its last checkpoint, and the records after it,
+      oldest first.
+    - `was_damaged` says that a torn or corrupt end of the journal was moved aside, either now or by
+      an earlier daemon that wrote nothing afterwards. `detail` says what and where.
+    - `cib` is a fallback, which is set only if the journal is empty.
+
+    From the current boot only:
+
+    - `was_current` and `promised` are the values of the last `KeepStanding`.
+    - `started` has the activation records of what was started here and not stopped.
+    - `volatile` is the content of the last `KeepVolatile`.
     """
 
     checkpoint: bytes | None = None

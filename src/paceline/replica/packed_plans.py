@@ -1,7 +1,8 @@
-"""A plan as it travels: its actions in pieces, so that no one has to take it in at once.
+"""The compressed form in which a plan is transmitted: its actions in separate pieces.
 
-Pieces are made where the plan is (a process of its own), carried as they are, and opened one by one
-where it is applied: thousands of actions are a megabyte, and opening that stops the loop.
+A plan with thousands of actions is about a megabyte, and decoding that at once would block the
+event loop. So the scheduler's process compresses the actions in pieces. The coordinator forwards
+those unopened, and each member decodes them one at a time when it applies the plan.
 """
 
 import zlib
@@ -14,13 +15,16 @@ from paceline.model.plan import Plan, PlannedAction
 from paceline.replica.steps import in_portions
 
 PIECE_ACTIONS = 100
-"""Actions of one piece: few pack badly, many take long to open."""
+"""Actions per piece. Fewer would compress badly, and more would take too long to decode."""
 PIECE_BYTES_MAX = 64 * 1024 * 1024
-"""Refuse to unpack more: some hundred actions are far less."""
+"""The limit for a decompressed piece, against corrupt input. A real piece is far smaller."""
 
 
 class PackedPlan(Struct, frozen=True, gc=False, kw_only=True):
-    """All of a plan that carrying it out needs: `head` has neither actions nor placements."""
+    """The parts of a plan that are needed to execute it.
+
+    `head` is the plan without its actions and placements. `pieces` hold its `count` actions.
+    """
 
     head: Plan = Plan()
     count: int = 0
@@ -34,7 +38,7 @@ _DECODER: msgspec.msgpack.Decoder[tuple[PlannedAction, ...]] = msgspec.msgpack.D
 
 
 def pack_plan(plan: Plan) -> PackedPlan:
-    """Return the plan for its way."""
+    """Compress a plan for transmission. Its placements are dropped."""
     return PackedPlan(
         head=msgspec.structs.replace(plan, actions=(), placements=()),
         count=len(plan.actions),
@@ -46,7 +50,7 @@ def pack_plan(plan: Plan) -> PackedPlan:
 
 
 def open_piece(piece: bytes) -> tuple[PlannedAction, ...]:
-    """Return the actions of one piece. Raises ValueError where it holds none."""
+    """Decode the actions of one piece. Raises ValueError if it is corrupt."""
     try:
         return _DECODER.decode(zlib.decompressobj().decompress(piece, PIECE_BYTES_MAX))
     except (zlib.error, msgspec.MsgspecError) as problem:
@@ -54,6 +58,6 @@ def open_piece(piece: bytes) -> tuple[PlannedAction, ...]:
 
 
 def actions_of(plan: PackedPlan) -> Iterator[PlannedAction]:
-    """Yield the actions, a piece at a time."""
+    """Yield all actions, decoding one piece at a time."""
     for piece in plan.pieces:
         yield from open_piece(piece)

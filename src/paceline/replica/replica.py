@@ -103,15 +103,17 @@ from paceline.replica.requests import Shutdown
 from paceline.replica.steps import Steps
 
 LOOP_DEPTH_MAX = 10_000
-"""Entries to ourselves in one event without an engine: more would be an endless loop."""
+"""Without Corosync, a member delivers its entries to itself. This limits how many it delivers in
+one event, to break an endless loop.
+"""
 H = TypeVar("H", bound=Happening)
 
 
 class Replica:
-    """The replicated state machine of one life of one node's daemon."""
+    """The state machine of one incarnation of a node's daemon."""
 
     def __init__(self, identity: Identity, stored: Stored) -> None:
-        """Begin with what the disk held; nothing happens before the first event."""
+        """Restore the state that earlier daemons stored. No effect comes before the first event."""
         recovered = recover(stored)
         self._identity = identity
         self._state = State(EMPTY_CIB)
@@ -167,7 +169,7 @@ class Replica:
             Turn.PLAN: self._coordinator.plan,
         }
 
-    # What may be read between events
+    # Queries, which are valid only between events
 
     @property
     def configuration(self) -> bytes:
@@ -176,7 +178,7 @@ class Replica:
 
     @property
     def version(self) -> str:
-        """The version of the configuration's content, as `Configure.based_on` names it."""
+        """The version of the configuration's content, for use in `Configure.based_on`."""
         return self._state.core.value.version
 
     @property
@@ -186,22 +188,22 @@ class Replica:
 
     @property
     def format(self) -> int:
-        """The format in which entries are sent: what a person allowed, as far as all read it."""
+        """The format in which entries are sent: the configured one, if all members can read it."""
         view = self._log.view
         read = [hello.format for hello in view.proposal.hellos] if view is not None else [1]
         return min(self._settings.read().format, *read)
 
     @property
     def last_entry(self) -> str:
-        """The kind of the entry that was delivered last, for figures."""
+        """The kind of the entry that was delivered last, for metrics."""
         return self._log.last_entry
 
     def status(self) -> ClusterStatus:
-        """Return what is known now."""
+        """Return the cluster's current status, as the scheduler gets it."""
         return self._read_status(None)
 
     def status_for_client(self, *, with_private: bool, with_history: bool) -> ClusterStatus:
-        """Return the status to show, with or without private attributes and operation history."""
+        """Return the status for display, in which a planned restart does not look like a fault."""
         status = self._read_shown_status(None if with_history else lambda _node: ())
         if with_history:
             holds, failed = self._restarts.holds, self._log.cleared_failures.copies
@@ -217,14 +219,15 @@ class Replica:
         return read_shared_reports(self._state, self._log.view)
 
     def make_witness(self) -> Witness:
-        """Return who tells, between events, what has changed."""
+        """Return an observer that reports changes of the state to the history, between events."""
         return Witness(self._log, self._read_shown_status, self._has_quorum, self._is_at_rest)
 
     def _has_quorum(self) -> bool:
+        """Return whether the local Corosync is up and reports quorum, whatever the view says."""
         return self._membership.corosync.is_quorate and self._outlet.is_engine_up
 
     def _read_shown_status(self, rows_of: RowsOf | None) -> ClusterStatus:
-        """Return the status in which quorum and remote nodes outlast a planned restart."""
+        """Return the status, with quorum and remote nodes shown as kept in a planned restart."""
         status = as_connected(self._read_status(rows_of), self._restarts.holds)
         view = self._log.view
         if status.is_quorate or view is None or status.awaited or not self._has_quorum():
@@ -250,36 +253,36 @@ class Replica:
         )
 
     def has_majority(self) -> bool:
-        """Say whether the members hold most of the votes, and have the latest configuration."""
+        """Return whether the members hold most of the votes, and have the latest configuration."""
         view = self._log.view
-        # Only a view with quorum looks for absent nodes whose copies may be newer.
+        # Only a view with quorum checks for absent nodes whose journals may be newer.
         return bool(
             view and view.is_quorate and view.proposal.is_majority and not self._log.awaited
         )
 
     def is_vote_needed(self) -> bool:
-        """Say whether the other members would have no quorum without this one."""
+        """Return whether the other members would have no quorum without this one."""
         if (view := self._log.view) is None:
             return True
         others = tuple(x for x in view.proposal.members if x.node_id != self._identity.node_id)
         return not holds_votes(list(view.proposal.hellos), others)
 
     def era(self) -> int:
-        """Return how often the configuration has skipped epochs to outrank an absent node's."""
+        """Return how often the epoch has jumped ahead to outrank an absent node's journal."""
         return self._log.state.core.value.lineage.epoch // ERA
 
     def is_settled(self) -> bool:
-        """Say whether there is quorum, the configuration is durable, and no node is in doubt."""
+        """Return whether there is quorum, no pending change, and no unclean or silent node."""
         status = self._read_status(lambda _node: ())
         has_doubt = any(node.is_unclean or node.is_silent for node in status.nodes)
         return status.is_quorate and not (has_doubt or self._answering.is_change_pending)
 
     def is_idle(self) -> bool:
-        """Say whether no plan runs, none is wanted, and nothing is in flight."""
+        """Return whether no plan is running or needed, and no action or request is in progress."""
         return self._is_at_rest() and not self._fencing.is_busy and not self._answering.waiting
 
     def _is_at_rest(self) -> bool:
-        """Say whether all was done that the plans of an established view wanted."""
+        """Return whether there is a view, and no plan or action is running or needed."""
         return (
             self._log.view is not None
             and self._coordinator.is_idle
@@ -288,7 +291,7 @@ class Replica:
         )
 
     def internals(self) -> dict[str, str]:
-        """Return figures for people."""
+        """Return the internal state for display, as in `status --internals`."""
         journal, reported = self._disk.journal, self._state.watchdogs.items()
         counted = {name: x.reset_ms for name, x in reported if find_watchdog(self._state, name)}
         return read_internals(self._state, self._log.view, self._log.plans.run) | {
@@ -311,15 +314,15 @@ class Replica:
     # Events
 
     def handle(self, event: Event, *, now_ms: int, wall_ms: int) -> tuple[Effect, ...]:
-        """Return what to do next, in order."""
+        """Handle one event, and return the effects that the driver must carry out in order."""
         parts = self.steps(event, now_ms=now_ms, wall_ms=wall_ms)
         return tuple(effect for part in parts for effect in part)
 
     def steps(self, event: Event, *, now_ms: int, wall_ms: int) -> Iterator[tuple[Effect, ...]]:
-        """Yield what to do next, in order, step by step.
+        """Handle one event in short steps, and yield the effects of each.
 
-        No other event may be handled before the last step, and what may be read between events
-        may not be read before it.
+        The state is inconsistent until the last step. So until then, the driver must neither pass
+        another event nor call the queries above.
         """
         self._outlet.begin(now_ms, wall_ms)
         if self._leaving.is_over:
@@ -333,6 +336,7 @@ class Replica:
         yield self._outlet.take()
 
     def _process(self, event: Event) -> Steps[None]:
+        """Dispatch an event and run the turns. Without Corosync, deliver our own entries too."""
         yield from self._dispatch(event)
         yield from self._take_turns()
         for _ in range(LOOP_DEPTH_MAX):
@@ -344,7 +348,7 @@ class Replica:
             yield from self._take_turns()
 
     def _take_turns(self) -> Steps[None]:
-        """Let those do their part to whom something new came."""
+        """Run the deferred work of each component that has asked for a turn."""
         for turn in self._outlet.take_turns() if not self._leaving.is_over else ():
             yield
             self._turns[turn]()
@@ -414,11 +418,15 @@ class Replica:
                 assert_never(event)
 
     def _end(self, leave: Leave) -> None:
+        """Make the daemon exit without the usual shutdown, and ignore all further events."""
         self._leaving.is_over = True
         self._outlet.emit(leave)
 
     def _release(self) -> Steps[None]:
-        """The inbox is empty: begin what waited, unless something says that it may be over."""
+        """Launch the work that was waiting for an empty inbox.
+
+        A member that is barred after a stall launches nothing, because its view may be outdated.
+        """
         if not self._membership.is_barred:
             is_quorate = self._membership.corosync.is_quorate
             self._fencing.advance(is_quorate=is_quorate)
@@ -429,7 +437,7 @@ class Replica:
         self._lifetimes.update()
         self._watchdog.feed_if_empty()
 
-    # Entries, and what they meant
+    # Entries and their happenings
 
     def _deliver(self, sender: MemberAddress, payload: bytes) -> Steps[None]:
         happenings = yield from self._log.deliver_in_steps(sender, payload)
@@ -448,7 +456,7 @@ class Replica:
             receiver(happening)
 
     def _subscribe_to_happenings(self) -> None:
-        """Name those who are told of each happening, in the order in which they are."""
+        """List the receivers of each kind of happening. They are called in this order."""
 
         def subscribe(kind: type[H], *receivers: Callable[[H], None]) -> None:
             self._receivers[kind] = receivers
@@ -491,7 +499,7 @@ class Replica:
         subscribe(happened.StateTaken, disk.state_taken)
         subscribe(happened.EpochRaised, disk.epoch_raised, disk.keep_left_running)
         subscribe(happened.DurabilityMoved, answering.durability_moved)
-        # Plans and what they do
+        # Plans and their actions
         subscribe(
             happened.PlanBegan,
             notes.plan_began,
@@ -538,7 +546,7 @@ class Replica:
         subscribe(happened.RequestApplied, disk.keep_left_running, answering.request_applied)
         subscribe(happened.Refused, notes.refused, self._refused)
         subscribe(happened.Garbled, notes.garbled)
-        # Signs of life
+        # Heartbeats and digests
         subscribe(happened.PingHeard, membership.ping_heard, watchdog.ping_heard)
         subscribe(
             happened.PongHeard, membership.pong_heard, watchdog.pong_heard, leaving.pong_heard
@@ -547,7 +555,11 @@ class Replica:
         subscribe(happened.DigestHeard, self._digest_heard)
 
     def _refused(self, happening: happened.Refused) -> None:
-        """An entry of ours was refused; in another view it is sent again if it is still meant."""
+        """Tell the components that the log has refused one of this member's entries.
+
+        An entry that only missed its view is not reported: its sender sends it again in the next
+        view, if it is still needed.
+        """
         is_ours = happening.sender == self._membership.corosync.address
         if is_ours and happening.code != "view-moved":
             self._coordinator.refused(happening)
@@ -555,7 +567,7 @@ class Replica:
             self._answering.refused(happening)
 
     def _digest_heard(self, happening: happened.DigestHeard) -> None:
-        """A member said what its state came to: if ours alone differs, it is not to be trusted."""
+        """Compare another member's state digest, and restart if only our own state differs."""
         if self._membership.has_diverged(happening):
             text = "this node's cluster state differs from that of the other nodes"
             self._outlet.note("error", "state-differs", text)

@@ -1,7 +1,7 @@
-"""What a local client may ask of the replica, and how it is answered.
+"""The requests that a local client can make of the replica, and their answers.
 
-The sender's daemon has checked schema and permission before; the replica decides by versions and
-the view only (DESIGN 2).
+The daemon has already validated a request and checked its sender's permissions. The replica accepts
+or refuses it only by versions and the view, so all members decide alike (DESIGN 2).
 """
 
 from enum import StrEnum
@@ -13,12 +13,14 @@ from paceline.model.status import ChangeOrigin
 
 
 class Configure(Struct, frozen=True, gc=False, kw_only=True, tag="Configure"):
-    """Replace the configuration, if its version is still `based_on`.
+    """Replace the configuration, if its version is still `based_on` (compare and set).
 
-    `configuration` is the whole `<cib>` document without status. `is_forced` accepts it without
-    quorum, marked as not safe (DESIGN 3). `is_repeated`: it was asked before, perhaps elsewhere,
-    and may have taken effect where these members cannot know of it. `wants_durable`: do not
-    answer "not yet safe" while waiting may still make it safe (`DURABLE_WAIT_MS`).
+    - `configuration` is the whole `<cib>` document without its status.
+    - `is_forced` accepts the change without quorum. It is then not acknowledged (DESIGN 5).
+    - `is_repeated` marks a retry. The first try, possibly on another node, may have taken effect
+      without these members knowing it.
+    - `wants_durable` delays the answer `NOT_YET_SAFE` while waiting may still get the change
+      acknowledged, for up to `DURABLE_WAIT_MS`.
     """
 
     based_on: str
@@ -28,15 +30,15 @@ class Configure(Struct, frozen=True, gc=False, kw_only=True, tag="Configure"):
     is_repeated: bool = False
     wants_durable: bool = False
     continues: int = 0
-    """The epoch that the same command made with its previous change; 0 for its first."""
+    """The configuration's epoch after the same command's previous change; 0 for its first."""
 
 
 class SetAttributes(Struct, frozen=True, gc=False, kw_only=True, tag="SetAttributes"):
-    """Set transient attributes of a node: (name, value) pairs; None deletes.
+    """Set transient attributes of a node. `values` are (name, value) pairs, and None deletes.
 
-    A value `++` or `+=N` adds to the number that is there (INFINITY stays), as attrd does. What it
-    means for resources is decided after `delay_ms` without another such change: a ping target that
-    dies is noticed by one node after the other.
+    A value of `++` or `+=N` adds to the current number, as in Pacemaker; INFINITY is unchanged.
+    With `delay_ms`, the scheduler reacts only after that long without another such change. That
+    matters when a ping target fails, because the nodes notice it one after the other.
     """
 
     node: NodeName
@@ -46,11 +48,11 @@ class SetAttributes(Struct, frozen=True, gc=False, kw_only=True, tag="SetAttribu
 
 
 class ClearHistory(Struct, frozen=True, gc=False, kw_only=True, tag="ClearHistory"):
-    """Forget results so that they are probed again.
+    """Clear the results of operations, so that the resources are probed again.
 
-    Empty `resources` or `nodes` mean all. `only_failed` forgets failures and fail counts only
-    (cleanup); without it everything is forgotten (refresh). `task` and `interval_ms` narrow it.
-    `user` and `origin` say who asked on which node, for the history.
+    Empty `resources` or `nodes` mean all. With `only_failed`, only failures and fail counts are
+    cleared (cleanup); without it, everything is (refresh). `task` and `interval_ms` select one
+    operation. `user` and `origin` record who asked and on which node, for the history.
     """
 
     resources: tuple[str, ...] = ()
@@ -63,14 +65,14 @@ class ClearHistory(Struct, frozen=True, gc=False, kw_only=True, tag="ClearHistor
 
 
 class DeclareFailed(Struct, frozen=True, gc=False, kw_only=True, tag="DeclareFailed"):
-    """A person or program says that a resource has failed on a node: it is recovered."""
+    """Treat a resource as failed on a node, so that the cluster recovers it."""
 
     resource: str
     node: NodeName
 
 
 class SetTicket(Struct, frozen=True, gc=False, kw_only=True, tag="SetTicket"):
-    """Change a ticket: (name, value) pairs among granted, standby and others; None deletes."""
+    """Change a ticket. `values` are (name, value) pairs such as `granted`, and None deletes."""
 
     ticket: str
     values: tuple[tuple[str, str | None], ...]
@@ -80,7 +82,7 @@ class SetTicket(Struct, frozen=True, gc=False, kw_only=True, tag="SetTicket"):
 
 
 class FenceNode(Struct, frozen=True, gc=False, kw_only=True, tag="FenceNode"):
-    """Fence a node by hand: `task` is on, off or reboot. Answered when it ended."""
+    """Fence a node manually. `task` is on, off or reboot. The answer comes when that has ended."""
 
     target: NodeName
     task: str
@@ -89,23 +91,23 @@ class FenceNode(Struct, frozen=True, gc=False, kw_only=True, tag="FenceNode"):
 
 
 class ConfirmOff(Struct, frozen=True, gc=False, kw_only=True, tag="ConfirmOff"):
-    """A person says that the node is off (`pcs stonith confirm`). Kept with the caller's name."""
+    """An administrator confirms that a node is off (`pcs stonith confirm`). `user` is recorded."""
 
     target: NodeName
     user: str
 
 
 class ForgetFencing(Struct, frozen=True, kw_only=True, tag="ForgetFencing"):
-    """Drop what is on record of fencing that ended; of one target, or (an empty name) of all."""
+    """Clear the history of finished fencings of one target, or of all if `target` is empty."""
 
     target: NodeName
 
 
 class ForgetNode(Struct, frozen=True, gc=False, kw_only=True, tag="ForgetNode"):
-    """Drop everything known of a node that was removed from the cluster.
+    """Delete the state of a node that has been removed from the cluster.
 
-    With fencing on, one that was lost is kept until it is off, or `is_off` vouches for that.
-    One with activation records is kept until they have ended.
+    With fencing on, a lost node is kept until it has been fenced, unless `is_off` confirms that it
+    is off. A node with activation records is kept until they have ended.
     """
 
     node: NodeName
@@ -121,7 +123,7 @@ class ReleaseActivation(Struct, frozen=True, gc=False, kw_only=True, tag="Releas
 
 
 class Shutdown(Struct, frozen=True, gc=False, kw_only=True, tag="Shutdown"):
-    """This node leaves cleanly: its resources are stopped or moved, then `Left`, then `Leave`."""
+    """Leave the cluster cleanly: stop or move this node's resources, send `Left`, and exit."""
 
 
 Request = (
@@ -143,20 +145,23 @@ class Outcome(StrEnum):
     """How a request ended."""
 
     ACKNOWLEDGED = "acknowledged"
-    """Done, and durable where the request changes the configuration."""
+    """It has taken effect. A change of the configuration is also on enough disks."""
     NOT_YET_SAFE = "not-yet-safe"
-    """Accepted, but not on enough disks; `detail` says what it waits for."""
+    """It has taken effect, but is not on enough disks yet. `detail` says what is missing."""
     REFUSED = "refused"
     """Nothing was changed; `code` and `detail` say why (`version-moved`, `no-quorum`, ...)."""
     FAILED = "failed"
-    """It was tried and failed (a fencing)."""
+    """A fencing was attempted, and failed."""
     UNKNOWN = "unknown"
-    """Nobody can say whether it took effect; ask again with the same id."""
+    """It may or may not have taken effect. Retry with the same request id to find out."""
 
 
 SURVIVORS_ONLY = "on-survivors-only"
-"""The code of a change that is not yet safe, and that no waiting can make safer: every member has
-it on disk, and the cluster carries on without the absent nodes, which it will not fence."""
+"""The code of a `NOT_YET_SAFE` answer for which waiting will not help.
+
+Every member has the change on disk, and the cluster continues without the absent nodes, which it is
+not going to fence.
+"""
 
 
 class RequestAnswer(Struct, frozen=True, gc=False, kw_only=True):

@@ -1,9 +1,15 @@
-"""The outpost: a remote node obeys one member at a time, and is the truth about itself.
+"""The remote node's side of the protocol: obey one member at a time, and record what was run.
 
-    free --Take--> draining --older operations ended--> held --Release--> free
-    draining, held --a later Take--> draining;   held --line lost, Take resumed--> held
+    free --Take--> draining --the previous lease's operations have ended--> held
+    held --Release--> free
+    draining, held --Take with a newer lease--> draining
+    held --the connection is lost, then Take resumes the same lease--> held
 
-It decides nothing: whatever becomes of lines and members, services run on.
+A newer lease replaces the current one at once, so the cluster need not fence a member that was cut
+off before another takes over. The new holder gets its answer only when no operation is running, so
+the results in that answer are final.
+
+The node takes no action by itself. If connections or members fail, its resources keep running.
 """
 
 from collections.abc import Iterable
@@ -33,39 +39,42 @@ from paceline.replica.remote.messages import (
 )
 
 ABANDONED_MS = 20_000
-"""After this silence any hold may follow: a cluster that was set up anew counts from 1 again."""
+"""After this much silence from the holder, any lease is accepted, even an older one.
+
+A cluster that has been set up again counts its epochs from the start.
+"""
 RESULTS_KEPT_MAX = 2000
-"""Results that can be said again: twice what a plan has in flight."""
+"""How many results are kept for a repeated `Run`: twice what a plan has in flight."""
 NO_DEEDS = ("notify", "reload", "reload-agent")
-"""Tasks that say nothing of whether a resource runs."""
+"""Tasks that are not recorded, because they do not show whether a resource is running."""
 
 
 class Hands(Protocol):
-    """What an outpost reaches. Nothing here waits, or calls the outpost back at once."""
+    """The port through which `Outpost` does I/O. No method may block or call back synchronously."""
 
     def say(self, line: int, message: ToMember) -> None:
-        """Send on a line; on one that is closed it is lost."""
+        """Send a message on a connection. If that is closed, the message is dropped."""
         ...
 
     def execute(self, run: Run) -> None:
-        """Begin an operation; `Outpost.finished` follows."""
+        """Start an operation, and later pass its result to `Outpost.finished`."""
         ...
 
     def cancel(self, cancel: Cancel) -> None:
-        """End a recurring operation."""
+        """Cancel a recurring operation."""
         ...
 
     def cancel_all(self) -> None:
-        """End every recurring operation."""
+        """Cancel every recurring operation."""
         ...
 
     def keep(self, kept: Hold | Deed) -> None:
-        """Keep the hold, or a resource's deed, until this boot ends."""
+        """Store the lease or a resource's last operation, for later daemons of the same boot."""
         ...
 
 
 class Outpost:
-    """One life of a remote node's service."""
+    """The state of a remote node's daemon, from its start until it exits."""
 
     def __init__(
         self,
@@ -76,27 +85,34 @@ class Outpost:
         *,
         machine_id: str = "",
     ) -> None:
-        """Begin with what earlier lives of this boot kept."""
+        """Start with the lease and the last operations that earlier daemons of this boot stored."""
         self._hands = hands
         self._boot_id = boot_id
         self._machine_id = machine_id
         self._hold = hold
+        """The lease that was granted last. It stays after `Release`, until another replaces it."""
         self._deeds: dict[ResourceId, Deed] = {deed.action.resource: deed for deed in deeds}
         self._results = {deed.result.operation_id: deed.result for deed in self._deeds.values()}
+        """Recent results by operation id, to answer a repeated `Run`. The oldest are dropped."""
         self._running: dict[OperationId, Operation] = {}
+        """The non-recurring operations, from `Run` until `finished`."""
         self._is_draining = False
+        """Set by a new lease, and cleared when `_running` is empty and `Taken` is sent."""
         self._heard_ms: int | None = None
+        """When the holder last sent a message. None at first, and after a final `Release`."""
         self.line: int | None = None
-        """The holder's newest line."""
+        """The only connection that is obeyed. Set by an accepted `Take`, and cleared by `Release`.
+        """
         self.is_leaving = False
-        """Set it to have the cluster stop what runs here, and let the node go."""
+        """The daemon sets this to ask the cluster to stop the resources here and release the node.
+        """
 
     def is_held(self, now_ms: int) -> bool:
-        """Say whether a member has the node, or is about to."""
+        """Return whether a member was heard recently, and holds the node or is handing it on."""
         return self._heard_ms is not None and now_ms - self._heard_ms < ABANDONED_MS
 
     def heard(self, line: int, message: ToNode, *, now_ms: int, wall_ms: int) -> None:
-        """A member said something; who is not the holder is told so, and nothing else happens."""
+        """Handle a member's message. Any connection but the holder's only gets `Denied`."""
         if isinstance(message, Take) and self._may_take(message, now_ms):
             self.line = line
         if line != self.line:
@@ -122,6 +138,7 @@ class Outpost:
                 assert_never(message)
 
     def _may_take(self, take: Take, now_ms: int) -> bool:
+        """Accept a resumed lease if it is the current one, and a new one unless it is outdated."""
         if take.is_resumed:
             return take.hold == self._hold
         if self._hold is None or not self.is_held(now_ms):
@@ -129,7 +146,11 @@ class Outpost:
         return take.hold.node == self._hold.node and take.hold >= self._hold
 
     def _take(self, take: Take) -> None:
-        """The member says anew what recurs: a `Cancel` may have been lost with a line."""
+        """Grant or resume a lease.
+
+        All recurring operations are cancelled, because a `Cancel` may have been lost with the old
+        connection. The member sends those that it still wants again.
+        """
         self._hands.cancel_all()
         self._is_draining = not take.is_resumed
         if take.is_resumed:
@@ -146,6 +167,11 @@ class Outpost:
             self._send(Taken(boot_id=self._boot_id, deeds=deeds, machine_id=self._machine_id))
 
     def _run(self, run: Run, wall_ms: int) -> None:
+        """Start an operation, unless it has already run or is running.
+
+        Except for a probe, it is first recorded as interrupted. If this daemon dies, that record
+        stays, and the next lease holder learns that the resource's state is unknown.
+        """
         operation = run.operation
         name = operation.operation_id
         if name in self._results:
@@ -166,7 +192,7 @@ class Outpost:
             self._hands.execute(run)
 
     def finished(self, result: OperationResult) -> None:
-        """An operation ended, or a recurring one changed its result."""
+        """Record an operation's result, and send it. While draining, it goes into `Taken`."""
         operation = self._running.pop(result.operation_id, None)
         if operation is not None:
             self._record_deed(operation, result)
@@ -179,6 +205,7 @@ class Outpost:
             self._send(Ended(result=result))
 
     def _record_deed(self, operation: Operation, result: OperationResult) -> None:
+        """Store a resource's last operation, unless a later one is already stored."""
         action = operation.action
         last = self._deeds.get(action.resource)
         if action.task in NO_DEEDS or (last and last.result.entry.call_id > operation.call_id):

@@ -1,9 +1,17 @@
-"""Ask the network before a stateless address starts.
+"""Probe the network before a stateless address starts, and hold the start until it is free.
 
-For each address:
+A start that is waiting calls `admits` whenever the inbox is empty. Each address has these states:
 
-    unknown --a start waits--> asking --no obstacle--> free --it begins, or too old--> unknown
-                               asking --an obstacle--> blocked --a pause--> asking
+    unknown --a start is waiting--> probing --no obstacle--> free --the start begins--> unknown
+    free --the result is older than FRESH_MS--> probing
+    probing --an obstacle--> blocked --a pause, and the start is still waiting--> probing
+    blocked --two pauses, and nothing asks--> unknown
+
+A *rival* is another cluster node that may hold the address. With one, silence alone proves nothing,
+because this node may be the one that is cut off. So the probe also tests this node's network.
+
+After a successful probe, the node *claims* the address: it keeps sending requests until the agent
+has added it. Another node's probe sees them and gives way, so two probes never both succeed.
 """
 
 from dataclasses import dataclass
@@ -23,14 +31,23 @@ from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.stateless.unheard import UnheardAddresses
 
 FRESH_MS = 300
-"""How long an answer counts. It is less than `CLAIM_MS`, so that the claim has no gap."""
+"""How long a probe's result is valid. This is less than `CLAIM_MS`, for which a successful probe
+keeps sending requests by itself, so that the claim has no gap.
+"""
 PAUSE_MS, PAUSE_MS_PER_RANK = 400, 300
-"""The pause after an obstacle. It differs by node, so that two that have heard each other's
-requests do not meet again."""
+"""The pause after an obstacle. It differs between nodes, so that two nodes whose probes have
+collided do not collide again.
+"""
 
 
 @dataclass(slots=True, kw_only=True)
 class _ProbeState:
+    """The latest probe of one address.
+
+    `answer` is None while the probe runs, and arrived at `answered_ms`. `blocked_since_ms` is when
+    an unbroken series of obstacles began. A success clears it, and so does a change of `has_rival`.
+    """
+
     probe: AddressProbe
     answer: AddressProbed | None = None
     answered_ms: int = 0
@@ -38,10 +55,10 @@ class _ProbeState:
 
 
 class AddressGuard:
-    """This member's probes."""
+    """The probes of this member, and the decision whether an address may start."""
 
     def __init__(self, identity: Identity, log: Log, outlet: Outlet) -> None:
-        """Begin without a probe."""
+        """Start with no probes."""
         self._identity, self._log, self._state = identity, log, log.state
         self._outlet = outlet
         self._probe_states: dict[str, _ProbeState] = {}
@@ -49,7 +66,11 @@ class AddressGuard:
         self.unheard = UnheardAddresses(identity.node, log, outlet)
 
     def admits(self, start: PlannedAction, *, has_rival: bool) -> bool:
-        """Say whether a start may begin, which it then must. If not, an event follows."""
+        """Return whether the start may begin now, and begin a probe if one is needed.
+
+        After True, the caller must begin the start, because the address is now claimed. After
+        False, a probe or a timer is pending, so the caller will get another chance to ask.
+        """
         address = start.probed_address
         question = self._probe_states.get(address)
         if question is not None and question.answer is None:
@@ -75,7 +96,11 @@ class AddressGuard:
         return False
 
     def stop_begins(self, stop: PlannedAction) -> None:
-        """If a stateless address gives way to another holder, find out when it may return."""
+        """If a stateless address stops here while another reachable node holds it, mark it.
+
+        This node may have lost the clients' network, so the address must not return until a host
+        has answered it (`unheard`).
+        """
         if stop.resource not in self._log.plans.limits.stateless:
             return
         address = dict(stop.parameters).get("ip")
@@ -93,18 +118,26 @@ class AddressGuard:
         )
 
     def start_ended(self, start: PlannedAction) -> None:
-        """End the claim of an address, which now answers for itself or has failed."""
+        """End the claim. The address now answers for itself, or its start has failed."""
         self._outlet.emit(ClaimAddress(address=start.probed_address, lasts_ms=0))
 
     def has_rival(self, resource: str) -> bool:
-        """Say whether another node has a record, or may have taken the address unnoticed."""
+        """Return whether another node may hold the address.
+
+        That is so if one has an activation record for it, or could have taken it unnoticed: a node
+        is lost or has never been seen, or this member is not in a view with quorum.
+        """
         view, rows = self._log.view, self._state.nodes.values()
         if view is None or not view.is_quorate or any(x.presence is Presence.UNSEEN for x in rows):
             return True
         return bool(self._other_holders(resource)) or bool(self._lost_nodes())
 
     def find_lasting_obstacle(self, start: PlannedAction) -> str:
-        """Return why a start without a rival cannot begin, after its whole timeout; else ""."""
+        """Return why a start must fail, or "" if it may keep waiting.
+
+        It fails if an obstacle has lasted for its whole timeout and there is no rival, so that a
+        host outside the cluster probably has the address. With a rival, it waits indefinitely.
+        """
         address = start.probed_address
         question = self._probe_states.get(address)
         if question is None or question.answer is None or question.blocked_since_ms is None:
@@ -116,7 +149,7 @@ class AddressGuard:
         return _describe(address, question.answer)
 
     def probed(self, event: AddressProbed) -> None:
-        """Take the answer of a probe."""
+        """Record a probe's result. At an obstacle, log the first one and start the pause."""
         self.unheard.probed(event)
         question = self._probe_states.get(event.probe.address)
         if question is None or question.probe != event.probe:
@@ -133,7 +166,7 @@ class AddressGuard:
         self._outlet.set_timer(timer, self._pause_ms())
 
     def _end_pause(self, address: str, answer: AddressProbed) -> None:
-        """Whoever still waits asks again after this event. Otherwise the obstacle is forgotten."""
+        """Set a timer to forget the obstacle. A start that still waits will probe again first."""
         timer = Timer(name=f"probe {address}", owner=partial(self._forget, address, answer))
         self._outlet.set_timer(timer, self._pause_ms())
 

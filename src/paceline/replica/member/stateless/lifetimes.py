@@ -1,8 +1,13 @@
 """Choose the addresses that the kernel is to remove if this node's programs freeze (ADR 26).
 
-Without fencing, nothing else can stop that kernel from answering for them. An address gets its
-lifetime when a plan names a successor. It keeps it while that node is away, and may be waiting for
-the address, but not past a change of the configuration, which may begin a maintenance.
+The kernel of a frozen node keeps answering ARP, so no other node's probe can succeed. Without
+fencing, nothing else would end that. So the address gets a short lifetime in the kernel, which a
+separate process keeps renewing (`adapters.host.address_renewer`).
+
+An address gets a lifetime when a plan names a successor for it. It keeps the lifetime if a later
+plan names none, because the successor may only be cut off and waiting for the address. It loses it
+when it stops, when fencing is enabled, or when the configuration has changed and the plan names no
+successor, because that change may begin a maintenance.
 """
 
 from paceline.model.identifiers import NodeName
@@ -14,7 +19,7 @@ from paceline.replica.member.settings import SettingsReader
 
 
 class Lifetimes:
-    """This member's addresses that have a lifetime."""
+    """The addresses on this node that have a limited lifetime."""
 
     def __init__(
         self,
@@ -24,15 +29,16 @@ class Lifetimes:
         settings: SettingsReader,
         own: OwnActivations,
     ) -> None:
-        """The choice of an earlier daemon stands until there is a plan."""
+        """Start undecided, so that the previous daemon's choice stands until there is a plan."""
         self._node, self._log, self._outlet = node, log, outlet
         self._settings, self._own = settings, own
         self._limited: dict[str, str] | None = None
-        """The address of each resource."""
+        """The chosen addresses by resource, as last emitted. None until the first current plan."""
         self._configuration = b""
+        """The configuration at the last current plan, to notice a change."""
 
     def update(self) -> None:
-        """No event waits: follow the plan, and the addresses that have stopped."""
+        """Recompute the choice, and emit `LimitLifetimes` if it has changed. The inbox is empty."""
         plans, limited = self._log.plans, self._limited
         if plans.run is not None and not (plans.run.is_halted.value or plans.is_wanted):
             configuration = self._log.state.configuration.value

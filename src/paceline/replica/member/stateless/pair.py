@@ -1,6 +1,9 @@
-"""In a pair, stateless services need no quorum: a node that boots alone starts them (ADR 26).
+"""Let either node of a pair run stateless services without quorum (ADR 26).
 
-Its view has no quorum, so it fences nobody, starts nothing else, and promises no epoch.
+With `two_node`, both sides of a partition have quorum anyway, so only the probe keeps a stateless
+address from running twice. A node that boots alone can rely on the same probe, and so may start
+these services. Its view still has no quorum: it fences no node, starts nothing else, and promises
+no epoch.
 """
 
 import re
@@ -18,16 +21,21 @@ from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.settings import Settings, SettingsReader
 
 PARTNER_WAIT_MS = 3000
-"""How long a node that has just joined Corosync starts nothing without quorum. Corosync always
-begins alone, and a link to a living partner, whose configuration may be newer, needs a few pings
-to come up."""
+"""How long a node that has just connected to Corosync starts nothing without quorum.
+
+Corosync always begins alone, and needs a few pings to bring up the link to a live partner. That
+partner's configuration may be newer, so it is worth waiting for.
+"""
 STOPS_WITH_WATCHDOG = (0, 6, 0)
-"""Up to this release, a node with watchdog fencing stops everything without quorum. It expects that
-of its partner too, and would count a start as failed while the partner keeps the address."""
+"""The last release that stops everything without quorum if watchdog fencing is on.
+
+Such a node expects the same of its partner, and would count its own start as failed while the
+partner keeps the address. So with such a partner, stateless services still need quorum.
+"""
 
 
 def is_pair(state: State, view: View | None, settings: Settings) -> bool:
-    """Say whether stateless services run without quorum. Without Corosync they never do."""
+    """Return whether stateless services may run without quorum. Without Corosync they may not."""
     if view is None or view.proposal.ring_id == NO_RING:
         return False
     if settings.watchdog_timeout_ms and _has_old_partner(state):
@@ -43,46 +51,55 @@ def _has_old_partner(state: State) -> bool:
 
 
 def _may_do_without_quorum(voters: Sized, settings: Settings, *, is_two_node: bool) -> bool:
-    """Not where a lack of quorum resets the node. With `two_node`, quorum is never lost."""
+    """Return whether there are two voting nodes, and losing quorum does not reset this one.
+
+    With `two_node`, quorum is never lost, so `no-quorum-policy=fence` has no effect.
+    """
     resets_itself = settings.no_quorum_policy == "fence" and not is_two_node
     return len(voters) == 2 and not resets_itself
 
 
 class LoneNode:
-    """The starts that this member may run without quorum, whatever a plan says."""
+    """Decides which resources this member may start without quorum, independently of the plan."""
 
     def __init__(self, log: Log, outlet: Outlet, settings: SettingsReader) -> None:
-        """Begin with no configuration read."""
+        """Start without having read the configuration."""
         self._log, self._outlet, self._settings = log, outlet, settings
         self._document = b""
         self._parts: frozenset[str] = frozenset()
-        # Starts are released after every event, so the timer has nothing to do.
+        """The resources of stateless services, cached for the configuration `_document`."""
+        # Waiting starts are checked after every event, so the timer needs no action.
         self._partner_wait = Timer(name="partner", owner=lambda: None)
 
     def engine_connected(self) -> None:
-        """Give the partner time to appear."""
+        """Start the wait for the partner, if there are stateless services."""
         if self._read_parts():
             self._outlet.set_timer(self._partner_wait, PARTNER_WAIT_MS)
 
     @property
     def is_partner_absent(self) -> bool:
-        """Whether the other node of a pair may have booted alone, even if it was fenced."""
+        """Whether this node is alone in a pair.
+
+        The partner may then hold an address even if it was fenced, because it can boot alone.
+        """
         view = self._log.view
         return view is not None and len(view.nodes) == 1 and self._is_pair()
 
     def may_start(self, resource: str) -> bool:
-        """Say whether a resource may start now although there is no quorum."""
+        """Return whether a resource may start now although there is no quorum."""
         return self.needs_no_quorum(resource) and not self._outlet.has_timer(self._partner_wait)
 
     def needs_no_quorum(self, resource: str) -> bool:
-        """Say whether a resource belongs to a stateless service of a pair."""
+        """Return whether a resource belongs to a stateless service, and the cluster is a pair."""
         return self._is_pair() and base_name(resource) in self._read_parts()
 
     def may_waive_quorum(self, word: LocalReport, running: Iterable[Activation]) -> bool:
-        """Say whether a view without quorum is better than none while the partner is awaited.
+        """Return whether this node offers in its `Hello` to give up the quorum that it has.
 
-        It is if it changes nothing but stateless services: `no-quorum-policy` would stop anything
-        else that runs, and `ignore` would start everything.
+        A lone node with quorum gets no view while it awaits its partner's newer configuration, and
+        so starts nothing. Without quorum it gets a view, and can start its stateless services. That
+        must affect nothing else. So no other resource may be running, because `no-quorum-policy`
+        would stop it, and the policy must not be `ignore`, which would start everything.
         """
         if len(word.ring_nodes) > 1 or not word.is_quorate:
             return False

@@ -1,11 +1,15 @@
-"""Take a stateless address without a new ring, as the last plan has allowed in advance.
+"""Take over a stateless address from a silent holder, without waiting for a new ring (ADR 26).
+
+Each plan names a *successor* for such an address, and includes the start that it would run. This is
+the only start that the log does not release: it cannot, because Corosync delivers nothing while a
+node is silent. Silence on a link is only the trigger. The evidence is the probe (`guard`).
 
     named --a link to the holder is silent--> probing --the address is free--> started
-    named, probing --a change, a new view, a packet from the holder, or a token timeout--> nothing
+    probing --the holder is heard again, or has been silent for a token timeout--> named
+    named, probing --the plan is halted or outdated, or the view ends--> not named
 
-The log delivers nothing while a node is silent, so the start is recorded only on this node at
-first. Its result is an ordinary one, which the log gets as soon as the ring works again,
-which may be over another link.
+At first, only this node has an activation record for the start. Its result is sent like any other,
+and is delivered as soon as the ring works again, possibly over another link.
 """
 
 from paceline.model.identifiers import NodeId, NodeName
@@ -22,27 +26,37 @@ from paceline.replica.member.outlet import Outlet
 
 
 class Successor:
-    """This member as the successor of other nodes' addresses."""
+    """This member's role as the successor for other nodes' addresses."""
 
     def __init__(self, identity: Identity, log: Log, outlet: Outlet, execution: Execution) -> None:
-        """Begin without watching anybody."""
+        """Start without watching any node."""
         self._identity, self._log, self._state = identity, log, log.state
         self._outlet, self._execution = outlet, execution
         self.token_ms = 0
-        """Corosync's token timeout. After this much silence the others may have a ring without this
-        node, and may have acknowledged a change that withdraws it."""
+        """Corosync's token timeout, set by `Replica`. A takeover must begin within this time.
+
+        After a longer silence, the others may have formed a ring without this node, and have
+        acknowledged a change that withdraws its right to take over.
+        """
         self._watched: tuple[NodeId, ...] = ()
+        """The holders whose links the driver was last asked to watch."""
         self._heard_ms: dict[NodeId, int] = {}
-        """When each silent node was last heard."""
+        """When each silent node was last heard. Every `LinksChanged` replaces it."""
         self._tried: set[tuple[str, int, str]] = set()
-        """The view, the plan and the resource of each start, so that none is repeated."""
+        """The view, plan number and resource of each takeover, so that none is tried twice.
+
+        Those of earlier plans are dropped at the next takeover.
+        """
 
     def links_changed(self, event: LinksChanged) -> None:
-        """Note which of the watched nodes are silent."""
+        """Record which of the watched nodes are silent."""
         self._heard_ms = dict(event.silent)
 
     def take_over_if_due(self, *, is_quorate: bool) -> None:
-        """No event waits and nothing bars: start what may be taken over."""
+        """Watch the holders that the plan names, and take over from those that are silent.
+
+        This is called when the inbox is empty and the member is not barred after a stall.
+        """
         view, run = self._log.own_view(self._identity.node), self._log.plans.run
         if view is None or run is None:
             return
@@ -65,7 +79,7 @@ class Successor:
         return row.node_id if row is not None else None
 
     def _has_lost(self, view: View, holder: NodeName) -> bool:
-        """Say whether the holder has just fallen silent, and the others have quorum without it."""
+        """Return whether the holder has just fallen silent, and the rest have quorum without it."""
         node_id = self._id_of(holder)
         heard_ms = self._heard_ms.get(node_id) if node_id is not None else None
         if heard_ms is None or self._outlet.now_ms - heard_ms >= self.token_ms:
@@ -74,6 +88,7 @@ class Successor:
         return holds_votes(list(view.proposal.hellos), others)
 
     def _take(self, key: tuple[str, int, str], named: Succession, start: PlannedAction) -> None:
+        """Start the address if the interlock allows the takeover and the probe has succeeded."""
         wanted = record_of(start)
         records = self._state.activations.get(start.resource) or ()
         if key in self._tried or wanted is None or self._execution.activations.has(start):

@@ -1,10 +1,16 @@
-"""Tell the scheduler of an address for which this node has no sign that clients reach it.
+"""Tell the scheduler about addresses that clients may be unable to reach on this node.
 
-Without a gateway, a standby that is cut off cannot tell that from the loss of the holder. So it
-takes the address, but must not keep it when the two meet again. And a node that gives way to
-another holder may have lost the network, so the address must not return to it yet.
+An address is *unheard* while no host on its network has answered this node. A node attribute marks
+it, and the scheduler then prefers another node for it. That is needed in two cases:
 
-    started without a witness --> unheard --a host answers, and no other holder does--> heard
+- On a network without a gateway, a standby that is cut off cannot tell this from a failure of the
+  holder. So it takes the address, but must be the one that gives it up when the nodes meet again.
+- A node that gives the address up to another holder may have lost the network. The address must not
+  return to it yet.
+
+The probe is repeated until the mark can be removed:
+
+    started, and no host answered --> unheard --a host answers, but no other holder--> heard
     stopped for another holder --> unheard --a host or that holder answers--> heard
 """
 
@@ -23,11 +29,15 @@ from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.own_activations import OwnActivations
 
 PAUSE_MS_MIN, PAUSE_MS_MAX = 100, 5_000
-"""The pause between two probes doubles. Clients that reach this node come at once."""
+"""The pause between probes doubles between these limits. It starts short, because clients that can
+reach this node appear right after a takeover.
+"""
 
 
 @dataclass(slots=True, kw_only=True)
 class _Unheard:
+    """One unheard address. `has_given_way` is set if it was stopped here for another holder."""
+
     probe: AddressProbe
     has_given_way: bool
     pause_ms: int = PAUSE_MS_MIN
@@ -37,25 +47,28 @@ class UnheardAddresses:
     """This member's unheard addresses, and the node attributes that name them."""
 
     def __init__(self, node: NodeName, log: Log, outlet: Outlet) -> None:
-        """Begin without any, so the attributes of an earlier daemon are removed."""
+        """Start with none, so that the previous daemon's attributes will be removed."""
         self._node, self._log, self._outlet = node, log, outlet
         self._unheard: dict[str, _Unheard] = {}
         self._view = ""
         self._published: set[str] = set()
-        """The attributes that the log has, once what was sent in that view is delivered."""
+        """The attributes that will be set once everything sent in the view `_view` is delivered.
+
+        In each new view, this is read again from the replicated state.
+        """
 
     def add(self, resource: str, probe: AddressProbe, *, has_given_way: bool = False) -> None:
-        """Repeat the probe until a host answers."""
+        """Mark a resource's address as unheard, and repeat the probe until a host answers."""
         probe = replace(probe, is_held=True)
         self._unheard[resource] = _Unheard(probe=probe, has_given_way=has_given_way)
         self._ask_later(resource)
 
     def discard(self, resource: str) -> None:
-        """Forget an address, because a newer probe has succeeded."""
+        """Remove the mark, because the probe before a new start has shown that it is not needed."""
         self._unheard.pop(resource, None)
 
     def probed(self, event: AddressProbed) -> None:
-        """Take the answer of a probe."""
+        """Take a probe's result: remove the mark, or schedule the next probe."""
         for resource in [name for name, x in self._unheard.items() if x.probe == event.probe]:
             has_given_way = self._unheard[resource].has_given_way
             if event.is_heard or (has_given_way and event.obstacle is Obstacle.ANSWERED):
@@ -64,7 +77,11 @@ class UnheardAddresses:
                 self._ask_later(resource)
 
     def update_attributes(self, own: OwnActivations) -> None:
-        """Update the attributes. A new view may have the state of the other partition."""
+        """Drop the marks that no longer matter, and send any change of the node attributes.
+
+        A mark matters while this node holds the address, or has given it up and it is active
+        somewhere. After a merge, the state may be the other partition's, and lack our attributes.
+        """
         if self._unheard:
             held = {each.resource for each in own.addresses()}
             self._unheard = {
