@@ -1,6 +1,13 @@
-"""Rules for activation records: which operation begins one, and which result changes or ends it.
+"""Decide which operation begins an activation record, and which result changes or ends it.
 
-The replicated table, a member's own records and the node's files in /run all follow these rules.
+An activation record says that a resource may be active on a node. It is written before the agent
+runs, and ends only with a proof that the copy has stopped. So a failed or killed operation never
+ends one. docs/internals/protocol.md explains why this keeps a resource from running twice.
+
+Records are kept in three places, which all follow these rules: the replicated table
+(`log.apply_activations`), a member's own list (`member.own_activations`), and the node's files in
+/run (`adapters.executor.started`). Throughout, `known` is the existing record of the action's
+resource on its node, if there is one.
 """
 
 from collections.abc import Container
@@ -19,7 +26,9 @@ RELEASE_TASK = "delete"
 _STARTS = ("start", "migrate_from")
 _RELOADS = ("reload", "reload-agent")
 _ON_RUNNING_COPY = ("stop", "demote", "promote", "migrate_to")
+"""Tasks that act on a copy that is already running, and so need its recorded definition."""
 CHANGES = (*_STARTS, *_ON_RUNNING_COPY)
+"""Tasks that change a resource's state. If one is killed, its effect is unknown."""
 _ROLE_TASKS = ("promote", "demote")
 _OK, _NOT_RUNNING = 0, 7
 _ROLE_BY_EXIT_STATUS = {
@@ -30,21 +39,26 @@ _ROLE_BY_EXIT_STATUS = {
     191: ActiveRole.PROMOTED,  # degraded
     _NOT_RUNNING: ActiveRole.STOPPED,
 }
+"""The exit statuses of a monitor that prove a role. Any other status proves nothing."""
 _REJECTED = (2, 5, 6)
 """Invalid arguments, not installed, not configured: the agent refused before it did anything."""
 _CONCLUSIVE = (OperationOutcome.DONE, OperationOutcome.NOT_INSTALLED, OperationOutcome.CANCELLED)
-"""The agent has answered, or does not exist. A remote node reports later what was cancelled."""
+"""Outcomes that leave no operation interrupted: the agent has answered, or does not exist. A
+cancelled operation is included, because a remote node reports its real result later."""
 _FAILURE_ACCEPTED = ("ignore", "restart-container")
 """Values of `on-fail` by which the administrator counts a failed stop or demotion as done."""
 
 
 def is_recorded(agent: Agent | None) -> bool:
-    """Say whether its resources get records. Fence devices and connections end with the daemon."""
+    """Return whether this agent's resources get activation records.
+
+    Fence devices and connections to remote nodes do not, because they end with the daemon.
+    """
     return agent is not None and agent.agent_class != "stonith" and agent != CONNECTION_AGENT
 
 
 def record_of(action: PlannedAction, role: ActiveRole = ActiveRole.STARTED) -> Activation | None:
-    """Return a record of the copy that an action is about, None if its resource gets no records."""
+    """Return a record with the action's definition, or None if its resource gets no records."""
     if action.agent is None or not is_recorded(action.agent):
         return None
     base = action.resource_parameters
@@ -58,15 +72,16 @@ def record_of(action: PlannedAction, role: ActiveRole = ActiveRole.STARTED) -> A
 
 
 def is_same_copy(known: Activation, other: Activation) -> bool:
-    """Say whether both have one agent and the same parameters, as far as those are known."""
+    """Return whether both have the same agent and parameters. Unknown parameters match any."""
     return known.agent == other.agent and known.parameters in (None, other.parameters)
 
 
 def as_started(action: PlannedAction, known: Activation | None) -> PlannedAction:
-    """Return the action with the agent and parameters that find the recorded copy.
+    """Return the action with the agent and parameters with which its resource was started.
 
-    After a change of the definition, only the old address finds an old IPaddr2. Recurring monitors
-    keep the new definition, and prove nothing about the old copy.
+    The definition may have changed since. For example, an IPaddr2 can only be found and stopped
+    with its old address. This applies to probes, stops, role changes and migrations. Recurring
+    monitors keep the new definition, and so prove nothing about the old copy.
     """
     is_probe = action.task == "monitor" and not action.interval_ms
     if known is None or action.ignores_record:
@@ -91,25 +106,27 @@ def as_started(action: PlannedAction, known: Activation | None) -> PlannedAction
 
 
 def _is_arrival(action: PlannedAction, known: Activation) -> bool:
-    """Say whether the action completes the migration that the record was written for."""
+    """Return whether the action completes the migration that the record was written for."""
     return action.task == "migrate_from" and bool(known.migrates_from)
 
 
 def begun_by(action: PlannedAction, known: Activation | None) -> Activation | None:
-    """Return the record to store before the action's agent runs, None if there is none to store.
+    """Return the record to store in /run before the action's agent runs, or None if none is needed.
 
-    It names the operation as interrupted, which is true if the daemon dies before the result.
+    The record already names the operation as interrupted, and the result removes that again. So it
+    is accurate if the daemon dies in between.
     """
     record = activated_by(action, known) or known
     if record is None and action.task == "stop":
-        record = record_of(action)  # A monitor's "not running" has ended it, and this is recovery.
+        # A monitor's "not running" has ended the record, and this stop is the recovery.
+        record = record_of(action)
     if record is None or action.task not in CHANGES:
         return None
     return replace(record, interrupted=_remaining_interruption(action, known) or action.task)
 
 
 def activated_by(action: PlannedAction, known: Activation | None) -> Activation | None:
-    """Return the record of a start or promotion, None for any other action."""
+    """Return the record that a start, an incoming migration or a promotion needs, else None."""
     if action.task in _STARTS:
         role = known.role if known is not None else ActiveRole.STARTED
         record = record_of(as_started(action, known), role)
@@ -124,25 +141,32 @@ def activated_by(action: PlannedAction, known: Activation | None) -> Activation 
 
 
 def _remaining_interruption(action: PlannedAction, known: Activation | None) -> str:
-    """Return the interrupted operation that this one does not make up for, if there is one."""
+    """Return the interrupted operation that stays on record even if this action completes.
+
+    Repeating an interrupted operation, or stopping the resource, resolves it. But a monitor
+    resolves nothing, and a promotion or demotion resolves only an interrupted change of role.
+    """
     interrupted = known.interrupted if known is not None else ""
     is_partial = action.task in _ROLE_TASKS and interrupted not in _ROLE_TASKS
     return interrupted if is_partial or action.task not in CHANGES else ""
 
 
 def is_rejected(outcome: OperationOutcome, rc: int) -> bool:
-    """Say whether the agent is missing, or has refused its parameters."""
+    """Return whether the agent is missing, or has refused its parameters."""
     is_done = outcome is OperationOutcome.DONE
     return outcome is OperationOutcome.NOT_INSTALLED or (is_done and rc in _REJECTED)
 
 
 def is_found(outcome: OperationOutcome, rc: int) -> bool:
-    """Say whether a monitor's result shows an active resource."""
+    """Return whether a monitor's result shows that the resource is active."""
     return outcome is OperationOutcome.DONE and rc != _NOT_RUNNING and rc in _ROLE_BY_EXIT_STATUS
 
 
 def is_cut_short(action: PlannedAction, outcome: OperationOutcome) -> bool:
-    """Say whether an operation that changes the resource has ended without its agent's answer."""
+    """Return whether an operation that changes the resource ended without its agent's answer.
+
+    That is an interruption, such as a timeout, unless `on-fail` counts the failure as a success.
+    """
     is_unanswered = outcome not in _CONCLUSIVE
     return action.task in CHANGES and is_unanswered and action.on_fail not in _FAILURE_ACCEPTED
 
@@ -155,10 +179,17 @@ def proven_by(
     *,
     is_first: bool,
 ) -> Activation | None:
-    """Return the record as a result leaves it, with the role Stopped where it ends.
+    """Return the record as it is after this result, or None if the result changes nothing.
 
-    Returns None where the result changes nothing, such as a failure or a look at another copy.
-    `is_first` says that this very action began the record.
+    A returned record with the role Stopped means that the record ends. `is_first` means that the
+    node had no record before this action. The cases are, in this order:
+
+    - A first start that the agent rejects has started nothing, so its record ends. So does one that
+      an administrator has released.
+    - A stop without an earlier record leaves one only if it is interrupted.
+    - A probe with a new definition replaces the record if it finds the resource running.
+    - Otherwise the agent's answer decides (`_proof_of_answer`). It proves less while an operation
+      is interrupted (`_weaken_proof`).
     """
     seen = record_of(action)
     if seen is None:
@@ -170,7 +201,8 @@ def proven_by(
         if is_cut_short(action, outcome):
             return replace(seen, interrupted="stop")
         if known is not None:
-            return replace(seen, role=ActiveRole.STOPPED)  # It was stored for this stop only.
+            # The record was stored only for this stop.
+            return replace(seen, role=ActiveRole.STOPPED)
     if action.ignores_record:
         return replace(seen, role=_ROLE_BY_EXIT_STATUS[rc]) if is_found(outcome, rc) else None
     proof = _proof_of_answer(action, rc if outcome is OperationOutcome.DONE else None, seen, known)
@@ -187,11 +219,17 @@ def proven_by(
 def _weaken_proof(
     interrupted: str, action: PlannedAction, proof: Activation, known: Activation
 ) -> Activation | None:
-    """Weaken a proof: what a killed agent has begun may go on, where no monitor sees it."""
+    """Return what is left of a proof while an operation is interrupted, or None if nothing is.
+
+    What a killed agent has begun may still be going on where no monitor sees it. So "not running"
+    does not end the record, and only a demotion lowers its role. The interruption stays on record,
+    unless it was of a migration and the resource is found running.
+    """
     if proof.role is ActiveRole.STOPPED:
         return None
     if interrupted in MIGRATIONS:
-        return proof  # The copy is in one place only, and that is here.
+        # A migrating copy runs on only one node, and it was found on this one.
+        return proof
     is_lowered = known.role is ActiveRole.PROMOTED and action.task != "demote"
     return replace(proof, role=known.role if is_lowered else proof.role, interrupted=interrupted)
 
@@ -199,6 +237,11 @@ def _weaken_proof(
 def _proof_of_answer(
     action: PlannedAction, status: int | None, seen: Activation, known: Activation | None
 ) -> Activation | None:
+    """Return the record that an exit status proves, or None. `status` is None without an answer.
+
+    `seen` has the definition with which the agent ran. A successful start or reload makes that the
+    recorded one. Any other answer counts only if it is about the recorded definition.
+    """
     if action.task in (*_STARTS, *_RELOADS) and status == _OK:
         return replace(seen, role=known.role if known is not None else ActiveRole.STARTED)
     if known is not None and not is_same_copy(known, seen):
@@ -208,6 +251,7 @@ def _proof_of_answer(
 
 
 def _proven_role(action: PlannedAction, status: int | None) -> ActiveRole | None:
+    """Return the role that the resource has by this exit status, or None if that is unknown."""
     is_done = status == _OK or action.on_fail in _FAILURE_ACCEPTED
     match action.task:
         case "monitor" | "status" if status is not None:
@@ -225,12 +269,14 @@ def _proven_role(action: PlannedAction, status: int | None) -> ActiveRole | None
 
 
 class NodeActivations:
-    """The records that one node keeps of itself, by resource."""
+    """The activation records that one node keeps about itself, by resource."""
 
     def __init__(self, records: tuple[Activation, ...] = (), *, is_stored: bool = True) -> None:
-        """Begin with the records that earlier daemons of this boot left.
+        """Start with the records that earlier daemons of this boot have left.
 
-        `is_stored` is false for a copy that ends with its daemon, and so sees every result.
+        `is_stored` is true for records that are written to /run, and so must note each running
+        operation in case the daemon dies. It is false for a list in memory, which ends with its
+        daemon and so never misses a result.
         """
         self._begun_by = begun_by if is_stored else activated_by
         self._records = {record.resource: record for record in records}

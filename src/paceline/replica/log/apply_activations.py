@@ -1,8 +1,19 @@
-"""Keep the replicated activation records: begin them, apply proofs, and merge what nodes report.
+"""Maintain the replicated table of activation records, and the shutdown locks.
 
-Records only end here by proof, in `end_activations` when a node is known to be empty, and in
-`enter_boot` when its machine has booted. Clearing the history, a restart of the daemon and a clean
-leave do not touch them. A stranded record is of a machine that no longer has the node's name.
+The interlock counts these records, so each copy that may be active must have one. A record is
+written when a start, promotion or migration is released (`begin_activation`), when a probe finds
+the resource (`apply_proof`), and when a member reports it in its Hello (`merge_activations`).
+
+A record ends only with a proof:
+
+- a result that shows that the copy has stopped (`apply_proof`), or that its agent never ran
+  (`undo_activation`);
+- the fencing of its node (`end_activations`), or a new boot of the same machine (`enter_boot`);
+- an administrator's confirmation (`drop_activation`).
+
+A cleanup, a restart of the daemon and a clean leave end no record. If another machine takes a
+node's name, the old machine's records are stranded: they stay, and nothing that happens on the node
+affects them.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -30,12 +41,12 @@ WITH_NEIGHBOURS = 6
 
 
 def has_activations(state: State) -> bool:
-    """Say whether all members keep activation records."""
+    """Return whether all members keep activation records."""
     return state.core.value.level >= WITH_ACTIVATIONS
 
 
 def has_strict_proofs(state: State) -> bool:
-    """Say whether all members keep the machine, the service and interruptions in the records."""
+    """Return whether all members record the machine, the service and interrupted operations."""
     return state.core.value.level >= WITH_STRICT_PROOFS
 
 
@@ -60,7 +71,10 @@ def records_of(state: State, node: NodeName) -> list[Activation]:
 
 
 def is_lost(state: State, node: NodeName) -> bool:
-    """Say whether the node vanished without leaving. With fencing off its records do not count."""
+    """Return whether a cluster node or remote node is lost.
+
+    With fencing off, the records of such a node do not count.
+    """
     row, remote = state.nodes.get(node), state.remotes.get(node)
     if remote is not None:
         return remote.reach is Reach.LOST
@@ -68,7 +82,7 @@ def is_lost(state: State, node: NodeName) -> bool:
 
 
 def is_reachable(state: State, node: NodeName) -> bool:
-    """Say whether operations can run on the node."""
+    """Return whether operations can run on a cluster node or remote node."""
     row, remote = state.nodes.get(node), state.remotes.get(node)
     if remote is not None:
         return remote.reach is Reach.HELD
@@ -76,7 +90,10 @@ def is_reachable(state: State, node: NodeName) -> bool:
 
 
 def put_activation(state: State, record: Activation) -> None:
-    """Write a record of the node's present boot, or end it if its role is Stopped."""
+    """Write a record for the node's present boot, or end the record if the role is Stopped.
+
+    Writing a record also ends the resource's shutdown lock.
+    """
     if not has_activations(state):
         return
     name = base_name(record.resource)
@@ -87,7 +104,7 @@ def put_activation(state: State, record: Activation) -> None:
         machine = owner.machine if owner is not None and owner.machine is not UNSET else None
         record = replace(record, boot_id=owner.boot_id if owner else "", machine=machine)
         record, old = _at_level(state, record), find_activation(state, record.node, record.resource)
-        # A node's own records lack `beside`, which holds for as long as the definition does.
+        # Nodes report their records without `beside`. It stays valid while the service is the same.
         is_same = old is not None and old.service == record.service
         kept.append(replace(record, beside=old.beside if old and is_same else ()))
         state.locks.drop(record.resource)
@@ -95,7 +112,11 @@ def put_activation(state: State, record: Activation) -> None:
 
 
 def apply_proof(state: State, proof: Activation) -> None:
-    """Write a record as a result has left it."""
+    """Write or end a record as a result has proved it.
+
+    If that resolves an interrupted operation, request a new plan, which no longer has to allow for
+    it.
+    """
     known = find_activation(state, proof.node, proof.resource)
     put_activation(state, proof)
     mark_arrival_interrupted(state, proof)
@@ -104,9 +125,10 @@ def apply_proof(state: State, proof: Activation) -> None:
 
 
 def reprobe_successors(state: State, proof: Activation, leftovers: Sequence[Activation]) -> None:
-    """Before a leftover ends, have what may be the same service on its node probed again.
+    """If the proof ends a leftover, have each resource probed that may be the same service.
 
-    A renamed resource may have been found running there, and is down after its old name's stop.
+    Call this before the proof is applied. After a rename, a probe may have found the old copy
+    running under the new name. Once the old name is stopped, that result is no longer true.
     """
     if not leftovers or proof.role is not ActiveRole.STOPPED or not has_strict_proofs(state):
         return
@@ -120,7 +142,11 @@ def reprobe_successors(state: State, proof: Activation, leftovers: Sequence[Acti
 
 
 def note_neighbours(state: State, limits: Limits) -> None:
-    """Keep what the coordinator has found running side by side (`member.side_by_side`)."""
+    """Store which resources the coordinator has found running side by side.
+
+    They are different services, so the record of one does not block the other once it is a leftover
+    (`member.side_by_side`).
+    """
     for found in limits.side_by_side if state.core.value.level >= WITH_NEIGHBOURS else ():
         known = find_activation(state, found.node, found.resource)
         if known is not None and known.service == found.service:
@@ -130,7 +156,7 @@ def note_neighbours(state: State, limits: Limits) -> None:
 
 
 def load_activation(state: State, record: Activation) -> None:
-    """Add a record from the journal, with the boot and the machine that it names."""
+    """Add a record from a journal unchanged, with the boot and the machine that it names."""
     name = base_name(record.resource)
     _store(state, name, [*(state.activations.get(name) or ()), record])
 
@@ -141,6 +167,7 @@ def drop_activation(state: State, record: Activation) -> None:
 
 
 def _replace_record(state: State, old: Activation, new: Activation | None) -> None:
+    """Replace exactly the record `old`, or remove it if `new` is None."""
     if new != old:
         name = base_name(old.resource)
         records = (new if each == old else each for each in state.activations.get(name) or ())
@@ -168,10 +195,11 @@ def _at_level(state: State, record: Activation) -> Activation:
 def find_wanted(
     state: State, action: PlannedAction, plan: Iterable[PlannedAction]
 ) -> Activation | None:
-    """Return the record that an action needs before it is released, None if it activates nothing.
+    """Return the record that an action needs before it is released, or None if it needs none.
 
-    A migration can bring the resource to its target from the moment `migrate_to` begins. It
-    arrives with the definition that this plan gives it there, even if that changes meanwhile.
+    A migration can activate the resource on its target as soon as `migrate_to` begins, so that step
+    needs a record for the target. It has the definition that the plan's `migrate_from` uses, even
+    if the configuration changes meanwhile.
     """
     if not has_activations(state) or not is_recorded(action.agent):
         return None
@@ -193,7 +221,11 @@ def find_wanted(
 def find_leftovers(
     state: State, named: Sequence[Activation], wanted: Activation
 ) -> list[Activation]:
-    """Return those of a plan's leftovers that still exist; none if `wanted` adds no activity."""
+    """Return the leftovers that the plan has `named` and that still exist.
+
+    Return none if the node already has a record with the wanted role, because the action then
+    activates nothing new.
+    """
     known = find_activation(state, wanted.node, wanted.resource)
     if not has_strict_proofs(state) or (known is not None and known.role is wanted.role):
         return []
@@ -207,14 +239,14 @@ def find_leftovers(
 
 
 def begin_activation(state: State, wanted: Activation) -> bool:
-    """Write the record of an action that is released. Return whether it is new or promoted."""
+    """Write the record of a released action. Return whether it is new, or has a new role."""
     known = find_activation(state, wanted.node, wanted.resource)
     put_activation(state, wanted)
     return known is None or known.role is not wanted.role
 
 
 def undo_activation(state: State, action: PlannedAction) -> None:
-    """Undo `begin_activation` for an action that its node dropped before the agent ran."""
+    """Undo `begin_activation` for an action that its executor dropped before the agent ran."""
     node = action.migrate_target if action.task == "migrate_to" else action.node
     known = find_activation(state, node, action.resource)
     if known is not None:
@@ -223,16 +255,18 @@ def undo_activation(state: State, action: PlannedAction) -> None:
 
 
 def end_activations(state: State, node: NodeName) -> None:
-    """End the records of a node that was fenced or is confirmed off."""
+    """End the records of a node that is known to run nothing. Stranded records stay."""
     for record in activations_on(state, node):
         drop_activation(state, record)
 
 
 def enter_boot(state: State, node: NodeName, boot_id: str, machine: Machine | None) -> None:
-    """A node has reported its boot: end the records of earlier boots of the same machine.
+    """Update a node's records now that it has reported its boot id and machine.
 
-    Those of another machine are stranded. Where a remote node does not identify its machine, the
-    records stay until probes end them: `pacemaker-remoted` calls each of its restarts a new boot.
+    Records of an earlier boot of the same machine end, because no process survives a boot. Those of
+    another machine are stranded, and those of this boot are no longer stranded. If a remote node
+    does not identify its machine, its records stay until probes end them, because
+    `pacemaker-remoted` reports each of its restarts as a new boot.
     """
     if not has_strict_proofs(state):
         for record in activations_on(state, node):
@@ -251,7 +285,11 @@ def enter_boot(state: State, node: NodeName, boot_id: str, machine: Machine | No
 
 
 def write_off_lost_machines(state: State) -> None:
-    """With fencing off a lost node counts as empty, so any machine may come back in its place."""
+    """Remove the machine from the records of lost nodes. Call this only with fencing off.
+
+    A lost node then counts as empty. So the next boot under its name should end these records
+    instead of stranding them, whichever machine it is.
+    """
     names = (*state.nodes.keys(), *state.remotes.keys())
     for node in filter(lambda name: is_lost(state, name), names):
         for record in activations_on(state, node):
@@ -259,14 +297,17 @@ def write_off_lost_machines(state: State) -> None:
 
 
 def note_interruption(state: State, node: NodeName, resource: str, task: str) -> None:
-    """Note that an operation on a recorded resource was killed, or that its result is unknown."""
+    """Mark a record as interrupted: an operation was killed, or its result is unknown."""
     known = find_activation(state, node, resource)
     if known is not None and has_strict_proofs(state):
         _replace_record(state, known, replace(known, interrupted=known.interrupted or task))
 
 
 def mark_arrival_interrupted(state: State, source: Activation) -> None:
-    """An interrupted migration may still arrive, so no probe ends the record at its target."""
+    """If a migration was interrupted at its source, mark the record at its target too.
+
+    The resource may still arrive there, so a probe's "not running" must not end that record.
+    """
     if source.interrupted == "migrate_to":
         for each in state.activations.get(base_name(source.resource)) or ():
             if (each.migrates_from, each.resource) == (source.node, source.resource):
@@ -274,7 +315,7 @@ def mark_arrival_interrupted(state: State, source: Activation) -> None:
 
 
 def _adapt_to_level(state: State) -> None:
-    """Add or drop the fields of the feature level, which a new view may have changed."""
+    """Add or remove the fields that depend on the feature level, which a new view may change."""
     for records in state.activations.values():
         for record in records:
             _replace_record(state, record, _at_level(state, record))
@@ -286,11 +327,14 @@ def _adapt_to_level(state: State) -> None:
 
 
 def merge_activations(state: State, hellos: Sequence[Hello], *, had_activations: bool) -> None:
-    """Add the records that members kept of themselves, when a view is established.
+    """Add the records that the members have reported about themselves, for a new view.
 
-    A record that only the table has is kept too: its node may not know of it yet, and a probe
-    settles it. When the last old release has gone, nodes that cannot report get records from their
-    history.
+    A Hello only adds to the table. A record that its node does not report stays, because the node
+    may not have begun the action yet, and a probe will decide. For the same reason, a promoted
+    record stays promoted. Only a new boot ends records here.
+
+    Below feature level 4 the table is empty. In the first view that reaches this level
+    (`had_activations` is false), absent nodes get records for what their history shows as active.
     """
     if not (had_activations and has_activations(state)):
         state.activations.clear()
@@ -318,13 +362,14 @@ def merge_activations(state: State, hellos: Sequence[Hello], *, had_activations:
 
 
 def record_history(state: State, node: NodeName) -> None:
-    """Give a record to each resource that is active by the node's history and has none."""
+    """Write a record for each resource that has none, but is active by the node's history."""
     for resource, rows in rows_by_resource(state.history_of(node).values()).items():
         if not is_stopped(rows) and find_activation(state, node, resource) is None:
             _record_rows(state, node, rows)
 
 
 def _record_rows(state: State, node: NodeName, rows: list[HistoryEntry]) -> None:
+    """Write a record from a resource's history. Its parameters are unknown."""
     row = max(rows, key=lambda each: each.call_id)
     agent = Agent(agent_class=row.agent_class, provider=row.provider, agent_type=row.agent_type)
     if is_recorded(agent):
@@ -333,7 +378,10 @@ def _record_rows(state: State, node: NodeName, rows: list[HistoryEntry]) -> None
 
 
 def forget_inactive(state: State, node: NodeName) -> None:
-    """Clear the history of a node that left, except for what it left running. Monitors end."""
+    """Clear the history of a node that is down, except for resources that still have a record.
+
+    The rows of recurring monitors are always removed, because those have ended.
+    """
     active = {record.resource for record in activations_on(state, node)}
     table = state.history_of(node)
     for key, row in table.items():
@@ -342,7 +390,7 @@ def forget_inactive(state: State, node: NodeName) -> None:
 
 
 def begin_lock(state: State, stop: PlannedAction) -> None:
-    """Keep a resource for its node, if the stop is one of a shutdown under `shutdown-lock`."""
+    """Reserve a resource for its node, if this is a stop for a shutdown under `shutdown-lock`."""
     if stop.lock_ms and has_activations(state):
         state.locks.put(stop.resource, ShutdownLock(node=stop.node, since_ms=stop.lock_ms))
 
@@ -350,7 +398,7 @@ def begin_lock(state: State, stop: PlannedAction) -> None:
 def end_locks(
     state: State, node: NodeName, is_meant: Callable[[str], bool] = lambda _: True
 ) -> None:
-    """End shutdown locks of a node. A resource's lock also ends when it becomes active anywhere."""
+    """End a node's shutdown locks, or only those whose resource `is_meant` accepts."""
     for resource, lock in state.locks.items():
         if lock.node == node and is_meant(resource):
             state.locks.drop(resource)

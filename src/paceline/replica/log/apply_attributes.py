@@ -12,14 +12,15 @@ from paceline.replica.log.history_rows import counted
 from paceline.replica.log.tables import State
 
 WITH_DELAYS = 2
-"""From this feature level on changes of attributes may wait for more of them."""
+"""From this feature level on, a change of attributes can delay the next plan, to wait for more."""
 WITH_PRIVATE_ATTRIBUTES = 4
 """Below this feature level every attribute is public, because older members know no others."""
 NEVER_PRIVATE = ("shutdown", "terminate")
+"""Attributes that the cluster acts on, besides those that begin with `#`."""
 
 
 def set_attributes(state: State, entry: AttributesSet, happened: list[Happening]) -> None:
-    """Apply the entry, and ask for a plan if a public attribute changed."""
+    """Apply the entry. If a public attribute changes, request a new plan, at once or delayed."""
     before = dict(state.attributes.get(entry.node) or ())
     public = dict(before)
     private = dict(state.private_attributes.get(entry.node) or ())
@@ -46,7 +47,7 @@ def set_attributes(state: State, entry: AttributesSet, happened: list[Happening]
 
 
 def _is_private(state: State, entry: AttributesSet, name: str) -> bool:
-    """Say whether the entry asks for a private attribute, or some node has this one as private.
+    """Return whether the entry asks for a private attribute, or any node has this one as private.
 
     The attributes that the cluster itself acts on are always public: a private `shutdown` would
     keep its node from ever leaving.

@@ -1,4 +1,10 @@
-"""Who fences, and what a fencing does to the state once it ended (DESIGN 7)."""
+"""Choose the member that executes a fencing, and apply the fencing's result (DESIGN 7).
+
+`apply_plans` calls these functions when a fencing is released and when `FenceReported` is
+delivered. In between, the executor talks to the devices (`member.fencing`). A successful fencing
+marks its target as off, which ends the target's activation records, and so allows its resources to
+start elsewhere.
+"""
 
 from msgspec.structs import replace
 
@@ -18,17 +24,18 @@ from paceline.replica.log.views import View
 from paceline.replica.requests import Outcome, RequestAnswer
 
 OFF_TASKS = ("off", "reboot")
-"""Fencings after which nothing runs on the node, as the others count."""
+"""The fencing actions after which nothing runs on the node. The other one, `on`, is unfencing."""
 WITH_DEVICELESS = 4
 """From this feature level on, a client is told whether a fencing failed for lack of a device."""
 WITH_CANCELLED_FENCING = 6
-"""From this feature level on, a fencing that its target's return has ended stays on record."""
+"""From this feature level on, a fencing that is cancelled because its target has returned stays in
+the fencing history."""
 NO_NODE_ID = NodeId(0)
-"""Of a node that Corosync does not know; its own begin with 1 (corosync.conf(5))."""
+"""The id of a node that Corosync does not know. Real ids begin at 1 (corosync.conf(5))."""
 
 
 def find_present(state: State, view: View | None, node: NodeName) -> NodeRow | None:
-    """Return a member's row if it can carry something out in this view."""
+    """Return a node's row if it is in this view and has not left, so that it can run actions."""
     row = state.nodes.get(node)
     if row is None or view is None or node not in view.nodes:
         return None
@@ -36,11 +43,11 @@ def find_present(state: State, view: View | None, node: NodeName) -> NodeRow | N
 
 
 def find_executor(state: State, view: View | None, action: PlannedAction) -> NodeRow | None:
-    """Return who fences: the first of those who can, else the coordinator, or the next member.
+    """Return the member that executes a fencing, or None if no member is present.
 
-    The target itself does so only alone.
-
-    Unfencing (`on`) is done by the target itself: some devices can be freed only from there.
+    The members in `action.fencers` come first, in that order, then the coordinator, then the lowest
+    node id. A node fences itself only if it is the only member. Unfencing (`on`) is the exception:
+    a present target does that itself, because some devices allow it only from there.
     """
     target, fencers = action.node, action.fencers
     if view is None:
@@ -63,7 +70,7 @@ def find_executor(state: State, view: View | None, action: PlannedAction) -> Nod
 def record_pending(
     state: State, view: View | None, action: PlannedAction, executor: NodeName
 ) -> None:
-    """Put a fencing that is under way on record."""
+    """Add a fencing that has begun to the fencing history."""
     state.record_fencing(_record(state, view, action, executor, "pending"))
 
 
@@ -82,7 +89,7 @@ def _record(
 
 
 def is_cancelled(state: State, view: View, entry: FenceReported) -> bool:
-    """Say whether a fencing goes on record as ended by its target's return, before any command."""
+    """Return whether to record a fencing as cancelled: its target returned before any command."""
     is_back = find_present(state, view, entry.target) is not None
     return entry.is_needless and is_back and state.core.value.level >= WITH_CANCELLED_FENCING
 
@@ -90,7 +97,11 @@ def is_cancelled(state: State, view: View, entry: FenceReported) -> bool:
 def end_fencing(
     state: State, view: View, action: PlannedAction, executor: NodeName, entry: FenceReported
 ) -> list[Happening]:
-    """Note how a fencing ended, and what that says of its target; return what happened by it."""
+    """Apply the result of a fencing, and return the happenings.
+
+    This updates the fencing history, marks a fenced cluster node as off, and answers the clients
+    that asked for the fencing. The caller deals with a fenced remote node.
+    """
     happened: list[Happening] = []
     if is_cancelled(state, view, entry):
         record = _record(state, view, action, executor, "cancelled")
@@ -112,6 +123,7 @@ def end_fencing(
 def _record_end(
     state: State, view: View, action: PlannedAction, executor: NodeName, entry: FenceReported
 ) -> FencingEnded:
+    """Add a fencing that has succeeded or failed to the fencing history."""
     state.record_fencing(
         replace(
             _record(state, view, action, executor, "done" if entry.is_done else "failed"),
@@ -131,7 +143,10 @@ def _record_end(
 
 
 def _note_unfencing(state: State, entry: FenceReported, *, is_unfenced: bool) -> None:
-    """Note that the node was let in, so that it is not done again, or that it is shut out."""
+    """Update the attributes by which the scheduler knows whether a node needs unfencing.
+
+    An unfencing sets its time, so that it is not repeated. A fencing removes them all.
+    """
     values = dict(state.attributes.get(entry.target) or ())
     for name in (UNFENCED_ATTRIBUTE, DIGESTS_ATTRIBUTE, SECURE_DIGESTS_ATTRIBUTE):
         values.pop(name, None)
@@ -141,10 +156,9 @@ def _note_unfencing(state: State, entry: FenceReported, *, is_unfenced: bool) ->
 
 
 def _mark_fenced(state: State, view: View, entry: FenceReported) -> tuple[NodeChanged, ...]:
-    """Clear the life that was fenced, and only that one.
+    """Mark the target as off, unless it has returned with another incarnation since.
 
-    A node that only the configuration names had none that anybody knew of: it is known as
-    fenced from now on, or it would be fenced for ever.
+    A node that is only in the CIB has no row yet. It gets one here, or it would be fenced forever.
     """
     row = state.nodes.get(entry.target)
     if row is None and not entry.boot_id:
@@ -160,7 +174,7 @@ def _mark_fenced(state: State, view: View, entry: FenceReported) -> tuple[NodeCh
 
 
 def _answer_clients(state: State, entry: FenceReported) -> list[Happening]:
-    """Answer who asked for this fencing."""
+    """Store the final answer for each request that was waiting for this fencing."""
     happened: list[Happening] = []
     is_deviceless = entry.is_deviceless and state.core.value.level >= WITH_DEVICELESS
     failure = "no-fence-device" if is_deviceless else "fencing-failed"

@@ -1,4 +1,10 @@
-"""What a new view says of the nodes: who is there, who is lost, who never came (DESIGN 6, 7)."""
+"""Maintain the state of each cluster node: present, left, missing, lost or off (DESIGN 6, 7).
+
+`tables.Presence` draws the states. They change when a view is established (`enter_view`), when a
+node leaves cleanly or its grace time ends (`apply_departure`), and when it is fenced
+(`mark_node_down`). The rule throughout is that unknown counts as running: a node that vanishes
+keeps its history and its activation records until it returns or is fenced.
+"""
 
 from msgspec.structs import replace
 
@@ -22,17 +28,21 @@ from paceline.replica.log.volatile_state import WITH_VOLATILE_STATE, is_unheard
 from paceline.replica.requests import Outcome, RequestAnswer
 
 WITH_ASKERS = 4
-"""From this feature level on, the record of a fencing names who set `terminate`."""
+"""From this feature level on, the fencing history names who set a node's `terminate` attribute."""
 WITH_ANSWERED_LEAVES = 5
-"""From this feature level on, members answer a leave with resources running, and are witnesses."""
+"""From this feature level on, members confirm the `Left` of a node that leaves resources running,
+and those that leave earlier are its witnesses (`member.left_running`)."""
 SHUTDOWN_ATTRIBUTE = "shutdown"
 
 
 def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list[Happening]:
-    """Bring the nodes to what the view says; return what changed, in node order.
+    """Update all nodes for a new view, and return the changes of their states, sorted by name.
 
-    Where all members only continue (quorum or the ring changed, not the group) nothing that they
-    own is taken from their Hellos: the log has moved on since those were said.
+    Each member becomes present, and its Hello replaces its owned state. Each node that was present
+    and is no longer a member becomes missing or lost.
+
+    `is_continuing` means that no member's process group has changed. Owned state is then not taken
+    from the Hellos, because the log has applied newer results since those were sent.
     """
     before = {row.name: row for row in state.nodes.values()}
     if state.core.value.level < WITH_ANSWERED_LEAVES:
@@ -71,7 +81,7 @@ def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list
     away = {node_id for hello in proposal.hellos for node_id in hello.away}
     names = {hello.node_id: hello.node for hello in proposal.hellos}
     for row in state.nodes.values():
-        # An id that a member has under another name says nothing of the old one.
+        # If a member now uses this id under another name, the old name is not in the ring.
         in_ring = (
             row.node_id in proposal.ring_nodes and names.get(row.node_id, row.name) == row.name
         )
@@ -105,7 +115,10 @@ def _take_attributes(state: State, hello: Hello) -> None:
 
 
 def _is_unheard_and_gone(state: State, before: NodeRow) -> bool:
-    """Say whether a member that went on unheard is now lost or has rebooted."""
+    """Return whether a member that was unheard before this view is now lost or has rebooted.
+
+    What it saw while this daemon was restarting can then never be learned (`volatile_state`).
+    """
     now = state.nodes.get(before.name)
     if now is None or not is_unheard(before) or state.core.value.level < WITH_VOLATILE_STATE:
         return False
@@ -113,7 +126,10 @@ def _is_unheard_and_gone(state: State, before: NodeRow) -> bool:
 
 
 def _mark_down_nodes_unseen(state: State) -> None:
-    """Nodes that were down may have rejoined meanwhile, and nobody is left who would know."""
+    """Treat all nodes that were down as never seen.
+
+    They may have rejoined and started resources meanwhile, and no member is left that would know.
+    """
     for row in state.nodes.values():
         if row.presence in (Presence.LEFT, Presence.OFF):
             state.nodes.put(row.name, replace(row, presence=Presence.UNSEEN, is_fenced=False))
@@ -125,13 +141,14 @@ def _mark_down_nodes_unseen(state: State) -> None:
 def mark_node_down(
     state: State, node: NodeName, presence: Presence, *, is_fenced: bool, is_awaited: bool = False
 ) -> None:
-    """A daemon's life is over for certain: its volatile state goes.
+    """Mark a node as left or off, and drop its flights, leases, attributes and history.
 
-    Fencing ends the node's activation records. A clean leave does not: in maintenance, or
-    unmanaged, resources keep running there.
+    A fencing also ends its activation records. A clean leave does not, because unmanaged resources
+    and those in maintenance keep running. Their history stays too.
 
-    It can acknowledge nothing without the others any more, so that they need not hear from it,
-    unless its copy `is_awaited` for what it may have acknowledged earlier.
+    The node can no longer acknowledge changes by itself, so it is removed from the electorate, and
+    the others need not wait for it. It stays there if it `is_awaited`: switching it off says
+    nothing about changes that it acknowledged earlier.
     """
     row = state.nodes.get(node)
     if row is None:
@@ -146,7 +163,8 @@ def mark_node_down(
         end_activations(state, node)
         end_locks(state, node)
     elif activations_on(state, node):
-        state.watchdogs.drop(node)  # It is disarmed now, and will not end what was left running.
+        # The watchdog is disarmed now, so it will not end what was left running.
+        state.watchdogs.drop(node)
     forget_inactive(state, node)
     for place, via in state.reporters.items():
         if via == node:
@@ -161,7 +179,11 @@ def mark_node_down(
 def apply_departure(
     state: State, view: View, sender: NodeName, entry: Left | GraceOver, happened: list[Happening]
 ) -> str:
-    """A node said goodbye, or its grace time is over."""
+    """Apply a clean leave, or the end of a missing daemon's grace time.
+
+    Return the code of the refusal, or "" if the entry is accepted. `old-life` means that the entry
+    is about an earlier incarnation.
+    """
     row = state.nodes.get(entry.node)
     if row is None or (row.boot_id, row.incarnation) != (entry.boot_id, entry.incarnation):
         return "old-life"
@@ -194,7 +216,7 @@ def apply_departure(
 
 
 def note_guarded(state: State, entry: Guarded) -> None:
-    """Note that a node resets itself: from here on that may count as its fencing."""
+    """Store a node's watchdog promise. From now on, its reset can count as a fencing."""
     watchdog = Watchdog(
         boot_id=entry.boot_id, incarnation=entry.incarnation, reset_ms=entry.reset_ms
     )
@@ -203,13 +225,16 @@ def note_guarded(state: State, entry: Guarded) -> None:
 
 
 def client_of(state: State, fencing: PlannedAction) -> str:
-    """Return on whose behalf a fencing is done: a client, who set `terminate`, or the cluster."""
+    """Return who asked for a fencing: a client, whoever set `terminate`, or the cluster itself."""
     asker = dict(fencing.facts).get("asker") if state.core.value.level >= WITH_ASKERS else None
     return dict(fencing.meta).get("client", asker or "paceline")
 
 
 def abandon_fencings(state: State, executor: NodeName) -> None:
-    """Nobody will hear how the fencings of a lost executor end: they count as failed."""
+    """Record the fencings of a lost executor as failed, because their results will never come.
+
+    A client that asked for one is told that the outcome is unknown.
+    """
     for flight in state.flights.values():
         if flight.executor != executor or flight.action.kind is not ActionKind.FENCE:
             continue
@@ -234,7 +259,10 @@ def abandon_fencings(state: State, executor: NodeName) -> None:
 
 
 def _end_forgotten_fencings(state: State) -> None:
-    """A fencing by hand whose executor knows nothing of it any more is answered: unknown."""
+    """Answer "unknown" to each request whose fencing is no longer in flight.
+
+    That happens if the executor's Hello has no such flight, as after a restart of its daemon.
+    """
     for request_id, answered in state.answers.items():
         if answered.fence_ref and answered.fence_ref not in state.flights:
             answer = RequestAnswer(
@@ -246,9 +274,10 @@ def _end_forgotten_fencings(state: State) -> None:
 
 
 def _keep_flights_as_pending(state: State, executor: NodeName) -> None:
-    """What was in flight at a lost member may have happened: unknown counts as running.
+    """Add the operations in flight on a lost member to its history, as pending.
 
-    Or it may not: until a demotion is known to have ended its resource is promoted, as it was.
+    They may have taken effect, so the scheduler must count their resources as running. A demotion
+    is left out, because it may equally not have: its resource must still count as promoted.
     """
     for flight in state.flights.values():
         is_unknown = flight.executor == executor and flight.action.task != "demote"
@@ -259,7 +288,11 @@ def _keep_flights_as_pending(state: State, executor: NodeName) -> None:
 
 
 def _forget_finished_results(state: State, node: NodeName) -> None:
-    """A node went on without us for a while: what ran there says nothing of what runs now."""
+    """Remove all but the pending rows from the history of a node that was out of the ring.
+
+    Its Corosync is back, but its daemon has not reported. It may have started or stopped anything
+    meanwhile, so the old results no longer say what runs there.
+    """
     table = state.history_of(node)
     for key, row in table.items():
         if row.outcome is not OperationOutcome.PENDING:
@@ -267,12 +300,14 @@ def _forget_finished_results(state: State, node: NodeName) -> None:
 
 
 def _add_configured(state: State, proposal: Proposal) -> None:
+    """Add each node of corosync.conf that has no row yet, as unseen."""
     for node_id, name in configured_nodes(proposal.hellos):
         if state.nodes.get(name) is None:
             state.nodes.put(name, NodeRow(name=name, node_id=node_id))
 
 
 def _ring_membership(state: State, row: NodeRow, in_ring: bool) -> NodeRow:
+    """Return the row, updated for whether the node's Corosync is in the ring."""
     if row.is_ring_member == in_ring:
         return row
     since_ms = state.core.value.time_ms if in_ring else 0
@@ -280,9 +315,9 @@ def _ring_membership(state: State, row: NodeRow, in_ring: bool) -> NodeRow:
 
 
 def _mark_absent(state: State, row: NodeRow, in_ring: bool) -> NodeRow:
-    """Say what becomes of a node that is not in the view.
+    """Return the new row of a node that is not in the view, and end its flights.
 
-    Lost without its goodbye it is lost, or its daemon is missing while its Corosync lives.
+    A node that was present is now missing if its Corosync is still in the ring, and lost otherwise.
     """
     now_ms = state.core.value.time_ms
     match row.presence:

@@ -1,4 +1,18 @@
-"""What is done in a view: plans begin and are halted, results let more begin (DESIGN 4, 6, 7)."""
+"""Apply the entries that drive plans: `Planned`, `Halted`, results and fencings (DESIGN 4, 6, 7).
+
+Every start and every fencing of a plan passes through this module, on all members alike:
+
+1. `Planned` begins a plan. Its `PlanRun` returns the actions that are released at once.
+2. `_release_one` handles each released action. One that needs no agent takes effect immediately.
+   Any other gets an executor and is added to `State.flights`, and the happening `FlightBegan` tells
+   that executor to run it. Before a start, promotion or migration, the interlock is checked and an
+   activation record is written.
+3. `Results` or `FenceReported` ends the flight and updates the records and the history. If the
+   result is the expected one, it releases more actions, as in 2. Otherwise it requests a new plan.
+4. `Halted` stops the releases, so that the coordinator can compute the next plan.
+
+The methods that apply an entry return the code of its refusal, or "" if it is accepted.
+"""
 
 from collections import deque
 from collections.abc import Sequence
@@ -60,39 +74,56 @@ from paceline.replica.steps import Steps, in_portions
 
 PlanEntry = Halted | Results | FenceReported | SeenDeadline
 WITH_DEFERRED_REPLANNING = 4
-"""From this feature level on, an action that is held behind older work in flight gets its next plan
-when that work ends. Planning at once only repeated the notifications of the other nodes."""
+"""From this feature level on, if a new plan holds an action because of older work in flight, the
+next plan is requested only when that work ends. Requesting it at once would only repeat the
+notifications on the other nodes."""
 WITH_AWAITED_ANSWERS = 7
-"""From this feature level on, a plan can wait for the answer of a warm server."""
+"""From this feature level on, a plan can wait for a warm server to answer (`AWAIT_ANSWER`). Below
+it, that pseudo-action is done at once."""
 REFUSALS_MAX = 20
-"""How many refusals are kept, and reported of one plan: a few show the bug."""
+"""How many refusals by the interlock are stored, and how many are reported for one plan. A few are
+enough to show the bug."""
 
 
 class PlanApplier:
-    """What is being done in the view: the plan under way and what moved since it was computed.
+    """The current plan of the view, and the results that were delivered since it was computed.
 
-    Plans that were replaced while others were still to be told of their work are kept until that is
-    done. Each has something in flight that no newer plan took over, so there are never many.
+    A replaced plan is kept until its closing notifications are finished. Each such plan has an
+    action in flight that no newer plan has carried over, so there are never many of them.
     """
 
     def __init__(self, state: State) -> None:
-        """Begin without a plan."""
+        """Start without a view and without a plan."""
         self._state = state
         self._run: Cell[PlanRun | None] = Cell(state.undo, None)
+        """The newest plan. Set by `_begin_plan`, and cleared when the next view is established."""
         self._planned: Cell[Planned | None] = Cell(state.undo, None)
+        """The last accepted `Planned` entry without its actions, for its limits and options. Set by
+        `_begin_plan`, and kept across views."""
         self._closing: Cell[tuple[PlanRun, ...]] = Cell(state.undo, ())
+        """The replaced plans that had closing notifications left when the newest plan began. Set by
+        `_begin_plan`, and cleared when the next view is established."""
         self._retired: Cell[tuple[PlanRun, ...]] = Cell(state.undo, ())
+        """Plans that are no longer used. `free_some` removes each once it has freed its actions."""
         self.view: View | None = None
+        """The established view. Set by `begin_view`, and cleared by `end_view`."""
         self._based_position_min: Cell[int] = Cell(state.undo, 0)
+        """The position of the last halt, or of the view's beginning. A plan that was computed from
+        an earlier state is refused, because more actions may have been released since."""
         self.based: Cell[int] = Cell(state.undo, -1)
+        """The position from which the newest plan was computed, or -1 if the view has no plan."""
         self._finished_by_position: Table[int, tuple[PlannedAction, ...]] = Table(state.undo)
+        """The actions whose results were delivered since the newest plan began. The next plan looks
+        up which of them it has missed. Cleared when a plan or a view begins."""
         self._ended_number: Cell[int] = Cell(state.undo, 0)
+        """The number of the last plan for which `PlanEnded` was reported."""
         self._happened: list[Happening] = []
+        """The happenings of the entry that is being applied, until `take_happenings` is called."""
 
     # Views
 
     def begin_view(self, view: View) -> None:
-        """A view is established: plans must be computed from here on."""
+        """Drop the plans of the previous view, and accept only plans computed in this one."""
         self.view = view
         self._replace_run(None, closing=())
         self._based_position_min.value = view.position
@@ -100,13 +131,17 @@ class PlanApplier:
         self._finished_by_position.clear()
 
     def end_view(self) -> None:
-        """The view is over: it halted its plan itself, and members that join know nothing of it."""
+        """Halt the current plan, because its view has ended.
+
+        No closing notifications are sent either: members that join the next view do not know the
+        plan.
+        """
         if self.run is not None:
             self.run.halt()
         self.view = None
 
     def take_happenings(self) -> list[Happening]:
-        """Return what happened since asked last."""
+        """Return the happenings since the last call, and forget them."""
         happened, self._happened = self._happened, []
         return happened
 
@@ -117,23 +152,23 @@ class PlanApplier:
 
     @property
     def limits(self) -> Limits:
-        """How many copies the last plan allowed, in this view or an earlier one."""
+        """The interlock's limits from the last plan, of this view or an earlier one."""
         return self._planned.value.limits if self._planned.value is not None else Limits()
 
     @property
     def is_wanted(self) -> bool:
-        """Say whether something changed since the newest plan was computed."""
+        """Whether a new plan was requested after the state from which the newest was computed."""
         return self.wanted_at > self.based.value
 
     @property
     def wanted_at(self) -> int:
-        """The position of the last change that may call for another plan."""
+        """The position at which a new plan was last requested."""
         return self._state.core.value.wanted_at
 
     # Entries
 
     def apply(self, view: View, sender: NodeName, entry: PlanEntry) -> Steps[str]:
-        """Apply an entry, in steps; the result is why it is refused, or an empty text."""
+        """Apply an entry in steps. Return the code of its refusal, or "" if it is accepted."""
         self._happened = []
         match entry:
             case Halted():
@@ -150,7 +185,7 @@ class PlanApplier:
         return code
 
     def begin_plan(self, view: View, sender: NodeName, entry: Planned) -> Steps[str]:
-        """Begin a plan, in steps; the result is why it is refused, or an empty text."""
+        """Begin a plan in steps. Return the code of its refusal, or "" if it is accepted."""
         self._happened = []
         code = self._plan_refusal(view, sender, entry)
         if not code:
@@ -159,6 +194,7 @@ class PlanApplier:
         return code
 
     def _plan_refusal(self, view: View, sender: NodeName, entry: Planned) -> str:
+        """Return why a plan is refused, or "". Two plans must never release work at once."""
         if sender != view.coordinator:
             return "not-coordinator"
         if entry.based_position < self._based_position_min.value:
@@ -168,6 +204,11 @@ class PlanApplier:
         return ""
 
     def _begin_plan(self, view: View, entry: Planned) -> Steps[None]:
+        """Replace the current plan by an accepted one, and release its first actions.
+
+        If the plan has missed results that matter to it, it still runs as far as it safely can
+        (`PlanRun.begin`), and another plan is requested.
+        """
         state = self._state
         core = state.core.value
         state.update_core(plans=core.plans + 1)
@@ -184,7 +225,7 @@ class PlanApplier:
         fenced = run.fenced_remotes if activations.has_strict_proofs(state) else ()
         for connection in (*run.connections, *fenced):
             remotes.note_connection(state, connection)
-        # Replaced ones are kept while others are to be told of what they have in flight.
+        # A replaced plan is kept for as long as it has closing notifications to send.
         self._replace_run(run, closing=[old for old in self._runs() if old.is_closing])
         self._planned.value = replace(entry, plan=PackedPlan())
         self.based.value = entry.based_position
@@ -211,25 +252,27 @@ class PlanApplier:
             yield
 
     def _runs(self) -> tuple[PlanRun, ...]:
-        """Return the plans that have something in flight, replaced ones first."""
+        """Return the plans that still take results: the replaced ones, then the newest."""
         return self._closing.value if self.run is None else (*self._closing.value, self.run)
 
     def _replace_run(self, run: PlanRun | None, closing: Sequence[PlanRun]) -> None:
+        """Make `run` the newest plan, keep the plans in `closing`, and retire all others."""
         retired = tuple(old for old in self._runs() if old not in closing)
         self._retired.value = (*self._retired.value, *retired)
         self._run.value = run
         self._closing.value = tuple(closing)
 
     def free_some(self) -> None:
-        """Free a portion of each plan that is over; called after each entry.
+        """Free a few actions of each retired plan. This is called after every entry.
 
-        The loss of a node ends a plan. To free thousands of actions just then, on all members at
-        once, made the new view wait.
+        The loss of a node ends a plan. Freeing thousands of actions at that moment, on all members
+        at once, would delay the new view and so the failover.
         """
         if self._retired.value:
             self._retired.value = tuple(run for run in self._retired.value if run.free_some())
 
     def _halt(self, view: View, sender: NodeName, entry: Halted) -> str:
+        """Halt the current plan. From here on, only a plan computed after the halt is accepted."""
         if sender != view.coordinator:
             return "not-coordinator"
         if self.run is None or self.run.number != entry.plan:
@@ -240,6 +283,7 @@ class PlanApplier:
         return ""
 
     def _note_end(self) -> None:
+        """Report `PlanEnded` once, when a plan that was not halted has nothing left to do."""
         run = self.run
         if run is None or self._ended_number.value == run.number or run.is_halted.value:
             return
@@ -249,28 +293,33 @@ class PlanApplier:
                 self._state.want_plan("more is to be done after the last plan")
             self._happened.append(PlanEnded(number=run.number, is_done=run.is_done))
 
-    # What becomes eligible
+    # Releasing actions
 
     def _pass_result(self, ref: str, *, is_done: bool) -> None:
-        """Tell the plans, replaced ones first, of an action's one result."""
+        """Pass an action's result to all plans, oldest first, and carry out what they release."""
         for run in self._runs():
             self._release(run, run.take_result(ref, is_done=is_done))
 
     def _note_finished(self, action: PlannedAction) -> None:
-        """Keep what ended for a plan that is being computed, and knows nothing of it."""
+        """Remember a finished action, because a plan that is being computed has not seen it."""
         position = self._state.core.value.position
         self._finished_by_position.put(
             position, (*(self._finished_by_position.get(position) or ()), action)
         )
 
     def _release(self, run: PlanRun, released: Sequence[ReleasedAction]) -> None:
-        """Put actions in flight; those that need no agent are applied here and now."""
+        """Carry out released actions, and then all further actions that this releases."""
         queue = deque(released)
         while queue:
             each = queue.popleft()
             queue.extend(self._release_one(run, each))
 
     def _release_one(self, run: PlanRun, each: ReleasedAction) -> tuple[ReleasedAction, ...]:
+        """Carry out one released action, and return the actions that are released as a result.
+
+        An action that needs no agent takes effect here, and is done. An operation or a fencing is
+        put in flight. It is held instead if it cannot run now, or if the interlock refuses it.
+        """
         action = each.action
         match action.kind:
             case ActionKind.PSEUDO if action.task == AWAIT_ANSWER:
@@ -299,8 +348,11 @@ class PlanApplier:
                 executor = remotes.find_doer(self._state, action)
                 row = find_present(self._state, self.view, executor) if executor else None
                 if row is None:
-                    # A lost daemon's node, or a remote one without a holder: its return plans anew.
+                    # The node's daemon is missing, or the remote node has no holder or is being
+                    # fenced. A new plan is requested when that changes.
                     return run.skip(each.ref)
+                # The check and the new record are part of one entry, so no other start can come
+                # between them.
                 wanted = activations.find_wanted(self._state, action, run.actions.values())
                 refusal = self._ask_interlock(run, action, wanted) if wanted is not None else None
                 if refusal is not None:
@@ -314,7 +366,11 @@ class PlanApplier:
     def _ask_interlock(
         self, run: PlanRun, action: PlannedAction, wanted: Activation
     ) -> Refusal | None:
-        """Check an action against the records. With fencing off, a lost node counts as empty."""
+        """Return the interlock's refusal of an action that would write the record `wanted`.
+
+        The action is checked against the records of its own resource, and then against the
+        leftovers. With fencing off, a lost node counts as empty, so its records are ignored.
+        """
         state, planned = self._state, self._planned.value
         if planned is None:
             raise InvariantError("only a plan that was delivered has actions")
@@ -340,7 +396,11 @@ class PlanApplier:
         return refusal
 
     def _report_refusal(self, run: PlanRun, refusal: Refusal) -> None:
-        """Report a bug in the scheduler, unless the plan is already outdated."""
+        """Store and report a refusal by the interlock, which shows a bug in the scheduler.
+
+        If a new plan has already been requested, the refused one is merely outdated, and nothing is
+        reported.
+        """
         if not self.is_wanted and run.refused.value < REFUSALS_MAX:
             run.refused.value += 1
             state = self._state
@@ -350,13 +410,14 @@ class PlanApplier:
             self._happened.append(InterlockRefused(refusal=refusal))
 
     def _retry_refused(self) -> None:
-        """Records have changed: what the interlock refused may be allowed now."""
+        """Request a new plan if the interlock has refused an action. Call when records change."""
         if self.run is not None and self.run.refused.value:
             self._state.want_plan("records changed after the interlock refused an action")
 
     def _put_in_flight(
         self, ref: str, action: PlannedAction, executor: NodeRow, *, has_recorded: bool = False
     ) -> None:
+        """Add an action to `State.flights`, for the present incarnation of its executor."""
         target = self._state.remotes.get(action.node) if action.kind is ActionKind.FENCE else None
         flight = Flight(
             ref=ref,
@@ -374,7 +435,11 @@ class PlanApplier:
     # Fencing
 
     def apply_fence_wanted(self, view: View, entry: FenceWanted) -> str:
-        """Begin a fencing that a person or a tool asked for."""
+        """Begin a fencing that a client has requested, outside of any plan.
+
+        Until `FenceReported` is delivered, the request's stored answer only names the flight. A
+        request that is sent again does not fence again.
+        """
         self._happened = []
         state = self._state
         if entry.request_id in state.answers:
@@ -406,14 +471,18 @@ class PlanApplier:
         return ""
 
     def _may_fence(self, entry: FenceWanted | Planned | None) -> bool:
-        """Say whether there is quorum, or `no-quorum-policy=ignore` does without it."""
+        """Return whether the view has quorum, or may fence under `no-quorum-policy=ignore`."""
         is_allowed = entry is not None and entry.is_allowed_without_quorum
         return self.view is not None and (
             self.view.is_quorate or (is_allowed and activations.has_activations(self._state))
         )
 
     def _order_fencing(self, view: View, action: PlannedAction, executor: NodeRow) -> str:
-        """Put a fencing in flight, or take over the same one that is; return its name."""
+        """Put a requested fencing in flight, and return its ref.
+
+        If the same fencing is already in flight, the request joins it. The flight keeps its
+        executor but gets the request's action, so the executor can cut a wait short.
+        """
         state = self._state
         for flight in state.flights.values():
             if is_same_work(flight.action, action):
@@ -430,6 +499,11 @@ class PlanApplier:
         return ref
 
     def _release_fencing(self, run: PlanRun, each: ReleasedAction) -> tuple[ReleasedAction, ...]:
+        """Put a plan's fencing in flight, and return what is released if that is not possible.
+
+        A node that has never been seen may still be booting, so its fencing is held until
+        `dc-deadtime` is over. Without an executor or without quorum, the fencing fails.
+        """
         action = each.action
         target = self._state.nodes.get(action.node)
         is_early = target is None or target.presence is Presence.UNSEEN
@@ -446,13 +520,19 @@ class PlanApplier:
         return ()
 
     def _apply_fence_report(self, view: View, sender: NodeName, entry: FenceReported) -> str:
+        """End a fencing. Release the actions that waited for it, or request a plan if it failed.
+
+        The fencing of a remote node counts only if no member has taken a new lease on it since the
+        fencing began, because a new holder may have started resources after the reset.
+        """
         state = self._state
         flight = state.flights.get(entry.ref)
         if flight is None or flight.executor != sender:
             return "not-in-flight"
         state.flights.drop(entry.ref)
         action = flight.action
-        # A plan that was computed meanwhile must not fence a node that is back by then.
+        # A plan that is being computed may still contain this fencing. It must not repeat it,
+        # because the node may have returned by then.
         self._note_finished(action)
         self._happened.extend(end_fencing(state, view, action, sender, entry))
         is_done, remote = entry.is_done, state.remotes.get(action.node)
@@ -470,6 +550,7 @@ class PlanApplier:
     # Results
 
     def _apply_results(self, sender: NodeName, entry: Results) -> Steps[str]:
+        """Apply a batch of results, if it is from the sender's present incarnation."""
         row = self._state.nodes.get(sender)
         if entry.node != sender or row is None:
             return "not-yours"
@@ -485,6 +566,13 @@ class PlanApplier:
         return ""
 
     def _apply_result(self, sender: NodeName, reported: Reported) -> None:
+        """Apply one result: end its flight, update records and history, and advance the plans.
+
+        A result that the sender has no authority for counts as a bare failure of its action. One
+        whose flight has already ended is discarded, and the resource is probed again. The records
+        are updated before the plans, so that the interlock sees the effect of a stop when it checks
+        the start that follows.
+        """
         state = self._state
         flight: Flight | None = None
         if not remotes.is_authoritative(state, sender, reported):
@@ -508,7 +596,8 @@ class PlanApplier:
         is_as_planned, change = reported.is_expected, reported.change
         if change is not None and change.hold.node in state.remotes:
             self._happened.extend(remotes.apply_change(state, change))
-            # What follows was planned before the node had told of itself, or was lost.
+            # The following actions were planned before the remote node reported its state, or
+            # before its connection was lost. So they must not be released.
             is_as_planned &= change.step not in (HoldStep.TAKEN, HoldStep.LOST)
             if not is_as_planned:
                 state.want_plan(f"the connection to {change.hold.node} is {change.step}")
@@ -521,10 +610,12 @@ class PlanApplier:
             state.want_plan("what the plan had to leave out is settled")
 
     def _needs_new_plan(self, flight: Flight, reported: Reported) -> bool:
-        """Say whether the plan did not count with what has ended: older work only.
+        """Return whether the expected result of an older plan's action calls for a new plan.
 
-        It may have left something out for it. Or it did not want that work any more, and what came
-        of it is left: a resource that was removed while it was probed is still to be forgotten.
+        It does if the current plan has held actions, which may have been waiting for this one. It
+        also does if the current plan did not carry the action over, and the result adds to the
+        history. For example, a resource that was deleted during its probe still has to be removed
+        from the history.
         """
         run = self.run
         if (
@@ -537,5 +628,8 @@ class PlanApplier:
 
 
 def _without_fencers(action: PlannedAction) -> PlannedAction:
-    """Return an action whose executor was chosen; an older release that joins keeps no more."""
+    """Return the action without its list of possible executors, once one has been chosen.
+
+    Older releases drop that field from a flight, and all members must have the same state.
+    """
     return replace(action, fencers=()) if action.fencers else action

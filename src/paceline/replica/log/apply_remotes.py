@@ -1,11 +1,18 @@
-"""Who holds each remote node, and how much its history is worth (docs/guide/remote-nodes.md).
+"""Track which member has the lease on each remote node, and whether the node's history is true.
 
-    any --taken--> held --released--> idle, or down where it was closed and nothing runs
-    held --its line, or its holder, is lost--> lost;      any --fenced--> down
-    held --closed before a migration to it was heard of--> lost
+A remote node has no daemon in the process group. One member at a time, the holder, has a lease on
+it (a `Hold`) and runs its operations (ADR 16). The node's history is shared state, and only the
+holder's results change it. The states are those of `model.status.Reach`:
 
-The history of a remote node is shared state, and only its holder's results change it. A holder that
-is lost may have done anything there: "stopped" counts no more until the node itself was asked.
+    any --a member takes the lease--> held
+    held --handed on, or closed while resources may run--> idle
+    held --closed, and nothing runs there--> down
+    held --its connection or its holder is lost--> lost
+    held --closed while a migration to it is unconfirmed--> lost
+    any --fenced--> down
+
+A lost holder may have done anything on the node. So a result that says "stopped" no longer counts,
+until the next holder has asked the node itself.
 """
 
 from collections.abc import Container, Sequence
@@ -37,20 +44,25 @@ from paceline.replica.log.unheard_migrations import expects_arrival, find_arriva
 from paceline.replica.remote.messages import CONNECTION_AGENT, is_interrupted
 
 WITH_REMOTES = 3
-"""From this feature level on there are remote nodes; below it their table is empty."""
+"""From this feature level on, there are remote nodes. Below it, their table is empty."""
 TAKING_TASKS = ("start", "migrate_from")
+"""The operations of a connection resource by which a member takes the lease."""
 GUEST_FENCED = "guest-fenced"
-"""The point of a plan at which a guest's machine has been stopped."""
+"""The pseudo-action of a plan that is reached when a guest node's machine has been stopped."""
 LEAVING_ATTRIBUTE = "shutdown"
 
 
 def is_taking(action: PlannedAction) -> bool:
-    """Say whether a member gets hold of a remote node by this."""
+    """Return whether the action makes its node take the lease on a remote node."""
     return action.agent == CONNECTION_AGENT and action.task in TAKING_TASKS
 
 
 def note_connection(state: State, node: NodeName) -> None:
-    """The log reads no configuration: it learns of a remote node from a plan that concerns it."""
+    """Add a remote node that a plan concerns, if it is new.
+
+    The log does not read the configuration, so this is how it learns of remote nodes. The new node
+    replaces a cluster node of the same name, unless that is in the ring.
+    """
     if state.core.value.level < WITH_REMOTES:
         return
     member = state.nodes.get(node)
@@ -62,7 +74,11 @@ def note_connection(state: State, node: NodeName) -> None:
 
 
 def find_doer(state: State, action: PlannedAction) -> NodeName | None:
-    """Return the member that carries out an agent's operation; None where none may now."""
+    """Return the member that has to run an operation, or None if no member may run it now.
+
+    For an operation on a remote node, that is the holder. While a remote node is being fenced,
+    nothing runs on it, and no member may connect to it.
+    """
     row = state.remotes.get(action.node)
     if row is not None:
         return None if is_being_fenced(state, action.node) else row.holder
@@ -72,7 +88,10 @@ def find_doer(state: State, action: PlannedAction) -> NodeName | None:
 
 
 def is_being_fenced(state: State, node: NodeName) -> bool:
-    """Say whether a fencing of the node is in flight. Most have none on record: that is cheap."""
+    """Return whether a fencing of the node is in flight.
+
+    The short fencing history is checked first, which usually saves scanning all flights.
+    """
     return any(each.target == node for each in state.fencing.value) and any(
         flight.action.kind is ActionKind.FENCE
         and flight.action.node == node
@@ -82,7 +101,11 @@ def is_being_fenced(state: State, node: NodeName) -> bool:
 
 
 def is_authoritative(state: State, sender: NodeName, reported: Reported) -> bool:
-    """Say whether a result counts: not of another's remote node, nor an overtaken take."""
+    """Return whether the sender has the authority to report this result.
+
+    Only the holder may report results of a remote node. A new lease counts only if it is newer than
+    the last one, and if the node is not being fenced.
+    """
     change = reported.change
     if change is not None and change.step is HoldStep.TAKEN:
         row = state.remotes.get(change.hold.node)
@@ -95,7 +118,11 @@ def is_authoritative(state: State, sender: NodeName, reported: Reported) -> bool
 
 
 def forget_broken_connection(state: State, reported: Reported) -> None:
-    """Of a connection that broke only its failure stays: cleared, it must not seem to run."""
+    """Remove the history of a connection resource whose connection has just broken.
+
+    The caller then adds the failure. If the successful start stayed too, clearing that failure
+    would make the connection appear to be running.
+    """
     change = reported.change
     if change is None or change.step is not HoldStep.LOST or reported.ref:
         return
@@ -104,7 +131,11 @@ def forget_broken_connection(state: State, reported: Reported) -> None:
 
 
 def apply_change(state: State, change: HoldChange) -> tuple[RemoteChanged, ...]:
-    """Apply what a member says of its hold."""
+    """Apply a change of a lease, and return the change of the remote node's state, if any.
+
+    A new lease brings the node's own report, which updates its history and its activation records.
+    Any other change counts only for the lease that is in force.
+    """
     node = change.hold.node
     row = state.remotes.get(node)
     if row is None:
@@ -142,7 +173,11 @@ def apply_change(state: State, change: HoldChange) -> tuple[RemoteChanged, ...]:
 
 
 def is_closed_or_closing(state: State, node: NodeName) -> bool:
-    """Say whether a remote node's history is relied on, while no probe will come to mend it."""
+    """Return whether a remote node's connection is closed in an orderly way, or is being closed.
+
+    The scheduler then trusts the node's history, and no probe can correct it. So rows must not
+    simply be removed from it: the node would appear to be empty.
+    """
     row = state.remotes.get(node)
     if row is None or row.reach is not Reach.HELD:
         return row is not None and row.reach is Reach.IDLE
@@ -154,19 +189,26 @@ def is_closed_or_closing(state: State, node: NodeName) -> bool:
 
 
 def forget_arrivals(state: State, gone: NodeName) -> None:
-    """Forget what was known of a resource where a node may have sent it before it ended."""
+    """Have resources probed on the nodes to which the node `gone` may have migrated them."""
     for resource, target in find_arrivals(state, (gone,)):
         _require_probe(state, NodeName(target), resource)
 
 
 def _require_probe(state: State, node: NodeName, resource: str) -> tuple[RemoteChanged, ...]:
-    """Have a resource probed on a node; one that cannot be asked must not seem empty for that."""
+    """Remove a resource's history on a node, so that it is probed there.
+
+    A remote node that can no longer be probed is marked as lost, or it would appear to be empty.
+    """
     state.forget_resource(node, resource)
     return _lose(state, node) if is_closed_or_closing(state, node) else ()
 
 
 def _merge_last_operations(state: State, change: HoldChange) -> list[HistoryEntry]:
-    """Bring the history to what the node says of itself; return the results that are new."""
+    """Update a remote node's history from the last operations that it has reported.
+
+    Pending rows are dropped, and so are those of resources that the node does not report. Return
+    the results that the log had not seen, such as those that a lost holder never sent.
+    """
     node, new_results = change.hold.node, []
     table, known = state.history_of(node), _rows_by_resource(state, node)
     deeds = {deed.rows[-1].resource: deed for deed in change.deeds if deed.rows}
@@ -189,7 +231,11 @@ def _merge_last_operations(state: State, change: HoldChange) -> list[HistoryEntr
 
 
 def _note_if_interrupted(state: State, node: NodeName, row: HistoryEntry) -> None:
-    """The end of the node's own daemon is no failure of the resource: the record keeps it."""
+    """Mark the activation record as interrupted if a reported operation did not finish.
+
+    If the cause was the end of the remote node's own daemon, the resource has not failed. Its
+    history is removed then, so that it is probed.
+    """
     if row.task in CHANGES and row.outcome is not OperationOutcome.DONE:
         note_interruption(state, node, row.resource, row.task)
         if is_interrupted(row):
@@ -197,7 +243,11 @@ def _note_if_interrupted(state: State, node: NodeName, row: HistoryEntry) -> Non
 
 
 def mark_remote_down(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:
-    """Nothing runs on the node for certain: its history and its attributes go."""
+    """Mark a remote node as down, and drop its history, attributes and activation records.
+
+    Call this only if it is certain that nothing runs there. A resource that it was migrating away
+    may have arrived, so that is probed on its target.
+    """
     _keep_starts_as_pending(state, node)
     forget_arrivals(state, node)
     state.history_of(node).clear()
@@ -208,7 +258,7 @@ def mark_remote_down(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:
 
 
 def forget_remote(state: State, node: NodeName) -> None:
-    """Drop a remote node that was removed; not while a member holds it, or it has records."""
+    """Drop a deleted remote node, unless it still has a holder or activation records."""
     row = state.remotes.get(node)
     if row is not None and row.reach is not Reach.HELD and not records_of(state, node):
         state.remotes.drop(node)
@@ -217,9 +267,11 @@ def forget_remote(state: State, node: NodeName) -> None:
 
 
 def merge_remote_records(state: State, hellos: Sequence[Hello]) -> None:
-    """Add what members started on remote nodes while the base's copy was absent.
+    """Add the records of resources that members started on remote nodes without the base.
 
-    If the base has reached or fenced such a node since, only another machine's records are news.
+    A reported record is added if the base has never seen that remote node. Otherwise the base has
+    connected to it or fenced it, and knows better. Then only a record of another machine is added,
+    as stranded.
     """
     for record in (each for hello in hellos for each in hello.on_remotes):
         if not has_strict_proofs(state) or record.node in state.nodes:
@@ -236,7 +288,12 @@ def merge_remote_records(state: State, hellos: Sequence[Hello]) -> None:
 
 
 def lose_holders(state: State, staying: Container[NodeName]) -> list[RemoteChanged]:
-    """All other members are gone, or went on without us: so is what they held or were taking."""
+    """Mark remote nodes as lost if their holder is not among the members in `staying`.
+
+    Such a member is gone, or was in another partition, and may have done anything there. This also
+    applies to a node whose lease it was just taking. Remote nodes to which it was migrating a
+    resource have that resource probed.
+    """
     if state.core.value.level < WITH_REMOTES:
         state.remotes.clear()
     if not len(state.remotes):
@@ -262,6 +319,7 @@ def lose_holders(state: State, staying: Container[NodeName]) -> list[RemoteChang
 
 
 def _lose(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:
+    """Mark a remote node as lost, and drop the results that say that a resource is stopped."""
     _keep_starts_as_pending(state, node)
     table = state.history_of(node)
     for rows in _rows_by_resource(state, node).values():
@@ -272,7 +330,10 @@ def _lose(state: State, node: NodeName) -> tuple[RemoteChanged, ...]:
 
 
 def _keep_starts_as_pending(state: State, node: NodeName) -> None:
-    """What was being started there, or sent away, may come to run, and nobody will hear of it."""
+    """Add the starts, promotions and migrations in flight on a remote node to its history.
+
+    They are added as pending, because they may take effect although no result will come.
+    """
     for flight in state.flights.values():
         may_run = flight.action.node == node and flight.action.task in START_LIKE
         if may_run and (row := pending_row(flight)) is not None:
@@ -280,7 +341,10 @@ def _keep_starts_as_pending(state: State, node: NodeName) -> None:
 
 
 def _set_reach(state: State, node: NodeName, reach: Reach) -> tuple[RemoteChanged, ...]:
-    """A hold begins or ends; monitors and the wish to leave were those of the one before."""
+    """Set a remote node's state, and drop what belonged to the previous lease.
+
+    That is its recurring monitors, and its request to shut down.
+    """
     before = state.remotes.get(node) or RemoteRow()
     state.remotes.put(node, replace(before, reach=reach))
     table = state.history_of(node)

@@ -1,4 +1,13 @@
-"""What clients' requests do to the state, decided by versions and the view only (DESIGN 2, 5)."""
+"""Apply clients' requests: changes, tickets, cleanups and confirmations (DESIGN 2, 5).
+
+The sender has already validated a request and checked the client's rights. Here it is accepted or
+refused by the replicated state and the view alone, so that all members decide alike. The answer is
+stored in the state, and the sender passes it to the client once the change is durable
+(`member.answering`).
+
+Each handler returns the code of a refusal, or "" if it has applied the entry.
+`member.pending_requests.REFUSALS` has the messages for those codes.
+"""
 
 from collections.abc import Iterable
 
@@ -44,10 +53,12 @@ from paceline.replica.log.views import View, votes_of
 from paceline.replica.requests import Outcome, RequestAnswer
 
 TRUE_WORDS = ("true", "1")
-"""Not those of `model.values.booleans`: every release must apply a ticket's entry alike."""
+"""The values that grant a ticket or put it in standby. They are not taken from
+`model.values.booleans`, because every release must apply a ticket's entry in the same way."""
 WITH_FORCED_TICKETS = 3
+"""From this feature level on, a ticket can be changed without quorum."""
 UNCLEAN = (Presence.LOST, Presence.MISSING, Presence.FAILED)
-"""Where a node may still run something, as nobody has seen it end."""
+"""The states in which a node may still run resources, because it neither left nor was fenced."""
 
 ClientEntry = (
     Changed
@@ -63,9 +74,9 @@ ClientEntry = (
 
 
 def apply_request(state: State, view: View, entry: ClientEntry, happened: list[Happening]) -> str:
-    """Apply a client's entry; return why it is refused, or an empty text.
+    """Apply a client's entry and store its answer. Return the code of its refusal, or "".
 
-    An entry whose request was applied before changes nothing: its answer stands.
+    A request that has been applied before changes nothing, and keeps its first answer.
     """
     if entry.request_id and entry.request_id in state.answers:
         happened.append(RequestApplied(request_id=entry.request_id))
@@ -103,10 +114,11 @@ def apply_request(state: State, view: View, entry: ClientEntry, happened: list[H
 
 
 def _advance_lineage(state: State, view: View, *, is_forced: bool) -> str:
-    """Count one more durable change; return why that may not be.
+    """Count one more durable change in the lineage, or return why no change is allowed.
 
-    Before the view is opened nothing is counted in its epoch: it may never be, and then the change
-    must not outrank what others acknowledge.
+    In an opened view, the change gets the next number in the view's epoch. Otherwise it is only
+    counted as forced. That view may never be opened, and its changes must not outrank those that
+    another partition acknowledges.
     """
     core = state.core.value
     if view.awaited_of(core.electorate) and not is_forced:
@@ -122,6 +134,7 @@ def _advance_lineage(state: State, view: View, *, is_forced: bool) -> str:
 
 
 def _change(state: State, view: View, entry: Changed) -> str:
+    """Replace the configuration, if it still has the version that the entry was based on."""
     if not view.is_quorate and not entry.is_forced:
         return "no-quorum"
     if entry.based_on != state.core.value.version:
@@ -145,9 +158,10 @@ def _change(state: State, view: View, entry: Changed) -> str:
 
 
 def _begins_history(state: State, view: View) -> bool:
-    """Say whether blank disks get their first change while a node is absent.
+    """Return whether a blank configuration gets its first change while a node is absent.
 
-    That node may have a copy from before the cluster was rebuilt, which must not win.
+    The absent node may still have a configuration from before the cluster was rebuilt, with a
+    higher epoch. The caller skips an era, so that the old one does not win.
     """
     core, hellos = state.core.value, view.proposal.hellos
     return (
@@ -176,7 +190,7 @@ def _set_ticket(state: State, view: View, entry: TicketSet) -> str:
 def changed_ticket(
     old: TicketStatus, values: Iterable[tuple[str, str | None]], time_ms: int
 ) -> TicketStatus:
-    """Return a ticket with these values set at this time; None deletes one."""
+    """Return the ticket with these values set at the given time. None deletes a value."""
     attributes = dict(old.attributes)
     granted, standby, last_ms = old.is_granted, old.is_standby, old.last_granted_ms
     for name, value in values:
@@ -199,11 +213,16 @@ def changed_ticket(
 
 
 def _clear_history(state: State, entry: HistoryCleared) -> str:
+    """Remove the selected history, fail counts and refusals, so that resources are probed again.
+
+    A cleanup (`only_failed`) affects only resources that have failed. A refresh affects all that
+    are selected, and also ends their shutdown locks. Neither ends an activation record.
+    """
     selected = Failures(resources=entry.resources, task=entry.task, interval_ms=entry.interval_ms)
     nodes = entry.nodes or tuple(sorted({*state.history, *state.nodes.keys()}))
     for node in nodes:
         table = state.history_of(node)
-        # What runs on a remote node that nobody can ask is not found again by a probe.
+        # A disconnected remote node keeps its history, because no probe could rebuild it.
         is_kept = is_closed_or_closing(state, node)
         for (resource, entry_id), row in () if is_kept else table.items():
             if not selected.include(resource, row.task, row.interval_ms):
@@ -211,7 +230,7 @@ def _clear_history(state: State, entry: HistoryCleared) -> str:
             if not entry.only_failed or entry_id == f"{resource}_last_failure_0":
                 table.drop((resource, entry_id))
                 if entry.only_failed and not entry.task:
-                    # A cleanup makes the pair be probed anew: all its rows go.
+                    # Remove all rows of the resource on this node, so that it is probed again.
                     state.forget_resource(node, resource)
         kept = {
             name: value
@@ -229,7 +248,7 @@ def _clear_history(state: State, entry: HistoryCleared) -> str:
 
 
 def _declare_failed(state: State, entry: FailureDeclared) -> str:
-    """Put a failure on record as if the agent had told it by itself, and count it."""
+    """Add a failure to the history as if an agent had reported it, and raise the fail count."""
     rows = [row for _key, row in state.history_of(entry.node).items()]
     known = [row for row in rows if row.resource == entry.resource]
     if not known:
@@ -260,6 +279,7 @@ def _declare_failed(state: State, entry: FailureDeclared) -> str:
 
 
 def _forget_node(state: State, view: View, entry: NodeForgotten) -> str:
+    """Drop all state of a removed node, unless it is still present or may be running resources."""
     row = state.nodes.get(entry.node)
     if entry.node in view.nodes or (row is not None and row.is_ring_member):
         return "node-present"
@@ -285,7 +305,11 @@ def _forget_node(state: State, view: View, entry: NodeForgotten) -> str:
 
 
 def _release(state: State, view: View, entry: ActivationReleased, happened: list[Happening]) -> str:
-    """End the records of a resource on a node; a name without a number means all its instances."""
+    """End a resource's records on a node, because an administrator says that it has stopped.
+
+    A name without an instance number means all instances. The request is refused while an operation
+    is in flight there, which could activate the resource again.
+    """
     if not view.is_quorate and not entry.is_allowed_without_quorum:
         return "no-quorum"
     records = [
@@ -313,6 +337,11 @@ def _release(state: State, view: View, entry: ActivationReleased, happened: list
 
 
 def _confirm_off(state: State, view: View, entry: ConfirmedOff, happened: list[Happening]) -> str:
+    """Treat an absent node as fenced, because an administrator confirms that it is off.
+
+    If the node was awaited, this also gives up the changes that only its journal may have. The
+    promised epoch skips an era, so that later changes outrank them (`durability.ERA`).
+    """
     row = state.nodes.get(entry.target)
     remote = state.remotes.get(entry.target)
     if row is None and remote is None:

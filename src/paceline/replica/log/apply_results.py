@@ -1,4 +1,8 @@
-"""What results, and actions that need no agent, do to a node's history and fail counts."""
+"""Update a node's operation history and fail counts.
+
+`apply_plans` calls these functions for each result, and for each action that needs no agent. The
+sender of a result has already decided which rows and fail counts it changes (`member.results`).
+"""
 
 from msgspec.structs import replace
 
@@ -12,7 +16,7 @@ from paceline.replica.log.tables import State
 
 
 def put_result(state: State, sender: NodeName, reported: Reported) -> tuple[ResourceReported, ...]:
-    """Put a result into the history and count its failure; return what is told of it."""
+    """Add a result to the history, and count its failure. Return the happening for alerts."""
     table = state.history_of(reported.node)
     if reported.node != sender and reported.node not in state.remotes:
         state.reporters.put(reported.node, sender)
@@ -33,14 +37,17 @@ def put_result(state: State, sender: NodeName, reported: Reported) -> tuple[Reso
 
 
 def discard_late_result(state: State, reported: Reported) -> None:
-    """A late result is not applied; what it speaks of is not known any more and is probed."""
+    """Discard a result whose action is no longer in flight, and have its resource probed.
+
+    The operation did run, so the existing history is no longer true either.
+    """
     for row in reported.rows:
         state.forget_resource(reported.node, row.resource)
         state.want_plan(f"a late result of {row.resource} on {reported.node}")
 
 
 def apply_without_agent(state: State, action: PlannedAction) -> None:
-    """Apply an action that needs no agent: it changes what is on record, or nothing."""
+    """Apply an action that only removes history or fail counts. Ignore any other."""
     match action.task:
         case "lrm_delete" | "delete":
             state.forget_resource(action.node, action.resource)

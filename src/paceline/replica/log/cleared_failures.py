@@ -1,7 +1,8 @@
 """Remember which copies were not serving when a cleanup or a refresh removed their history.
 
-A failure ends no activation record. So until the next probe, the record alone would show a failed
-primary as a working one (`replica.member.presumed`). This is not replicated, and decides nothing.
+Until a resource has been probed again, the status shows what its activation record says
+(`member.presumed`). But a failure ends no record, so a failed primary would be shown as working.
+This list prevents that. It is not replicated, and only affects what is displayed.
 """
 
 from paceline.model.activation import ActiveRole
@@ -12,16 +13,16 @@ from paceline.replica.log.tables import State
 
 
 class ClearedFailures:
-    """The copies whose record says more than their last results did."""
+    """The copies whose activation record claims more than their last results showed."""
 
     def __init__(self, state: State) -> None:
-        """Begin with none."""
+        """Start with no copies."""
         self._state = state
         self.copies: set[tuple[NodeName, str]] = set()
-        """Each is a node and a resource."""
+        """Pairs of a node and a resource. Added by `note_failed`, and removed by `forget_known`."""
 
     def note_failed(self) -> None:
-        """Call this before any history is cleared."""
+        """Add the copies that do not serve in their recorded role. Call this before a cleanup."""
         rows = {
             node: rows_by_resource(row for _, row in table.items())
             for node, table in self._state.history.items()
@@ -34,7 +35,7 @@ class ClearedFailures:
                     self.copies.add((record.node, resource))
 
     def forget_known(self) -> None:
-        """Forget the copies that still have a history, or have one again."""
+        """Remove the copies that still have a history, or have one again."""
         self.copies = {each for each in self.copies if not self._has_result(*each)}
 
     def _has_result(self, node: NodeName, resource: str) -> bool:

@@ -1,7 +1,9 @@
-"""Keep the cluster's time at the coordinator's clock, also when that clock is set back.
+"""Make the cluster time follow the coordinator's clock, even when that clock is set back.
 
-A time in the future was stamped by a clock that is or was wrong. Left alone, it would keep a
-failure or a shutdown lock from expiring for as long as that clock was ahead. It is set to now.
+The log reads no clock. Each plan carries the coordinator's time, and that becomes the cluster time.
+
+A stored time that is in the future came from a clock that is or was wrong. It would keep a failure
+or a shutdown lock from expiring for as long as that clock was ahead. So it is set to the present.
 """
 
 from msgspec.structs import replace
@@ -12,13 +14,15 @@ from paceline.replica.log.tables import State
 WITH_CLOCK_CORRECTIONS = 5
 """Below this feature level the cluster's time never goes back."""
 SKEW_MS_MAX = 10_000
-"""A time that is ahead by no more than this is left alone: no two clocks are equal."""
+"""A time that is ahead by no more than this is left alone, because clocks always differ a
+little."""
 _LAST_FAILURE = "last-failure-"
 _SECONDS_DIGITS_MAX = 18
+"""A longer number is in the future anyway, and is not converted: `int` rejects huge ones."""
 
 
 def follow_clock(state: State, now_ms: int) -> None:
-    """Set the cluster's time to that of a plan, and bring times in the future back to it."""
+    """Set the cluster time to that of a plan, and reset all stored times that are in the future."""
     core = state.core.value
     if core.level < WITH_CLOCK_CORRECTIONS:
         state.update_core(time_ms=max(core.time_ms, now_ms))
@@ -49,11 +53,13 @@ def follow_clock(state: State, now_ms: int) -> None:
 
 
 def _is_failure_after(name: str, value: str, limit_ms: int) -> bool:
+    """Return whether an attribute is the time of a last failure, and is later than `limit_ms`."""
     is_time = name.startswith(_LAST_FAILURE) and value.isdecimal()
     return is_time and (len(value) > _SECONDS_DIGITS_MAX or int(value) * 1000 > limit_ms)
 
 
 def _correct_results(state: State, node: NodeName, now_ms: int) -> None:
+    """Reset the times of a node's results that are in the future."""
     table = state.history_of(node)
     for key, row in table.items():
         if row.last_rc_change_ms > now_ms + SKEW_MS_MAX:

@@ -1,19 +1,23 @@
-"""Keep a configuration from losing to its own ancestor (docs/internals/adr/0010).
+"""Keep a configuration from losing to its own ancestor (ADR 10).
 
-Nodes that go on without a node whose disk they have not seen may have an outdated configuration.
-Their epochs count views, so they soon outrank the absent copy without having changed anything.
-They therefore remember the version that they began with (`Unedited`), until somebody edits it or
-all nodes are present. If a member then joins whose configuration descends from that version, it
-sends its state to the base, and the base takes over its configuration as one more change.
+Members that go on without a node whose disk they have not seen may have an outdated configuration.
+Every view raises their epoch, so they soon outrank the absent node without having changed anything.
+When that node returns, its newer configuration would lose.
 
-No acknowledged change is lost by that. The base is chosen as always, so it has every change that
-was acknowledged without an administrator's confirmation. The descendant has all of the base's
-changes up to the remembered version. What came after that is what the daemons add by themselves,
-which they add again, and node attributes, which the base keeps (`member.adoption`). The rest of the
-base's state stays too: it knows what runs and who was fenced, and the descendant does not.
+So they remember the version that they began with (`Unedited`), until a client edits the
+configuration or all nodes are present. A member that joins with a configuration that descends from
+this version is a descendant. It sends its snapshot to the base, and the base adopts its
+configuration as one more change (`member.adoption`).
 
-The result continues the base's lineage, and reaches each disk in one write. After a crash a disk
-has either the result, which outranks both copies, or its old copy, and then the same happens again.
+This loses no acknowledged change. The base is chosen as always, so it has every change that was
+acknowledged without an administrator's confirmation. The descendant has all of the base's changes
+up to the remembered version. Since then, the base has only got what the daemons add by themselves,
+which they add again, and node attributes, which it keeps. The rest of the base's state stays too,
+because only the base knows what runs and which nodes were fenced.
+
+The result continues the base's lineage, and reaches each disk in one write. After a crash, a disk
+has either the result, which outranks both configurations, or its old state. In the second case, the
+adoption is repeated.
 """
 
 from collections.abc import Sequence
@@ -30,7 +34,12 @@ WITH_DESCENDANTS = 6
 
 
 def find_descendant(hellos: Sequence[Hello], base: Hello) -> Hello | None:
-    """Return the member whose configuration the base is to adopt; None if it keeps its own."""
+    """Return the member whose configuration the base must adopt, or None if it keeps its own.
+
+    A candidate's configuration descends from the remembered version, and has changes that the base
+    lacks. If the base has changed node attributes, the candidate must have real edits. Among
+    several candidates, an edited one wins, and then the highest lineage.
+    """
     since = base.unedited
     if since is None or any(hello.level < WITH_DESCENDANTS for hello in hellos):
         return None
@@ -51,19 +60,27 @@ def find_descendant(hellos: Sequence[Hello], base: Hello) -> Hello | None:
 
 
 def _has_forced_in_partition(hello: Hello, since: Unedited) -> bool:
-    """Say whether a member was lost from this cluster, and has only changes that must lose."""
+    """Return whether a member was cut off from these members, and has only forced changes since.
+
+    Such changes must lose, as the administrator was warned when forcing them.
+    """
     began, lineage = read_version(since.version), hello.lineage
     is_only_forced = began is not None and lineage.forced > 0 and lineage.number <= began.number
     return is_only_forced and hello.node_id in since.seen
 
 
 def follow_view(state: State, proposal: Proposal) -> None:
-    """Begin or end remembering the version, when a view is established."""
+    """Set or clear `State.unedited` when a view is established.
+
+    It is set if a view with quorum lacks a node whose disk may be newer, and cleared once all nodes
+    are present.
+    """
     core = state.core.value
     if core.level < WITH_DESCENDANTS or len(proposal.hellos) >= len(votes_of(proposal.hellos)):
         state.unedited.value = None
         return
-    # A node that was lost from a running cluster has nothing newer that was acknowledged.
+    # A node that was lost from a running cluster has no newer acknowledged change. An unseen one
+    # may.
     has_unseen = any(row.presence is Presence.UNSEEN for row in state.nodes.values())
     may_be_outdated = proposal.is_quorate and (
         has_unseen or proposal.awaited or proposal.is_vouched
@@ -76,7 +93,7 @@ def follow_view(state: State, proposal: Proposal) -> None:
 
 
 def follow_change(state: State, *, is_nodes_only: bool) -> None:
-    """Note a client's change. Only one that keeps to the nodes leaves the copy unedited."""
+    """Clear `State.unedited` after a client's change, unless that changed only `<nodes>`."""
     since = state.unedited.value
     if since is not None:
         state.unedited.value = replace(since, has_node_changes=True) if is_nodes_only else None

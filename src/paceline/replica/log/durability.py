@@ -1,10 +1,17 @@
-"""What may be acknowledged, and which copy is the base of a view (DESIGN 5).
+"""Decide when a change may be acknowledged, and which member is the base of a view (DESIGN 5).
 
-A quorate view *promises* an epoch higher than any that its members have promised. When the promise
-is on enough disks (`missing_for_safety`), the view is *opened*: its members' copies have that
-epoch from that entry on (Raft's vote, and its first entry of a term). Any two views that are opened
-have a promising disk in common, so that epochs order them, and a copy that counted on where
-nobody else was never outranks what was acknowledged.
+An acknowledged change must survive every later view. The rules follow Raft:
+
+1. A view with quorum promises an epoch above any that its members have promised. Each member writes
+   that promise to its journal, like a vote in Raft.
+2. When the promise is on enough disks (`missing_for_safety`), the view is opened, and its members'
+   lineage moves to that epoch. This is like a leader's first entry of its term.
+3. A change is acknowledged when it is on enough disks, by the same rule.
+4. The next view continues from the member with the highest lineage (`pick_base`).
+
+Any two opened views have a disk in common, so the later one has the higher epoch. A member that
+went on alone could not open a view, and so never outranks an acknowledged change. Where less than a
+majority may open a view, `views.Hellos._find_awaited` makes it wait for the disks that it needs.
 """
 
 from collections.abc import Sequence
@@ -17,19 +24,21 @@ from paceline.replica.log.entries import Hello, Lineage
 from paceline.replica.log.tables import NodeRow, Presence
 
 ERA = 1_000_000
-"""How many epochs are skipped to outrank an absent node's copy, of which no disk here knows.
+"""How many epochs are skipped to outrank an absent node, whose epoch no member knows.
 
-That is after a person vouched for the node, and with the first change on blank disks.
+That happens after an administrator has confirmed that an awaited node is off, and with the first
+change of a blank configuration. The absent node will not have opened a million views.
 """
 WITH_ERAS = 4
-"""The feature level from which epochs are skipped."""
+"""From this feature level on, an administrator's confirmation skips an era."""
 
 
 def opening_epoch(lineage: Lineage, promised: int) -> int:
-    """Return the epoch with which less than a majority opens a view.
+    """Return the epoch with which a minority opens its view: the promised one, less skipped eras.
 
-    It takes up skipped epochs only with its first change. Until then the absent node's copy can
-    still win, so that what it acknowledged alone is not given up for nothing.
+    A skipped era enters the lineage only with the first change, which may be a forced one that has
+    already been made. Until then the absent node can still win a merge. So the changes that it
+    acknowledged alone are not given up unless that is necessary.
     """
     if lineage.forced:
         return promised
@@ -37,12 +46,14 @@ def opening_epoch(lineage: Lineage, promised: int) -> int:
 
 
 def pick_base(hellos: Sequence[Hello]) -> Hello:
-    """Return the member whose state all go on from: the highest lineage.
+    """Return the member whose state all others continue from: the one with the highest lineage.
 
-    What a damaged journal gave back is proved record by record: it lacks its end, and is still
-    newer than an older copy. Most often that end was never confirmed (torn by a power loss).
-    Equal lineages are told apart by intact first, who was quorate longest (position), then the
-    lowest node id. A blank configuration loses to any other, however many views it has seen.
+    Ties go to an intact journal, then to the highest position, then to the lowest node id. A blank
+    configuration loses to any other, however many views it has been in.
+
+    A damaged journal still competes. Each record that was read from it has been verified, so it
+    only lacks its end, and may be newer than an intact one. Usually a power loss tore that end
+    before it was ever reported as durable.
     """
     knows_blanks = all(hello.level >= WITH_ANCESTRY for hello in hellos)
     return max(
@@ -52,7 +63,11 @@ def pick_base(hellos: Sequence[Hello]) -> Hello:
 
 
 def forked_members(hellos: Sequence[Hello], base: Hello) -> tuple[Hello, ...]:
-    """Return those whose copy has the base's count under another id, or changes it may lack."""
+    """Return the members that may have changes which the base lacks, judging by lineages alone.
+
+    Such a member has the base's epoch and number from another view, or has forced changes, or was
+    outranked by a skipped era.
+    """
     return tuple(
         hello
         for hello in hellos
@@ -70,7 +85,7 @@ def forked_members(hellos: Sequence[Hello], base: Hello) -> tuple[Hello, ...]:
 
 
 def _is_from_skipped_era(lineage: Lineage, base: Hello) -> bool:
-    """Say whether the base went on without this copy on a person's word, and may lack changes."""
+    """Return whether the base has skipped an era past this lineage, and so may lack its changes."""
     era = base.lineage.epoch // ERA
     if base.promised // ERA > era and lineage.number > base.lineage.number:
         return True
@@ -78,22 +93,20 @@ def _is_from_skipped_era(lineage: Lineage, base: Hello) -> bool:
 
 
 class Missing(Struct, frozen=True, gc=False, kw_only=True):
-    """What an acknowledgement still waits for; safe where that is nothing.
-
-    `writing` are members whose disks do not have it yet, `absent` are nodes that are neither
-    members nor known to be down.
-    """
+    """What an acknowledgement still waits for."""
 
     writing: tuple[str, ...] = ()
+    """The members that have not yet reported the change as durable."""
     absent: tuple[str, ...] = ()
+    """The nodes that are not members, and that cannot be ignored."""
 
     @property
     def is_safe(self) -> bool:
-        """Say whether nothing is missing."""
+        """Whether nothing is missing, so that the change may be acknowledged."""
         return not self.writing and not self.absent
 
     def in_words(self) -> str:
-        """Return what is waited for, as it ends a sentence: "waits for ..."."""
+        """Return what is missing, as the end of a sentence that begins "waits for"."""
         disks = f"the disk of {', '.join(self.writing)}" if self.writing else ""
         return " and ".join(part for part in (disks, ", ".join(self.absent)) if part)
 
@@ -105,12 +118,16 @@ def missing_for_safety(
     votes: Sequence[tuple[NodeId, int]],
     nodes: Sequence[NodeRow],
 ) -> Missing:
-    """Return what an acknowledgement still waits for.
+    """Return what is still needed before a change is acknowledged, or a promised epoch counts.
 
-    A change is safe on the disks of members that hold a majority of all configured votes (a quorum
-    device's not counted); else at every synced member while every absent node left cleanly or is
-    confirmed off, and at least half of the votes are there (fewer may meet a majority later that
-    knows nothing of them). The same makes a promise count.
+    `durable` are the members that have it on disk, and `synced` are all members of the view.
+    Nothing is missing in either of two cases:
+
+    - The members in `durable` hold a majority of all configured votes. A quorum device is not
+      counted.
+    - All members have it, they hold at least half of the votes, and every absent node has left
+      cleanly or is off. Less than half is not enough, because the absent nodes could later form a
+      majority that knows nothing of the change.
     """
     total = sum(count for _, count in votes)
     held = sum(count for node_id, count in votes if node_id in durable)

@@ -1,8 +1,17 @@
-"""What travels on the ring: the closed union of entries, and the codec that reads them safely.
+"""Define the entries of the log, and encode and decode them.
 
-Every entry but `Hello`, `Suspect` and `Vouched` names the view it was made for and is refused in
-another. The frame is: magic, format number, flags, length of the unpacked body, body (msgpack).
-Garbled input is an `EntryError` value, never an exception: any process may join a Corosync group.
+An entry is one message that a daemon multicasts through Corosync. `Hello`, `Suspect` and `Vouched`
+form a view. Every other entry names the view that it was made for, and is refused in any other. An
+entry with a `request_id` comes from a client, and is applied only once however often it is sent.
+`is_allowed_without_quorum` passes on `no-quorum-policy=ignore`, because the log does not read the
+configuration.
+
+The tags and field names are the wire format, so they never change. A new field needs a default,
+because older releases do not send it.
+
+A frame consists of the magic bytes, the format number, flags, the length of the uncompressed body,
+and the body in msgpack. Any process can join a Corosync group and send anything, so invalid input
+gives an `EntryError` value and never an exception.
 """
 
 import zlib
@@ -22,82 +31,94 @@ from paceline.replica.remote.messages import Hold
 
 MAGIC = b"PCLN"
 FORMAT = 1
-"""The newest format that is written; it grows when an old reader could not read an entry."""
+"""The wire format that this release writes. It grows when older releases cannot read an entry."""
 FEATURE_LEVEL = 7
-"""What this release's `apply` can do; the cluster works at its lowest member's level.
+"""The rules that this release can apply. The cluster works at the lowest level of its members.
 
-2: an order to fence names who can carry it out; attributes may be given time to settle.
-3: tickets may change without quorum; members hold remote nodes.
-4: activation records, the interlock and shutdown locks; fencing with `no-quorum-policy=ignore`;
-   a partition without quorum can leave a silent daemon out; a notification that follows a
-   carried-over operation is not held.
-5: stricter proofs for activation records, the configuration's ancestry, a cluster time that
-   follows the clock, and a node that starts alone with a quorum device (docs/reference/formats.md).
-6: the additions of release 0.5.0, which the same page lists.
-7: no new entries; all members know the kinds and options of services that came after 0.5.0.
+    2: a fencing lists the members that can carry it out; attribute changes can delay the next plan.
+    3: tickets may change without quorum; members take leases on remote nodes.
+    4: activation records, the interlock and shutdown locks; fencing with `no-quorum-policy=ignore`;
+       a partition without quorum can exclude a silent daemon; a notification that follows a
+       carried-over operation is not held.
+    5: stricter proofs for activation records, the configuration's ancestry, a cluster time that
+       follows the clock, and a node that starts alone with a quorum device.
+    6: the additions of release 0.5.0, which docs/reference/formats.md lists.
+    7: no new entries; all members know the kinds and options of services that came after 0.5.0.
 """
 COMPRESSED = 1
+"""The flag of a frame whose body is compressed with zlib."""
 COMPRESS_BYTES_MIN = 2048
+"""Smaller bodies are sent uncompressed, because compressing them would gain little."""
 BODY_BYTES_MAX = 256 * 1024 * 1024
-"""Refuse to unpack more: four times the largest entry that the engine takes."""
+"""The limit for a decompressed body: four times the largest entry that can be sent."""
 HEADER_BYTES = len(MAGIC) + 2 + 4
 
 
 class Lineage(Struct, frozen=True, gc=False, order=True, kw_only=True):
-    """How far a copy of the configuration is: the order of truth (DESIGN 5), highest wins.
+    """How recent a member's durable state is. The highest lineage wins in a merge (DESIGN 5).
 
-    `epoch` is that of the last view that was opened: enough disks had promised it. `number` counts
-    the changes made in opened views, `forced` those made since in views that were not (without
-    quorum, or before they were opened). `epoch_id` names the view: equal counts with another id are
-    a fork.
+    This corresponds to the term and index of the last entry in Raft. Lineages are compared field by
+    field, in this order.
     """
 
     epoch: int = 0
+    """The epoch of the last opened view."""
     number: int = 0
+    """How many changes were made in opened views."""
     forced: int = 0
+    """How many changes were made since in views that were not opened: by force without quorum, or
+    before enough disks had the promise. The next opening resets it to 0."""
     epoch_id: str = ""
+    """The id of the last opened view. Equal counts with different ids show a fork."""
 
 
 class Unedited(Struct, frozen=True, gc=False, kw_only=True):
-    """The version with which nodes went on without an unseen one, while nobody has edited it."""
+    """Marks a configuration that may be outdated, and that nobody has edited (`descendants`)."""
 
     version: str
+    """The version with which the members went on without a node whose disk they had not seen."""
     has_node_changes: bool = False
-    """Node attributes were changed since. Agents do that, so it is no edit."""
+    """Permanent node attributes have changed since. Agents do that, so it is not an edit."""
     seen: tuple[NodeId, ...] = ()
     """The nodes that have been members since."""
 
 
 class Flight(Struct, frozen=True, gc=False, kw_only=True):
-    """An action in flight: its last dependency was delivered, its one result was not.
-
-    `ref` names it for the whole cluster (view, plan, action), `executor` the member that runs it.
-    """
+    """An action in flight: it has been released, and its result has not been delivered yet."""
 
     ref: str
+    """Its name in the whole cluster: `VIEW/PLAN/ACTION`, or `VIEW/fence/NUMBER` for a fencing that
+    a client has requested."""
     executor: NodeName
+    """The member that runs it. Only its daemon with this `boot_id` and `incarnation` may do so."""
     action: PlannedAction
     boot_id: str
     incarnation: int
     position: int
+    """The position at which it was released, or at which a later view took it over."""
     hold: Hold | None = None
-    """Of a remote node's fencing: its last hold then. It says nothing of a later one."""
+    """For the fencing of a remote node, the newest lease when the fencing began. The fencing proves
+    nothing about a later lease."""
     has_recorded: bool = False
-    """It began an activation record, or promoted one: that is undone if its agent never runs."""
+    """Its release has created or promoted an activation record. That is undone if its agent never
+    runs."""
 
 
 class Owned(Struct, frozen=True, gc=False, kw_only=True):
-    """What a member alone knows of itself and the places it reports for, replaced whole."""
+    """The state for which one member is the authority: operation history, and its flights.
+
+    The history is that of its own node, and of the nodes that it reports for (`State.reporters`).
+    """
 
     history: tuple[tuple[NodeName, tuple[HistoryEntry, ...]], ...] = ()
     flights: tuple[Flight, ...] = ()
 
 
 class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
-    """A member says who it is, what Corosync told it, and how far its state is.
+    """A member's report from which the next view is derived (`views`).
 
-    `number` grows with each Hello of one incarnation. `owned` is None where everybody in the group
-    was in the sender's last view and so has it. `nodes` is the sender's corosync.conf.
+    It says who the member is, what Corosync has told it, and how recent its state is. A member
+    sends one whenever Corosync reports a change.
     """
 
     node: NodeName
@@ -105,23 +126,32 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     boot_id: str
     incarnation: int
     number: int
+    """Counts the Hellos of this incarnation, which makes each view's id unique."""
     version: str
+    """The sender's release of Paceline. The configuration's version is in `content`."""
     level: int = FEATURE_LEVEL
     members: tuple[MemberAddress, ...]
+    """The process group as the sender saw it. The Hello counts only while that is the group."""
     group_changes: int = 0
-    """How many changes of the group this life of the sender has seen."""
+    """How many changes of the process group this incarnation has seen."""
     ring_id: RingId
     ring_nodes: tuple[NodeId, ...]
     away: tuple[NodeId, ...] = ()
-    """Whose Corosync was lost since the sender's last view, though it may be back."""
+    """The nodes that have dropped out of the ring since the sender's last view. They may be
+    back."""
     is_quorate: bool
+    """What the sender's Corosync reports, as are the next four fields."""
     quorum_votes: int
+    """How many votes quorum needs."""
     votes: tuple[tuple[NodeId, int], ...] = ()
     device_votes: int = 0
+    """The votes that a quorum device gives to this partition."""
     is_two_node: bool = False
     cluster_name: str = ""
     nodes: tuple[tuple[NodeId, NodeName], ...] = ()
+    """The node list of the sender's corosync.conf."""
     lineage: Lineage
+    """From the sender's `Core`, as are `promised`, `electorate`, `voters` and `position`."""
     promised: int = 0
     """The highest epoch that the sender's copy has promised."""
     electorate: tuple[NodeId, ...] = ()
@@ -129,31 +159,38 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     voters: tuple[NodeId, ...] = ()
     """Who had votes when the newest view that the sender's copy knows was opened."""
     is_current: bool = False
-    """This boot of the sender took part in an opened view, and did not say goodbye since."""
+    """The sender was in an opened view during its present boot, and has not left cleanly since. So
+    no other node can have counted it as off."""
     may_start_alone: bool = False
-    """With a quorum device's vote, it may serve while copies that may be newer are absent."""
+    """The sender has a quorum device's vote, and may run resources although a node is awaited."""
     may_waive_quorum: bool = False
-    """It is alone, and forms a view without quorum if it may not serve without an absent copy."""
+    """The sender is alone, and prefers a view without quorum to waiting for an absent journal."""
     is_damaged: bool = False
+    """The sender's journal was damaged, so it may lack changes that it had reported as durable."""
     is_blank: bool = False
-    """No client has ever changed its configuration (`ancestry`)."""
+    """No client has ever changed the sender's configuration (`ancestry`)."""
     position: int = 0
     digest: str = ""
     last_view: str = ""
+    """The id of the last view of this incarnation, or "" if it has had none."""
     was_quorate: bool = False
-    """The last view that this life of the sender was in was quorate."""
+    """That view had quorum."""
     owned: Owned | None = None
+    """The sender's owned state. It is None if no member has joined since the sender's last view,
+    because all members have it then."""
     time_ms: int = 0
+    """The sender's wall clock."""
     format: int = 1
-    """The newest format that the sender reads."""
+    """The newest wire format that the sender reads."""
     machine_id: str = ""
     activations: tuple[Activation, ...] = ()
-    """The sender's own records, unless all others have them from its last view."""
+    """The sender's own activation records, unless all members have them from its last view."""
     attributes: tuple[tuple[str, str], ...] = ()
     private_attributes: tuple[tuple[str, str], ...] = ()
-    """The sender's own transient attributes, for a base that does not know this boot."""
+    """These two are the sender's transient attributes, for a base that does not know its boot."""
     on_remotes: tuple[Activation, ...] = ()
-    """The records of remote nodes, if the sender has served with a copy that may be outdated."""
+    """The activation records of remote nodes, if the sender has run resources with a configuration
+    that may be outdated. The base may not know of those nodes."""
     content: str = ""
     """The version of the sender's configuration. This and the next two are for `descendants`."""
     ancestry: tuple[str, ...] = ()
@@ -161,23 +198,30 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
 
 
 class Suspect(Struct, frozen=True, gc=False, kw_only=True, tag="Suspect"):
-    """The sender has not heard from a member's daemon for too long."""
+    """The sender has not heard from the daemon `target` for too long, and wants to exclude it.
+
+    It counts only while `members` is the process group.
+    """
 
     target: MemberAddress
     members: tuple[MemberAddress, ...]
 
 
 class Vouched(Struct, frozen=True, gc=False, kw_only=True, tag="Vouched"):
-    """A person vouches that a node is off, where no view can be agreed on without its copy."""
+    """An administrator confirms that an awaited node is off, so that a view can form without it.
+
+    It counts only while `members` is the process group. Within a view, `ConfirmedOff` is used.
+    """
 
     target: NodeId
     members: tuple[MemberAddress, ...]
 
 
 class Transfer(Struct, frozen=True, gc=False, kw_only=True, tag="Transfer"):
-    """The base's whole state, for those who are not in step with it.
+    """A state transfer: the base's snapshot, for the members that are out of sync.
 
-    Before that, a member whose configuration the base adopts sends its own state to the base.
+    If the base is to adopt a descendant's configuration, the descendant first sends its own
+    snapshot in such an entry (`descendants`).
     """
 
     view: str
@@ -185,7 +229,7 @@ class Transfer(Struct, frozen=True, gc=False, kw_only=True, tag="Transfer"):
 
 
 class Changed(Struct, frozen=True, gc=False, kw_only=True, tag="Changed"):
-    """Replace the configuration (compare and set)."""
+    """Replace the configuration, if its version is still `based_on` (compare and set)."""
 
     view: str
     request_id: RequestId
@@ -193,26 +237,28 @@ class Changed(Struct, frozen=True, gc=False, kw_only=True, tag="Changed"):
     configuration: bytes
     origin: ChangeOrigin
     is_forced: bool = False
+    """Apply it even without quorum, or while a node is awaited. It is then not acknowledged."""
     time_ms: int = 0
     is_nodes_only: bool = False
-    """It changes only the `<nodes>` section. The sender looks only while that matters."""
+    """It changes only the `<nodes>` section. The sender checks that only while `State.unedited` is
+    set."""
 
 
 class AttributesSet(Struct, frozen=True, gc=False, kw_only=True, tag="AttributesSet"):
-    """Set transient attributes of a node; None deletes, `++` and `+=N` add."""
+    """Set transient attributes of a node. None deletes one, and `++` and `+=N` add to one."""
 
     view: str
     request_id: RequestId
     node: NodeName
     values: tuple[tuple[str, str | None], ...]
     delay_ms: int = 0
-    """The next plan waits so long for more of them; while a member is below level 2 it does not."""
+    """How long the next plan waits for further changes. Ignored below feature level 2."""
     is_private: bool = False
-    """New attributes are private (`apply_attributes`); ignored while a member is below level 4."""
+    """New attributes are private (`apply_attributes`). Ignored below feature level 4."""
 
 
 class HistoryCleared(Struct, frozen=True, gc=False, kw_only=True, tag="HistoryCleared"):
-    """Forget results and fail counts; the fields are those of the request."""
+    """A cleanup (`only_failed`) or a refresh: remove operation history and fail counts."""
 
     view: str
     request_id: RequestId
@@ -226,7 +272,7 @@ class HistoryCleared(Struct, frozen=True, gc=False, kw_only=True, tag="HistoryCl
 
 
 class FailureDeclared(Struct, frozen=True, gc=False, kw_only=True, tag="FailureDeclared"):
-    """Count a resource as failed on a node, because somebody says so."""
+    """Count a resource as failed on a node, at a client's request."""
 
     view: str
     request_id: RequestId
@@ -245,11 +291,11 @@ class TicketSet(Struct, frozen=True, gc=False, kw_only=True, tag="TicketSet"):
     is_removed: bool
     time_ms: int
     is_forced: bool = False
-    """It counts without quorum too; while a member is below level 3 it does not."""
+    """Apply it even without quorum. Ignored below feature level 3."""
 
 
 class FencingForgotten(Struct, frozen=True, kw_only=True, tag="FencingForgotten"):
-    """Drop the record of fencing that ended, of one target or (an empty name) of all."""
+    """Remove finished fencings from the history: those of `target`, or all if that is empty."""
 
     view: str
     request_id: RequestId
@@ -257,20 +303,19 @@ class FencingForgotten(Struct, frozen=True, kw_only=True, tag="FencingForgotten"
 
 
 class NodeForgotten(Struct, frozen=True, gc=False, kw_only=True, tag="NodeForgotten"):
-    """Drop a node that was removed from the cluster.
-
-    `is_off`: also where it was lost, and nobody here knows that it is off.
-    """
+    """Remove all state of a node that has been removed from the cluster."""
 
     view: str
     request_id: RequestId
     node: NodeName
     is_off: bool = False
+    """Do so even if the node was lost and has not been fenced."""
     is_fencing_on: bool = True
+    """If false, a lost node counts as empty, so its activation records do not prevent this."""
 
 
 class ActivationReleased(Struct, frozen=True, gc=False, kw_only=True, tag="ActivationReleased"):
-    """An administrator confirms that a resource is not active on a node: its records there end."""
+    """An administrator confirms that a resource is not active on a node, which ends its record."""
 
     view: str
     request_id: RequestId
@@ -281,7 +326,7 @@ class ActivationReleased(Struct, frozen=True, gc=False, kw_only=True, tag="Activ
 
 
 class FenceWanted(Struct, frozen=True, gc=False, kw_only=True, tag="FenceWanted"):
-    """A person or a tool wants a node fenced; the executor is chosen where it is applied."""
+    """A client asks for a node to be fenced. The executor is chosen when this is applied."""
 
     view: str
     request_id: RequestId
@@ -291,12 +336,12 @@ class FenceWanted(Struct, frozen=True, gc=False, kw_only=True, tag="FenceWanted"
     origin: NodeName
     delay_ms: int = 0
     fencers: tuple[NodeName, ...] = ()
-    """As in `PlannedAction`; empty while a member is below feature level 2."""
+    """The members that can carry it out, best first. Empty below feature level 2."""
     is_allowed_without_quorum: bool = False
 
 
 class ConfirmedOff(Struct, frozen=True, gc=False, kw_only=True, tag="ConfirmedOff"):
-    """A person vouches that a node is off."""
+    """An administrator confirms that a node is off, which has the effect of a fencing."""
 
     view: str
     request_id: RequestId
@@ -308,7 +353,7 @@ class ConfirmedOff(Struct, frozen=True, gc=False, kw_only=True, tag="ConfirmedOf
 
 
 class Durable(Struct, frozen=True, gc=False, kw_only=True, tag="Durable"):
-    """The sender's disk has everything up to this lineage, and has promised this epoch."""
+    """The sender's journal has all changes up to this lineage, and has promised this epoch."""
 
     view: str
     lineage: Lineage
@@ -318,8 +363,9 @@ class Durable(Struct, frozen=True, gc=False, kw_only=True, tag="Durable"):
 class Planned(Struct, frozen=True, gc=False, kw_only=True, tag="Planned"):
     """The coordinator's plan, computed from the state at `based_position`.
 
-    The log reads no configuration. The coordinator does, apart from the scheduler, and adds the
-    limits and options by which the plan is carried out.
+    The log does not read the configuration, because two releases could read it differently. So the
+    coordinator adds the interlock's limits and the options that the log needs. It reads them
+    independently of the scheduler.
     """
 
     view: str
@@ -327,20 +373,25 @@ class Planned(Struct, frozen=True, gc=False, kw_only=True, tag="Planned"):
     based_position: int
     plan: PackedPlan
     time_ms: int
+    """The coordinator's wall clock, which becomes the cluster time."""
     limits: Limits = Limits()
     is_fencing_on: bool = True
     is_allowed_without_quorum: bool = False
 
 
 class Halted(Struct, frozen=True, gc=False, kw_only=True, tag="Halted"):
-    """Nothing more of this plan becomes eligible."""
+    """The coordinator halts the plan with this number, in order to compute the next one."""
 
     view: str
     plan: int
 
 
 class FailureCount(Struct, frozen=True, gc=False, kw_only=True):
-    """What a result does to fail counts, decided by the sender: `value` is `++` or `INFINITY`."""
+    """The change of a fail count that a result causes, as decided by the sender.
+
+    The attribute `name` is changed by `value`, which is `++` or `INFINITY`. The attribute
+    `last_name` is set to `last_value`, the time of the failure.
+    """
 
     name: str
     last_name: str
@@ -349,24 +400,33 @@ class FailureCount(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class HoldStep(StrEnum):
-    """What became of a member's hold on a remote node."""
+    """An event in a member's lease on a remote node."""
 
     TAKEN = "taken"
+    """The member has connected, and the lease begins."""
     LEAVING = "leaving"
+    """The remote node asks to shut down. The lease continues."""
     HANDED_ON = "handed-on"
+    """The member has given up the lease, so that another member can take it."""
     CLOSED = "closed"
+    """The member has closed the connection in an orderly way."""
     LOST = "lost"
+    """The connection has failed, so it is not known what runs on the node."""
 
 
 class Recalled(Struct, frozen=True, gc=False, kw_only=True):
-    """A remote node's last deed for one resource, as rows of the history."""
+    """A remote node's last one-time operation on one resource, as rows of the history."""
 
     rows: tuple[HistoryEntry, ...]
     failure: FailureCount | None = None
 
 
 class HoldChange(Struct, frozen=True, gc=False, kw_only=True):
-    """A step of a hold; when it is taken, with what the node said of itself."""
+    """A change of a lease on a remote node.
+
+    With `HoldStep.TAKEN`, it includes what the node has reported: its boot id, its machine, and its
+    last operation on each resource (`deeds`).
+    """
 
     hold: Hold
     step: HoldStep
@@ -376,27 +436,30 @@ class HoldChange(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class Reported(Struct, frozen=True, gc=False, kw_only=True):
-    """One result of an operation.
-
-    `ref` is empty where a recurring operation changed its result by itself. `rows` are put into
-    the history, `forgets` are entry ids taken out of it. `is_expected` is the sender's judgement by
-    the plan's words. `is_late` results settle nothing and are not put into the history.
-    `proofs` are the activation records as the result leaves them.
-    """
+    """The result of one operation on `node`, as its executor reports it."""
 
     node: NodeName
     ref: str = ""
+    """The flight that this result ends. It is empty if there is none, as when the result of a
+    recurring monitor changes."""
     rows: tuple[HistoryEntry, ...] = ()
+    """The rows to add to the operation history."""
     forgets: tuple[tuple[str, str], ...] = ()
+    """The rows to remove from it, as (resource, entry id)."""
     failure: FailureCount | None = None
     is_expected: bool = True
+    """The result is the one that the plan expected. If not, a new plan is requested."""
     was_begun: bool = True
+    """False if the executor dropped the action before its agent ran."""
     change: HoldChange | None = None
+    """What the result means for a lease on a remote node."""
     proofs: tuple[Activation, ...] = ()
+    """The activation records that the result changes, in their new form. The role Stopped ends
+    one."""
 
 
 class Results(Struct, frozen=True, gc=False, kw_only=True, tag="Results"):
-    """A batch of results of one member's operations; `number` grows per incarnation."""
+    """A batch of one member's results. `number` counts the batches of its incarnation."""
 
     view: str
     node: NodeName
@@ -407,9 +470,10 @@ class Results(Struct, frozen=True, gc=False, kw_only=True, tag="Results"):
 
 
 class FenceReported(Struct, frozen=True, gc=False, kw_only=True, tag="FenceReported"):
-    """How a fencing ended. It clears only the life that it names.
+    """The result of a fencing.
 
-    `is_needless`: no device was asked, as the reason for it had gone.
+    It marks the target as off only if the target's boot id and incarnation are still the ones given
+    here. Otherwise the node has returned since, and may be running resources again.
     """
 
     view: str
@@ -419,18 +483,18 @@ class FenceReported(Struct, frozen=True, gc=False, kw_only=True, tag="FenceRepor
     incarnation: int
     is_done: bool
     is_needless: bool = False
+    """The fencing was cancelled before any command was sent, because its reason had gone."""
     device: str = ""
     exit_reason: str = ""
     time_ms: int = 0
     is_deviceless: bool = False
-    """No device could be used; ignored while a member is below level 4."""
+    """It failed because no device could be used. Ignored below feature level 4."""
 
 
 class Left(Struct, frozen=True, gc=False, kw_only=True, tag="Left"):
-    """The sender's operations have ended, and it goes. Its records say what it leaves running.
+    """A clean leave: the sender's operations have ended, and its daemon is about to exit.
 
-    `witness_of` are the members whose records its journal keeps, because they may leave
-    resources running after it has gone. It names the sender too if its journal says that it left.
+    Its activation records remain, and show what it has left running.
     """
 
     view: str
@@ -438,10 +502,12 @@ class Left(Struct, frozen=True, gc=False, kw_only=True, tag="Left"):
     boot_id: str
     incarnation: int
     witness_of: tuple[NodeName, ...] = ()
+    """The members whose records the sender's journal keeps, because they may leave resources
+    running after it has gone. The sender is listed too if its journal records its own leave."""
 
 
 class GraceOver(Struct, frozen=True, gc=False, kw_only=True, tag="GraceOver"):
-    """The coordinator's clock says that a lost daemon did not come back in time."""
+    """A missing daemon has not returned within its grace time, by the coordinator's clock."""
 
     view: str
     node: NodeName
@@ -451,16 +517,16 @@ class GraceOver(Struct, frozen=True, gc=False, kw_only=True, tag="GraceOver"):
 
 
 class SeenDeadline(Struct, frozen=True, gc=False, kw_only=True, tag="SeenDeadline"):
-    """The wait for nodes that were not seen since the cold start is over (`dc-deadtime`)."""
+    """The wait for nodes that have not been seen since the cold start is over (`dc-deadtime`)."""
 
     view: str
 
 
 class Guarded(Struct, frozen=True, gc=False, kw_only=True, tag="Guarded"):
-    """The sender's machine has a watchdog, and from now on it is fed on proof only.
+    """The sender promises that its watchdog resets the node if it loses quorum (ADR 14).
 
-    `reset_ms` is the device's own time limit: it resets the machine so long after it was fed last;
-    0 takes the word back, for the device fails.
+    From now on it feeds the watchdog only after a proof of quorum, or while it runs nothing that
+    needs fencing. So the others may count the expiry of the watchdog as a fencing.
     """
 
     view: str
@@ -468,10 +534,11 @@ class Guarded(Struct, frozen=True, gc=False, kw_only=True, tag="Guarded"):
     boot_id: str
     incarnation: int
     reset_ms: int
+    """The watchdog's timeout. 0 withdraws the promise, because the device has failed."""
 
 
 class Digest(Struct, frozen=True, gc=False, kw_only=True, tag="Digest"):
-    """What the sender's state came to at a position; who is alone with his begins anew."""
+    """The digest of the sender's state at a position. A member that differs restarts its daemon."""
 
     view: str
     position: int
@@ -479,7 +546,11 @@ class Digest(Struct, frozen=True, gc=False, kw_only=True, tag="Digest"):
 
 
 class Ping(Struct, frozen=True, gc=False, kw_only=True, tag="Ping"):
-    """Ask for an answer in this view: after a stall, and from time to time as a sign of life."""
+    """A heartbeat or, with `wants_answer`, a request for a `Pong`.
+
+    The answer proves that the view still exists. A member asks for one after a stall, and before it
+    feeds its watchdog.
+    """
 
     view: str
     nonce: int
@@ -488,7 +559,10 @@ class Ping(Struct, frozen=True, gc=False, kw_only=True, tag="Ping"):
 
 
 class Pong(Struct, frozen=True, gc=False, kw_only=True, tag="Pong"):
-    """The answer of the lowest other member to a Ping; with nonce 0, of any member to a `Left`."""
+    """The answer to a `Ping`, from the other member with the lowest node id.
+
+    With the nonce 0, it is any member's confirmation that it has received a `Left`.
+    """
 
     view: str
     to: NodeId
@@ -530,21 +604,25 @@ _DECODER: msgspec.msgpack.Decoder[Entry] = msgspec.msgpack.Decoder(Entry)
 
 
 class EntryError(Struct, frozen=True, gc=False, kw_only=True):
-    """Why bytes from the ring are no entry: `code` is not-ours, format, length or garbled."""
+    """The reason why a delivered message is not a valid entry.
+
+    `code` is not-ours, format, length or garbled. `log.Log` also uses it, with the code internal,
+    for an entry that raised an exception while a view was being formed.
+    """
 
     code: str
     detail: str
 
 
 def pack(body: bytes) -> tuple[int, bytes]:
-    """Return (flags, body), compressed where that is worth it."""
+    """Return the flags and the body of a frame. A large body is compressed."""
     if len(body) < COMPRESS_BYTES_MIN:
         return 0, body
     return COMPRESSED, zlib.compress(body, 1)
 
 
 def unpack(flags: int, body: bytes, length: int) -> bytes | None:
-    """Return the body of exactly `length` bytes, None where it is not that."""
+    """Return the uncompressed body, or None if it is invalid or does not have `length` bytes."""
     if flags == 0:
         return body if len(body) == length else None
     if flags != COMPRESSED or length > BODY_BYTES_MAX:
@@ -558,14 +636,14 @@ def unpack(flags: int, body: bytes, length: int) -> bytes | None:
 
 
 def encode_entry(entry: Entry) -> bytes:
-    """Return the frame of an entry; what is packed inside already is not packed again."""
+    """Return the frame of an entry. Plans and snapshots are already compressed."""
     plain = _ENCODER.encode(entry)
     flags, body = (0, plain) if isinstance(entry, Planned | Transfer) else pack(plain)
     return MAGIC + bytes((FORMAT, flags)) + len(plain).to_bytes(4, "big") + body
 
 
 def decode_entry(payload: bytes) -> Entry | EntryError:
-    """Return the entry of a frame, or why there is none. Never raises on what others sent."""
+    """Return the entry in a frame, or the reason why it is invalid. This never raises."""
     if len(payload) < HEADER_BYTES or not payload.startswith(MAGIC):
         return EntryError(code="not-ours", detail=f"{len(payload)} bytes")
     form, flags = payload[len(MAGIC)], payload[len(MAGIC) + 1]

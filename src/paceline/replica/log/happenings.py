@@ -1,6 +1,11 @@
-"""What an applied entry means for this member: the closed union that `Log` gives back.
+"""Define the happenings: the notifications that `Log` returns after it has applied an entry.
 
-Happenings are read by `Replica` after the entry was committed; they never change replicated state.
+The log only changes the state. A happening tells the local half that there may be something to do,
+such as running an agent, writing the journal or answering a client. `Replica` passes each one to
+the components in `member` after the entry's transaction is committed.
+
+Happenings are neither sent nor stored, and handling one never changes the replicated state. Most
+occur on every member, so a receiver checks whether it is the one that has to act.
 """
 
 from msgspec import Struct
@@ -16,17 +21,18 @@ from paceline.replica.log.views import View
 
 
 class ViewClosed(Struct, frozen=True, gc=False, kw_only=True):
-    """No view is established; nothing but Hello, Suspect and state transfer is applied."""
+    """The view has ended. Until the next one, only entries that form a view are applied."""
 
 
 class HelloWanted(Struct, frozen=True, gc=False, kw_only=True):
-    """Somebody who was left out is back: everybody says Hello anew."""
+    """An excluded member has returned, so every member must send a new Hello."""
 
 
 class TransferWanted(Struct, frozen=True, gc=False, kw_only=True):
-    """This member is the base: it sends its whole state, as it was here.
+    """This member must send its snapshot, `state`, in a `Transfer` for the forming view.
 
-    So does a descendant before it (`descendants`). The base then gets that state as `descendant`.
+    It is the base, or a descendant whose configuration the base is to adopt (`descendants`). In the
+    second case, the base gets this happening next, with the descendant's snapshot in `descendant`.
     """
 
     view: str
@@ -35,69 +41,68 @@ class TransferWanted(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class ViewEstablished(Struct, frozen=True, gc=False, kw_only=True):
-    """A view is established. `was_replaced`: this member took over the base's state.
-
-    `superseded` is this member's own copy, where it lost something by that. `own_row_before` and
-    `own_history_before` are what the base knew of this member, before its Hello replaced that.
-    """
+    """A view is established, so plans can run and requests can be sent."""
 
     view: View
     was_replaced: bool
+    """This member's state was replaced by the base's snapshot."""
     own_row_before: NodeRow | None = None
     own_history_before: tuple[HistoryEntry, ...] = ()
+    """These two are what the base knew about this member before its Hello was applied."""
     superseded: DurableState | None = None
+    """This member's previous durable state, if it had changes that the base's may lack."""
     why_superseded: str = ""
 
 
 class ViewOpened(Struct, frozen=True, gc=False, kw_only=True):
-    """Enough disks have promised the view's epoch: changes count in it from here on."""
+    """Enough disks have promised the view's epoch, so changes can now be acknowledged."""
 
     view: View
 
 
 class CopiesAwaited(Struct, frozen=True, gc=False, kw_only=True):
-    """These have quorum, and go on only with the copies of `nodes`, which may be newer."""
+    """The members have quorum, but wait for these nodes, whose journals may be newer."""
 
     nodes: tuple[NodeName, ...]
 
 
 class StateTaken(Struct, frozen=True, gc=False, kw_only=True):
-    """The durable part of the state changed: it must go to the journal."""
+    """The configuration or a ticket has changed, so the journal must be written."""
 
 
 class RecordReleased(Struct, frozen=True, gc=False, kw_only=True):
-    """An administrator ended an activation record: its node has to forget it too."""
+    """An administrator has ended an activation record, so its node must drop its own copy too."""
 
     record: Activation
     user: str
 
 
 class InterlockRefused(Struct, frozen=True, gc=False, kw_only=True):
-    """The interlock kept a start or promotion of a current plan from being released."""
+    """The interlock has refused a start or promotion of a plan that was not outdated."""
 
     refusal: Refusal
 
 
 class EpochRaised(Struct, frozen=True, gc=False, kw_only=True):
-    """How far the copy is has moved, the content has not: that must go to the journal."""
+    """The epoch or the electorate has changed, but not the content. The journal must be written."""
 
 
 class FlightBegan(Struct, frozen=True, gc=False, kw_only=True):
-    """An action is in flight from here on."""
+    """An action is now in flight, so its executor must run it."""
 
     flight: Flight
 
 
 class FlightsHalted(Struct, frozen=True, gc=False, kw_only=True):
-    """Nothing more of the plan becomes eligible; what was not begun is dropped."""
+    """The plan was halted, so each executor must drop the starts that it has not yet begun."""
 
 
 class FencingTooEarly(Struct, frozen=True, gc=False, kw_only=True):
-    """A node that was never seen is to be fenced, and may yet come: it is given its time."""
+    """The fencing of a node that was never seen is held, so the `dc-deadtime` timer must run."""
 
 
 class BatchApplied(Struct, frozen=True, gc=False, kw_only=True):
-    """A batch of results of this life of a node took effect."""
+    """A batch of results was applied, so its sender may send the next one."""
 
     node: NodeName
     incarnation: int
@@ -105,19 +110,19 @@ class BatchApplied(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class RequestApplied(Struct, frozen=True, gc=False, kw_only=True):
-    """A request has its answer in the state (or its fencing ended, or more disks have it)."""
+    """A request's answer is in the state, so its client can perhaps be answered now."""
 
     request_id: RequestId
 
 
 class DurabilityMoved(Struct, frozen=True, gc=False, kw_only=True):
-    """A member's disk has more: what waits for it may be safe now."""
+    """A member has reported a write to its journal, so a waiting change may now be acknowledged."""
 
 
 class ShutdownReached(Struct, frozen=True, gc=False, kw_only=True):
-    """The plan lets a node go: everything there is stopped or moved.
+    """The plan allows a node to shut down, because its managed resources have stopped or moved.
 
-    `unmanaged_on` are the nodes that have an active resource which the cluster would not stop.
+    `unmanaged_on` are the nodes with an active resource that the cluster would not stop.
     """
 
     node: NodeName
@@ -125,7 +130,7 @@ class ShutdownReached(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class NodeLeft(Struct, frozen=True, gc=False, kw_only=True):
-    """A node's goodbye was delivered."""
+    """A node's `Left` entry was applied."""
 
     node: NodeName
     boot_id: str
@@ -133,7 +138,7 @@ class NodeLeft(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class NodeChanged(Struct, frozen=True, gc=False, kw_only=True):
-    """A node stands elsewhere than before, for alerts and the log."""
+    """A cluster node's `Presence` has changed. `before` is empty for a new node."""
 
     node: NodeName
     before: str
@@ -141,7 +146,7 @@ class NodeChanged(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class AttributeChanged(Struct, frozen=True, gc=False, kw_only=True):
-    """A node's transient attribute has another value, or none (an empty text), for alerts."""
+    """A node's public transient attribute has changed. `value` is empty if it was deleted."""
 
     node: NodeName
     name: str
@@ -149,7 +154,7 @@ class AttributeChanged(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class AttributesSettle(Struct, frozen=True, gc=False, kw_only=True):
-    """Attributes changed, and more such changes may come: a plan is wanted after this time."""
+    """Attributes have changed and more changes may follow, so plan only after this delay."""
 
     delay_ms: int
 
@@ -162,14 +167,14 @@ class PlanBegan(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class PlanEnded(Struct, frozen=True, gc=False, kw_only=True):
-    """Everything of the plan that can happen has happened."""
+    """A plan has nothing left to do. `is_done` is false if actions have failed or were held."""
 
     number: int
     is_done: bool
 
 
 class Refused(Struct, frozen=True, gc=False, kw_only=True):
-    """An entry was not applied, the same at every member: `code` says why."""
+    """An entry was refused, on every member alike. `code` gives the reason."""
 
     sender: MemberAddress
     entry: ViewEntry
@@ -178,21 +183,21 @@ class Refused(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class Garbled(Struct, frozen=True, gc=False, kw_only=True):
-    """Bytes that are no entry came from the ring."""
+    """A message was not a valid entry, or an entry that forms a view raised an exception."""
 
     sender: MemberAddress
     error: EntryError
 
 
 class DigestDue(Struct, frozen=True, gc=False, kw_only=True):
-    """It is time to compare: this member says what its state came to here."""
+    """The members compare their states at this position, so this member must send its digest."""
 
     position: int
     digest: str
 
 
 class DigestHeard(Struct, frozen=True, gc=False, kw_only=True):
-    """A member said what its state came to."""
+    """A member has sent its digest for a position."""
 
     sender: MemberAddress
     position: int
@@ -200,34 +205,34 @@ class DigestHeard(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class PingHeard(Struct, frozen=True, gc=False, kw_only=True):
-    """A member wants an answer in this view."""
+    """A member has asked for a `Pong`."""
 
     sender: MemberAddress
     nonce: int
 
 
 class PongHeard(Struct, frozen=True, gc=False, kw_only=True):
-    """A member answered this node's Ping, or its leave."""
+    """A member has answered this node's `Ping`, or confirmed its `Left`."""
 
     sender: MemberAddress
     nonce: int
 
 
 class MemberDropped(Struct, frozen=True, gc=False, kw_only=True):
-    """A silent daemon is left out of the view until it says Hello."""
+    """A daemon that does not respond is excluded from views until it sends a Hello."""
 
     address: MemberAddress
 
 
 class CopyDamaged(Struct, frozen=True, gc=False, kw_only=True):
-    """A member's journal was damaged: what is proved of it counts when the base is chosen."""
+    """A member of the forming view has a damaged journal, which could be read up to `lineage`."""
 
     node: NodeName
     lineage: Lineage
 
 
 class FencingEnded(Struct, frozen=True, gc=False, kw_only=True):
-    """A fencing was reported."""
+    """A fencing has succeeded or failed."""
 
     target: NodeName
     action: str
@@ -238,7 +243,7 @@ class FencingEnded(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class RemoteChanged(Struct, frozen=True, gc=False, kw_only=True):
-    """A hold on a remote node began or ended, or the node was fenced."""
+    """A lease on a remote node has begun or ended, or the node was fenced."""
 
     node: NodeName
     before: Reach
@@ -246,7 +251,7 @@ class RemoteChanged(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class ResourceReported(Struct, frozen=True, gc=False, kw_only=True):
-    """An operation ended, as alerts tell it."""
+    """An operation's result was added to the history. `row` is its main row."""
 
     row: HistoryEntry
     node: NodeName

@@ -1,7 +1,8 @@
-"""The rows of a node's history, by Pacemaker's habits: their names, and that of what is in flight.
+"""Name, build and interpret the rows of a node's operation history.
 
-`R_last_0` is the last one-time operation of a resource, `R_monitor_10000` a recurring one,
-`R_last_failure_0` a failure; migrations have rows of their own.
+The names follow Pacemaker's status section. For a resource R, `R_last_0` is the last one-time
+operation, `R_monitor_10000` a recurring one, and `R_last_failure_0` the last failure. The two steps
+of a migration have rows of their own.
 """
 
 from collections.abc import Iterable
@@ -14,8 +15,9 @@ from paceline.replica.log.plan_run import MIGRATIONS
 
 MONITORS = ("monitor", "status")
 NOT_RUNNING = (2, 5, 7)
-"""A probe's word for what does not run: bad arguments, not installed, not running."""
+"""A probe's exit statuses that mean stopped: invalid arguments, not installed, and not running."""
 RUNNING_PROMOTED = (8, 9, 191)
+"""A monitor's exit statuses that mean promoted: healthy, failed, and degraded."""
 
 
 def operation_key(resource: str, task: str, interval_ms: int) -> str:
@@ -24,14 +26,15 @@ def operation_key(resource: str, task: str, interval_ms: int) -> str:
 
 
 def is_probe(action: PlannedAction) -> bool:
-    """Say whether this only looks whether the resource runs."""
+    """Return whether the action is a probe: a monitor that runs only once."""
     return action.task in MONITORS and action.interval_ms == 0
 
 
 def pending_row(flight: Flight) -> HistoryEntry | None:
-    """Return the row that shows an action in flight; None where it is no agent's operation.
+    """Return the row that shows a flight as pending, or None if it is not shown in the history.
 
-    Probes are shown by their absence: nothing is known of the resource there.
+    Fencings, cancellations and notifications are not shown. Nor is a probe: the missing row already
+    says that the resource's state on that node is unknown.
     """
     action = flight.action
     if action.agent is None or action.cancels or is_probe(action) or action.task == "notify":
@@ -67,7 +70,11 @@ def rows_by_resource(rows: Iterable[HistoryEntry]) -> dict[str, list[HistoryEntr
 
 
 def is_stopped(rows: Iterable[HistoryEntry]) -> bool:
-    """Say whether the last that is known of a resource is that it does not run."""
+    """Return whether the latest of a resource's rows shows it as stopped.
+
+    A recurring monitor that unexpectedly finds it stopped does not count: that is a failure, and a
+    stop must follow.
+    """
     last = _last(rows)
     if last.task in MONITORS:
         return last.rc in NOT_RUNNING and (not last.interval_ms or last.rc == last.target_rc)
@@ -75,12 +82,13 @@ def is_stopped(rows: Iterable[HistoryEntry]) -> bool:
 
 
 def is_promoted(rows: Iterable[HistoryEntry]) -> bool:
-    """Say whether the last that is known of a resource is that it is, or is being, promoted."""
+    """Return whether the latest of a resource's rows shows it as promoted, or being promoted."""
     last = _last(rows)
     return last.task == "promote" or (last.task in MONITORS and last.rc in RUNNING_PROMOTED)
 
 
 def _last(rows: Iterable[HistoryEntry]) -> HistoryEntry:
+    """Return the latest row. A pending one has no call id yet, and is later than all others."""
     return max(rows, key=lambda row: (row.outcome is OperationOutcome.PENDING, row.call_id))
 
 
@@ -93,9 +101,10 @@ def transition_key(flight: Flight) -> str:
 
 
 def counted(value: str | None, change: str) -> str:
-    """Return a counter's next value: `++` and `+=N` add to the number that is there.
+    """Return an attribute's value after a change: `++` and `+=N` add to the present number.
 
-    Anything else is the new value. INFINITY stays, and what is no number counts as 0.
+    Any other change is the new value itself. INFINITY stays INFINITY, and a value that is not a
+    number counts as 0.
     """
     if change == "++":
         step = 1
@@ -111,7 +120,7 @@ def counted(value: str | None, change: str) -> str:
 
 
 def entry_id_of(action: PlannedAction) -> str:
-    """Return the name of the row that an operation's result goes to."""
+    """Return the name of the row in which an operation's result is stored."""
     if action.interval_ms > 0:
         return operation_key(action.resource, action.task, action.interval_ms)
     if action.task in MIGRATIONS:

@@ -1,8 +1,9 @@
-"""The interlock: no start or promotion is released that would exceed the allowed copies.
+"""The interlock: refuse any start or promotion that would exceed the allowed number of copies.
 
-This check stands between every plan and the agents. It reads only activation records and the
-limits of the configuration, and shares no code with the scheduler, so that a bug there cannot run a
-resource twice. A correct plan never trips it.
+`apply_plans` calls this check for every such action of a plan, before it is put in flight. The
+check reads only activation records and the limits of the configuration. Apart from
+`model.service_identity`, it shares no logic with the scheduler, so that a bug there cannot run a
+resource twice. A correct plan is never refused. docs/internals/protocol.md has the whole argument.
 """
 
 from collections.abc import Container, Sequence
@@ -15,35 +16,37 @@ from paceline.model.service_identity import Service, fingerprint_of
 
 
 class Allowance(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
-    """How many copies of one resource may be active, and how many of them promoted.
-
-    `copies` is None for a clone that may run on every node. `needs_fencing` is false with
-    `requires=quorum` or `nothing`, and for a stateless service: such a resource is recovered
-    without waiting for fencing.
-    """
+    """How many copies of one resource may be active, and how many of them may be promoted."""
 
     copies: int | None = 1
+    """None for a clone that may run on every node."""
     promoted: int = 1
     needs_fencing: bool = True
+    """False with `requires=quorum` or `nothing`, and for a stateless service. Such a resource is
+    recovered without waiting for fencing, so its records on unreachable nodes do not count."""
 
 
 class Limits(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
-    """The allowances of a configuration. `by_prefix` is for the generated parts of bundles.
+    """What the interlock needs to know about the configuration.
 
-    `leftovers` are the records that it does not account for: their resource was deleted, renamed or
-    redefined, or their machine was replaced. `side_by_side` are records with more in `beside`.
-    `stateless` are the addresses that a successor may take over.
+    The coordinator reads it (`member.copy_limits`), and sends it with each plan.
     """
 
     default: Allowance = Allowance()
+    """The allowance of a resource that is in neither of the next two fields."""
     by_name: dict[str, Allowance] = {}
     by_prefix: dict[str, Allowance] = {}
+    """Allowances by the beginning of a name, for the generated parts of bundles."""
     leftovers: tuple[Activation, ...] = ()
+    """The records that the configuration no longer accounts for: their resource was deleted,
+    renamed or redefined, or their machine was replaced."""
     side_by_side: tuple[Activation, ...] = ()
+    """The records whose `beside` the coordinator has extended (`member.side_by_side`)."""
     stateless: tuple[str, ...] = ()
+    """The addresses that a successor may take over without fencing."""
 
     def allowance_of(self, resource: str) -> Allowance:
-        """Return what is allowed for a resource or an instance of it."""
+        """Return the allowance of a resource, or of the clone that an instance belongs to."""
         name = base_name(resource)
         by_prefix = (each for prefix, each in self.by_prefix.items() if name.startswith(prefix))
         return self.by_name.get(name) or next(by_prefix, self.default)
@@ -57,10 +60,11 @@ def find_refusal(
     *,
     unfenced: Container[NodeName],
 ) -> Refusal | None:
-    """Return why `wanted` may not become active, or None if it may.
+    """Return why the record `wanted` may not be written, or None if it may.
 
     `records` are all records of the same configured resource. `unfenced` are the nodes that are
-    gone or about to be fenced. The two ends of a live migration are one copy.
+    unreachable or about to be fenced. A record of the same copy on the same node does not count, so
+    a start can be repeated. The two ends of a live migration count as one copy.
     """
     here = [each for each in records if _is_same_place(each, wanted)]
     others = [
@@ -101,9 +105,12 @@ def find_predecessor(
     *,
     unfenced: Container[NodeName],
 ) -> Refusal | None:
-    """Return a refusal if a leftover may be the same service as `wanted`.
+    """Return a refusal if a leftover may be the same service as `wanted`, and conflicts with it.
 
-    A clone runs beside copies on other nodes, unless those are promoted and it is to be as well.
+    This catches a resource that was renamed or created again while its old copy still runs. A
+    promotion conflicts with a promoted leftover. A start conflicts with a leftover on the same
+    node, and with one on any node if only one copy is allowed. The resource's own records count
+    here only if they are stranded, because `find_refusal` has checked the others.
     """
     known = wanted.parameters
     service = Service(wanted.agent, None if known is None else fingerprint_of(known))
@@ -130,10 +137,10 @@ def find_predecessor(
 def allows_takeover(
     wanted: Activation, holder: NodeName, records: Sequence[Activation], limits: Limits
 ) -> bool:
-    """Say whether a successor may start `wanted` outside the log.
+    """Return whether a successor may start `wanted` by itself, outside the log (ADR 26).
 
-    It must be a stateless address whose only record is the silent holder's, with the same
-    definition.
+    It must be a stateless address whose only record is on the silent node `holder`. That record
+    must have the same definition, and be neither interrupted nor stranded.
     """
     return wanted.resource in limits.stateless and [
         (each.node, each.interrupted, each.is_stranded, _is_other_definition(each, wanted))
@@ -146,4 +153,5 @@ def _is_same_place(record: Activation, wanted: Activation) -> bool:
 
 
 def _is_other_definition(record: Activation, wanted: Activation) -> bool:
+    """Return whether a record has another agent than `wanted`, or other known parameters."""
     return record.agent != wanted.agent or record.parameters not in (None, wanted.parameters)

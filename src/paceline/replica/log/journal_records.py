@@ -1,9 +1,13 @@
-"""What the journal keeps of the state: the records, their bytes, and the way there and back.
+"""Define the journal's records, and convert between them and the replicated state.
 
-A record is the whole durable state after a change, or only how far it is where a view promised or
-was opened and the content is unchanged. Results and transient attributes are not durable: they come
-again from the nodes that own them. Only what a node left running is kept, because that node may not
-come back to report it. The names of these classes and fields are the format.
+The journal stores states, not entries. A record is either the whole durable state after a change,
+or only the new epoch if the content is unchanged. `member.disk` decides when to write one.
+
+Results and transient attributes are not durable, because the nodes report them again. Activation
+records are normally not either. The exception is those of a node that may never report them and
+will not be fenced, such as one that left with resources running.
+
+The tags and field names of these classes are the format on disk, and must not change.
 """
 
 import zlib
@@ -25,11 +29,11 @@ from paceline.replica.log.entries import BODY_BYTES_MAX, Lineage, Unedited
 from paceline.replica.log.tables import ANSWERS_MAX, Answered, NodeRow, Presence, RemoteRow, State
 
 DURABLE_ANSWERS_MAX = 50
-"""How many requests of changes are remembered over a power loss."""
+"""How many answers to changes survive a power loss. It is small because each record has them."""
 
 
 class LeftRunning(Struct, frozen=True, gc=False, kw_only=True):
-    """The activation records of a member that left the cluster, without their parameters."""
+    """The activation records of an absent node, without parameters, which may hold passwords."""
 
     node: NodeName
     node_id: NodeId
@@ -37,7 +41,7 @@ class LeftRunning(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class DurableState(Struct, frozen=True, gc=False, kw_only=True, tag="state"):
-    """All that must survive: the configuration, the tickets, and how far they are."""
+    """Everything that must survive a power loss. Most fields are those of `Core` and `State`."""
 
     lineage: Lineage
     promised: int = 0
@@ -49,20 +53,22 @@ class DurableState(Struct, frozen=True, gc=False, kw_only=True, tag="state"):
     tickets: tuple[TicketStatus, ...] = ()
     cluster_name: str = ""
     answered: tuple[tuple[RequestId, Answered], ...] = ()
-    """The newest changes' requests: asked again after a power loss, they get the same answer."""
+    """The answers to the latest changes, so that a retry after a power loss gets the same
+    answer."""
     left_running: tuple[LeftRunning, ...] = ()
+    """The activation records that must survive a restart of all daemons (`find_left_running`)."""
     left_on_remotes: tuple[Activation, ...] = ()
-    """Like `left_running`, of remote nodes: after a restart their names may lead elsewhere."""
+    """The same for remote nodes, whose names may lead to other machines after a restart."""
     ancestry: tuple[str, ...] = ()
     has_left: bool = False
-    """This node began to leave the cluster, and has been in no opened view since."""
+    """This node has begun a clean leave, and has not been in an opened view since."""
     unedited: Unedited | None = None
 
 
 class EpochRecord(Struct, frozen=True, gc=False, kw_only=True, tag="epoch"):
-    """A quorate view promised an epoch, or was opened; the content is that of the record before.
+    """A view has promised an epoch, or was opened. The content is that of the previous record.
 
-    `members` is the member list of the view, part of the record (DESIGN 5).
+    `members` are the members of that view (DESIGN 5).
     """
 
     lineage: Lineage
@@ -74,7 +80,7 @@ class EpochRecord(Struct, frozen=True, gc=False, kw_only=True, tag="epoch"):
 
 
 class SupersededState(Struct, frozen=True, gc=False, kw_only=True, tag="superseded"):
-    """A copy that lost at a merge (a fork, or changes without quorum): kept, never used."""
+    """A state that lost in a merge although it had changes of its own. It is never used again."""
 
     state: DurableState
     why: str
@@ -87,12 +93,12 @@ _RECORDS: msgspec.msgpack.Decoder[JournalRecord] = msgspec.msgpack.Decoder(Journ
 
 
 def encode_record(record: JournalRecord) -> bytes:
-    """Return a journal record's bytes (its digest is the adapter's work)."""
+    """Return a journal record as bytes. The storage adapter adds the checksum."""
     return zlib.compress(_ENCODER.encode(record), 1)
 
 
 def decode_record(packed: bytes) -> JournalRecord:
-    """Return the record. Raises ValueError where the bytes hold none."""
+    """Return the record in these bytes. Raises ValueError if they are not one."""
     try:
         return _RECORDS.decode(zlib.decompressobj().decompress(packed, BODY_BYTES_MAX))
     except (zlib.error, msgspec.MsgspecError) as problem:
@@ -121,10 +127,11 @@ def durable_state(state: State) -> DurableState:
 def find_left_running(
     state: State, *, also_of: Container[NodeName] = ()
 ) -> tuple[LeftRunning, ...]:
-    """Return the records that have to outlive a restart of all daemons.
+    """Return the activation records of cluster nodes that must survive a restart of all daemons.
 
-    Those of present or lost nodes need not, because such a node is fenced after a restart anyway.
-    `also_of` are the exceptions.
+    These are the records of nodes that have left or are unseen, all stranded records, and those of
+    the nodes in `also_of`. Any other node either reports its records after such a restart, or is
+    fenced.
     """
     kept = (Presence.LEFT, Presence.UNSEEN)
     return tuple(
@@ -157,6 +164,7 @@ def find_left_on_remotes(state: State, *, also_of: Container[NodeName]) -> tuple
 
 
 def _durable_answers(state: State) -> tuple[tuple[RequestId, Answered], ...]:
+    """Return the latest answers to requests that changed the durable state."""
     newest = state.answer_order.value[-ANSWERS_MAX:]
     pairs = [(request_id, state.answers.get(request_id)) for request_id in newest]
     durable = [
@@ -168,7 +176,7 @@ def _durable_answers(state: State) -> tuple[tuple[RequestId, Answered], ...]:
 
 
 def restore(state: State, durable: DurableState) -> None:
-    """Begin with what the journal held."""
+    """Load a journal's durable state into a new `State`, when the daemon starts."""
     state.core.value = replace(
         state.core.value,
         lineage=durable.lineage,

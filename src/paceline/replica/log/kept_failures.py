@@ -1,8 +1,9 @@
-"""The part of a node's history that outlasts a restart of its daemon.
+"""Select the part of a node's history that survives a restart of its daemon.
 
-A probe finds out again what runs, but not what has failed. Yet `on-fail`, the bans after hard and
-fatal errors, and `failure-timeout` all follow from the failure's row. So a resource with a failure
-keeps its rows, and is not probed. Only its monitors' rows go, because the monitors have ended.
+A probe can find out again what runs, but not what has failed. Yet `on-fail`, the bans after hard
+and fatal errors, and `failure-timeout` all depend on the row of the failure. So a resource with a
+failure keeps its rows, and is not probed. Only the rows of its recurring monitors are dropped,
+because those have ended. `volatile_state` stores the result.
 """
 
 from collections.abc import Iterable, Sequence
@@ -24,12 +25,12 @@ _CHANGES_NOTHING = (*MONITORS, "notify")
 
 
 def is_failure_row(row: HistoryEntry) -> bool:
-    """Say whether this is the row of a resource's last failure."""
+    """Return whether this is the row of a resource's last failure."""
     return row.entry_id.endswith("_last_failure_0")
 
 
 def has_fail_count(state: State, node: NodeName, resource: str) -> bool:
-    """Say whether a failure of a resource on a node was counted, and not cleaned up."""
+    """Return whether a resource has a fail count on a node."""
     prefix = f"fail-count-{resource}#"
     return any(name.startswith(prefix) for name, _ in state.attributes.get(node) or ())
 
@@ -60,7 +61,7 @@ def _changes_state(flight: Flight) -> bool:
 
 
 def _stay_true(rows: Sequence[HistoryEntry], failure: HistoryEntry, task_in_flight: str) -> bool:
-    """Say whether the scheduler may go on from these rows without a probe."""
+    """Return whether the scheduler can continue from a failed resource's rows without a probe."""
     if any(row.outcome is OperationOutcome.PENDING for row in rows):
         return False
     since = [x.task for x in rows if not x.interval_ms and x.call_id > failure.call_id]
@@ -70,18 +71,21 @@ def _stay_true(rows: Sequence[HistoryEntry], failure: HistoryEntry, task_in_flig
     )
     if not is_recorded(agent):  # A fence device or a connection ends with the daemon.
         return not task_in_flight and is_stopped(rows)
-    # The scheduler repeats the step of a recovery. Of any other operation, only a probe can tell.
+    # The scheduler repeats a stop or demotion that recovers from the failure. The effect of any
+    # other operation in flight is unknown until a probe has run.
     return not task_in_flight or (is_recovering and task_in_flight in _RECOVERY)
 
 
 def _without_monitors(rows: Sequence[HistoryEntry], failure: HistoryEntry) -> list[HistoryEntry]:
+    """Return a resource's rows without its recurring monitors, but showing the same state."""
     kept = [row for row in rows if not row.interval_ms or row is failure]
     # The failure has the same call id as its monitor, so only `newest` tells the state.
     own = (x for x in rows if (x.task, x.interval_ms) == (failure.task, failure.interval_ms))
     newest = max((*kept, *own), key=lambda row: (row.call_id, row.last_rc_change_ms))
     if newest in kept or is_stopped([newest]):
         return kept
-    # The monitor that failed has succeeded since, which ended the failure. A start says the same.
+    # The failed monitor has succeeded since, which ended the failure. Its row is dropped, so a
+    # successful start or promotion with its call id takes its place.
     last_id = f"{failure.resource}_last_0"
     task = "promote" if is_promoted([newest]) else "start"
     when = {"call_id": newest.call_id, "last_rc_change_ms": newest.last_rc_change_ms}

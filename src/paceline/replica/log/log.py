@@ -1,13 +1,21 @@
-"""The replicated half: entries in their order go in, the same state comes out at every member.
+"""Apply delivered entries to the state, and take each view from its Hellos to its opening.
 
-No local word decides here (DESIGN 3): what is accepted follows from the entries alone. An exception
-while one entry is applied takes that entry back whole and counts as refused, everywhere alike.
+This is the entry point of the deterministic half. Whether an entry is accepted depends only on the
+entries before it, and never on a local callback (DESIGN 3). So all members reach the same state.
+Each entry is applied in a transaction: an exception rolls it back, and it counts as refused.
 
-forming --last Hello, all in step--> established
-forming --last Hello, somebody not in step--> transferring --base's Transfer--> established
-transferring --a descendant's Transfer, which the base waits for--> transferring
-established, quorate --no copy awaited, enough disks promised its epoch--> opened
-any --group changed, or Hellos disagree--> forming
+`Log` handles the entries that form a view itself, and passes the others to the `apply_*` modules. A
+view goes through these states:
+
+    forming --the last Hello, and all members are in sync--> established
+    forming --the last Hello, and a member is out of sync--> transferring
+    transferring --a descendant's Transfer, which the base waits for--> transferring
+    transferring --the base's Transfer--> established
+    established --it has quorum, awaits no node, and enough disks have its epoch--> opened
+    any --the process group changes, or the Hellos disagree--> forming
+
+Other entries are applied only while a view is established or opened. So the members' states cannot
+change between the comparison of their Hellos and the state transfer.
 """
 
 from collections.abc import Sequence
@@ -100,38 +108,50 @@ from paceline.replica.log.views import Hellos, Proposal, View, configured_nodes,
 from paceline.replica.steps import Steps, run_through
 
 DIGEST_EVERY = 1000
-"""How many entries lie between two comparisons of the members' states (DESIGN 2)."""
+"""The number of entries between two comparisons of the members' digests (DESIGN 2)."""
 
 
 class Log:
-    """State, view and plan of one member, changed by delivered entries only."""
+    """One member's copy of the state, view and plan. Only Corosync's deliveries change them."""
 
     def __init__(self, state: State, node_id: NodeId) -> None:
-        """Begin without a view."""
+        """Start without a view. `node_id` decides only this member's part in a state transfer."""
         self.state = state
         self.node_id = node_id
         self.hellos = Hellos()
         self.view: View | None = None
+        """The established view. Set by `_establish`, and cleared by `_close`."""
         self.plans = PlanApplier(state)
         self.durable: dict[NodeId, Durable] = {}
+        """Each member's latest `Durable` entry. Cleared when the next view is established."""
         self.last_entry = ""
-        """The kind of what was delivered last."""
+        """The class name of the last delivered entry, for metrics."""
         self.last_cleanup: HistoryCleared | None = None
-        """For the history only. It is not replicated, and decides nothing."""
+        """The last accepted cleanup, for `paceline history`. No decision depends on it."""
         self.cleared_failures = ClearedFailures(state)
         self._awaited: tuple[NodeName, ...] = ()
+        """The absent nodes that keep a view from being established. Set by `_report_awaited`, and
+        cleared when the process group changes or a view is established."""
         self._forming: Proposal | None = None
+        """The proposal that waits for its state transfer. Set by `_try_to_establish`, and cleared
+        by `_establish` and `_close`, as are `_snapshot_sender` and `_out_of_sync`."""
         self._snapshot_sender: NodeId | None = None
+        """The member whose `Transfer` is expected next: a descendant, or the base."""
         self._adopter: Hello | None = None
-        """The base of the forming view, if it adopts a descendant's configuration."""
+        """The base of the forming view if it adopts a descendant's configuration, otherwise None.
+        Set whenever a state transfer begins."""
         self._out_of_sync: tuple[NodeId, ...] = ()
+        """The members of the forming view whose state differs from the base's."""
         self._previous_hellos: tuple[Hello, ...] = ()
+        """The Hellos of the last established view, for `_is_continuing`. Cleared when the process
+        group changes or an excluded member returns."""
         self._happened: list[Happening] = []
+        """The happenings of the delivery that is being handled."""
 
-    # What comes in
+    # Deliveries
 
     def group_changed(self, members: tuple[MemberAddress, ...]) -> tuple[Happening, ...]:
-        """The group is another from here on: the view ends, Hellos begin anew."""
+        """Close the view because the process group has changed, and start collecting Hellos."""
         self._happened = []
         self.hellos.begin(members)
         self._previous_hellos, self._awaited = (), ()
@@ -139,13 +159,13 @@ class Log:
         return tuple(self._happened)
 
     def deliver(self, sender: MemberAddress, payload: bytes) -> tuple[Happening, ...]:
-        """Apply one delivered entry."""
+        """Apply one delivered entry, and return its happenings."""
         return run_through(self.deliver_in_steps(sender, payload))
 
     def deliver_in_steps(
         self, sender: MemberAddress, payload: bytes
     ) -> Steps[tuple[Happening, ...]]:
-        """Apply one delivered entry; the state is of one piece again after the last step."""
+        """Like `deliver`, but in steps. The state must not be read until the last step is done."""
         self._happened = []
         entry = decode_entry(payload)
         self.last_entry = type(entry).__name__
@@ -156,7 +176,13 @@ class Log:
         return tuple(self._happened)
 
     def _apply_atomically(self, sender: MemberAddress, entry: Entry) -> Steps[None]:
-        """The one border: an entry is applied as a whole or refused as a whole."""
+        """Apply an entry completely, or roll it back and refuse it.
+
+        A bug raises the same exception on every member, so all of them refuse the entry. A lack of
+        memory or an OS error is local, and must end this daemon instead: its state would differ. If
+        the entry was one that forms a view, the view is closed too, because the fields of this
+        class are not rolled back.
+        """
         undo = self.state.undo
         undo.begin()
         try:
@@ -179,6 +205,7 @@ class Log:
             self.plans.free_some()
 
     def _apply(self, sender: MemberAddress, entry: Entry) -> Steps[None]:
+        """Handle an entry that forms a view. Accept any other only in the view that it names."""
         if isinstance(entry, Hello):
             is_back = self.hellos.is_excluded(sender)
             if self.hellos.take(sender, entry):
@@ -201,6 +228,10 @@ class Log:
             yield from self._apply_in_view(self.view, sender, entry)
 
     def _apply_in_view(self, view: View, sender: MemberAddress, entry: ViewEntry) -> Steps[None]:
+        """Pass an entry of the established view to its handler, and report what must follow.
+
+        That may be a write to the journal, the opening of the view, or a comparison of digests.
+        """
         before = self.state.core.value
         hello = self.hellos.find_hello(sender)
         node = hello.node if hello is not None else NodeName("")
@@ -278,28 +309,29 @@ class Log:
 
     @property
     def is_open(self) -> bool:
-        """Say whether changes count in the epoch of an established view."""
+        """Whether the view is opened, so that changes in it can be acknowledged."""
         view = self.view
         return view is not None and self.state.core.value.lineage.epoch_id == view.id
 
     @property
     def awaited(self) -> tuple[NodeName, ...]:
-        """The absent nodes whose copies may be newer: no view is established, or none opened."""
+        """The absent nodes with possibly newer journals, for which no view is formed or opened."""
         if self.view is None:
             return self._awaited
         ids = self.view.awaited_of(self.state.core.value.electorate)
         return tuple(row.name for row in self.state.nodes.values() if row.node_id in ids)
 
     def promised(self) -> tuple[NodeId, ...]:
-        """Return the members whose disks have promised this view's epoch."""
+        """Return the members that have reported this view's epoch as promised on their disks."""
         epoch = self.state.core.value.promised
         return tuple(n for n, report in sorted(self.durable.items()) if report.promised >= epoch)
 
     def behind(self) -> tuple[NodeName, ...]:
-        """Return the nodes whose disks may lack some of the configuration, in their order.
+        """Return the nodes whose disks may lack a part of the configuration, sorted by name.
 
-        Who left, or is off for certain, is none of them: it is told before it counts again. Without
-        quorum, or while other copies are awaited, nothing is acknowledged that anybody could lack.
+        A node that has left or is off is not listed, because it gets the state before it takes part
+        again. The result is empty without quorum or while nodes are awaited, because no change is
+        acknowledged then.
         """
         view = self.view
         if self.awaited or (view is not None and not view.is_quorate):
@@ -314,7 +346,7 @@ class Log:
         )
 
     def missing(self, view: View, durable: Sequence[NodeId]) -> Missing:
-        """Return what it takes that something on these disks is safe."""
+        """Return what is still needed to acknowledge something that the nodes `durable` have."""
         return missing_for_safety(
             durable=durable,
             synced=[hello.node_id for hello in view.proposal.hellos],
@@ -323,6 +355,12 @@ class Log:
         )
 
     def _open_if_promised(self, view: View) -> None:
+        """Open the view if it has quorum, awaits no node, and enough disks promise its epoch.
+
+        The lineage moves to that epoch, which makes all earlier changes a part of it. This is like
+        the first entry that a Raft leader commits in its term. The members become the new
+        electorate.
+        """
         if not view.is_quorate or self.is_open or self.awaited:
             return
         if not self.missing(view, self.promised()).is_safe:
@@ -341,6 +379,7 @@ class Log:
     # Views
 
     def _close(self) -> None:
+        """End the established or forming view, and halt its plan."""
         if self.view is not None:
             self._happened.append(ViewClosed())
         self.view = None
@@ -350,9 +389,11 @@ class Log:
         self.plans.end_view()
 
     def _take_hello(self, *, is_back: bool) -> None:
-        """Consider what was said; who was left out and is back makes everybody say it anew.
+        """Try to establish a view after a Hello. `is_back` means that its sender was excluded.
 
-        Their states are still from here on, so that the new Hellos tell what each really has.
+        In that case all members must send a new Hello, because the others have applied entries
+        since their last one. The view is closed first, so that no state changes any more and the
+        new Hellos are accurate.
         """
         if is_back:
             self._previous_hellos = ()
@@ -363,6 +404,11 @@ class Log:
         self._try_to_establish()
 
     def _try_to_establish(self) -> None:
+        """Act on the present Hellos: keep the view, close it, or begin the next one.
+
+        The next view is established at once if all members have the same state. Otherwise it waits
+        for a state transfer.
+        """
         proposal = self.hellos.find_proposal()
         if proposal is None or all(m.node_id != self.node_id for m in proposal.members):
             self._close()
@@ -378,7 +424,8 @@ class Log:
             and self._forming.fits(proposal)
             and self._has_same_states(self._forming, proposal)
         ):
-            # Said again while the state is on its way: what each has is as in its newest Hello.
+            # A member has repeated its Hello during the transfer. The transfer stays valid, but the
+            # newest Hellos have the members' present owned state.
             self._forming = replace(self._forming, hellos=proposal.hellos)
             return
         self._close()
@@ -398,6 +445,7 @@ class Log:
         self._await_snapshot(proposal, descendant or base)
 
     def _await_snapshot(self, forming: Proposal, sender: Hello, descendant: bytes = b"") -> None:
+        """Expect the next `Transfer` from `sender`, and send it if that is this member."""
         self._snapshot_sender = sender.node_id
         if sender.node_id == self.node_id:
             state = encode_photograph(self.state.photograph())
@@ -406,14 +454,17 @@ class Log:
             )
 
     def _is_continuing(self, proposal: Proposal) -> bool:
-        """Say whether the members only go on: nobody's group changed since the last view.
+        """Return whether the process group has stayed the same for all members since the last view.
 
-        Corosync may tell one member alone that the others went and came: it says so in its Hello.
+        Then only the ring or quorum has changed, or a member was excluded. The members have applied
+        the same entries, and need no transfer. Corosync can tell a single member that the others
+        left and came back, so each Hello counts the group changes that its sender has seen.
         """
         previous = {hello.node_id: hello.group_changes for hello in self._previous_hellos}
         return all(previous.get(h.node_id) == h.group_changes for h in proposal.hellos)
 
     def _report_awaited(self, proposal: Proposal) -> None:
+        """Store the names of the nodes that the proposal awaits, and report any change."""
         known = dict(configured_nodes(proposal.hellos))
         awaited = tuple(known.get(n, NodeName(f"node {n}")) for n in proposal.awaited)
         if awaited != self._awaited:
@@ -421,12 +472,18 @@ class Log:
             self._happened.append(CopiesAwaited(nodes=awaited))
 
     def _has_same_states(self, left: Proposal, right: Proposal) -> bool:
-        """Say whether the members' copies are as they were when the base was chosen."""
+        """Return whether each member reports the same state in both proposals."""
         return [(h.lineage, h.position, h.digest) for h in left.hellos] == [
             (h.lineage, h.position, h.digest) for h in right.hellos
         ]
 
     def _take_transfer(self, sender: MemberAddress, entry: Transfer) -> None:
+        """Apply the expected `Transfer`.
+
+        A descendant's snapshot is only passed to the base, which then sends its own. The base's
+        snapshot replaces the state of each member that is out of sync, and establishes the view.
+        After an adoption it replaces the state of all members, because none has the result yet.
+        """
         forming = self._forming
         if forming is None or entry.view != forming.view or sender.node_id != self._snapshot_sender:
             self._refuse(sender, entry, "view-moved")
@@ -451,7 +508,10 @@ class Log:
         )
 
     def _loses_changes(self, forming: Proposal, base: Photograph) -> bool:
-        """Say whether this member's configuration has changes that the base's may lack."""
+        """Return whether this member's configuration has changes that the snapshot may lack.
+
+        The ancestry decides if it reaches back far enough. Otherwise the lineages are compared.
+        """
         version = self.state.core.value.version
         if version == base.core.version or is_blank(version, self.state.ancestry.value):
             return False
@@ -469,13 +529,20 @@ class Log:
         superseded: DurableState | None = None,
         why_superseded: str = "",
     ) -> None:
+        """Establish a view whose members now have the same state, and request its first plan.
+
+        With quorum, the view promises an epoch above all that its members have promised, and they
+        join the electorate. A minority that relies on an administrator's confirmation skips an era
+        as well. Then the nodes' states are updated, and what each member has reported about itself
+        is merged in.
+        """
         state = self.state
         core = state.core.value
         coordinator = min(proposal.hellos, key=lambda hello: (hello.level, hello.node_id))
         is_continuing = self._is_continuing(proposal)
         promised = max(max(h.promised, h.lineage.epoch) for h in proposal.hellos)
         if is_continuing:
-            # Their Hellos are from before the last view, and know nothing of its epoch.
+            # Some Hellos may be from before the last view, and so lack its epoch.
             promised = max(promised, core.promised)
         electorate = core.electorate
         if proposal.is_quorate:
@@ -488,7 +555,7 @@ class Log:
         state.update_core(
             promised=promised,
             electorate=electorate,
-            # Later than all that any member knows of: results are put in order by their positions.
+            # Results are ordered by position, so continue above every member's position.
             position=max(core.position, *(hello.position for hello in proposal.hellos)) + 1,
             time_ms=max(core.time_ms, coordinator.time_ms),
             level=min(hello.level for hello in proposal.hellos),
@@ -548,7 +615,7 @@ class Log:
 
 
 def _find_out_of_sync(proposal: Proposal, base: Hello) -> tuple[NodeId, ...]:
-    """Return who must take over the base's state."""
+    """Return the members whose lineage, position or digest differs from the base's."""
     return tuple(
         hello.node_id
         for hello in proposal.hellos

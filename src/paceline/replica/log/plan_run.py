@@ -1,13 +1,25 @@
-"""A delivered plan under way: what is in flight, done, held; a pure function of the log (DESIGN 4).
+"""Track the progress of one plan, and decide which of its actions are released next (DESIGN 4).
 
-waiting --last result it waits for--> in flight --expected result--> done
-                                      in flight --failed, not begun--> failed (its followers stay)
-waiting --> held, where something moved on that resource and node since the plan was computed
+A plan is a graph of actions, each with its prerequisites. Every member keeps a `PlanRun` and feeds
+it the same results in the same order, so all members release the same actions at the same position
+of the log. This module only does the bookkeeping. Its caller, `apply_plans`, checks each released
+action against the interlock and assigns it to its executor.
 
-After a Halt, or in another view, nothing new is begun; what is in flight stays so until its one
-result. Only what tells of work that is done or in flight goes on (`_find_closing`): a service that
-was promoted counts on its partners being told. What the end of the view cuts off is left to the
-next plan (`unnotified`).
+    waiting --its prerequisites are done, and the limits leave room--> in flight
+    in flight --the expected result--> done
+    in flight --any other result, or it was dropped--> failed (its followers keep waiting)
+    in flight --it cannot run now, or a newer plan carries it over--> held
+
+A plan may begin while actions of an older one are still in flight. If it wants such an action too,
+it carries the action over: that starts out in flight, and does not run again. An action that
+conflicts with older work starts out held. A held action never runs in this plan, and is left to the
+next one.
+
+A plan is halted by a `Halted` entry or by the end of its view. Actions that are in flight stay so
+until their result is delivered, but nothing new is released. The exception is the closing
+notifications (`_find_closing`): a clone relies on its instances being notified of an operation that
+has happened, such as a promotion. If the view ends before they are sent, the next plan sends them
+(`unnotified`).
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -26,34 +38,38 @@ from paceline.replica.remote.messages import CONNECTION_AGENT
 from paceline.replica.steps import STEP_ITEMS, Steps, in_portions
 
 BATCH_LIMIT_MAX = 1000
-"""How many actions may be in flight where the plan sets no limit."""
+"""How many actions may be in flight at once if the plan sets no `batch-limit`."""
 UNLIMITED = -(2**63)
-"""The rank of what the limit is not for: fencing, and what needs no agent."""
+"""The rank of actions that are released regardless of the batch limit: fencings, pseudo-actions and
+cluster actions. It sorts before every priority."""
 START_LIKE = ("start", "promote", "migrate_to", "migrate_from")
-"""Tasks that can make a resource active somewhere: released with an empty inbox only."""
+"""Tasks that can make a resource active or promoted somewhere. Their executor runs them only while
+no events are waiting, because one of those may be a loss of quorum (`member.execution`)."""
 SHUTDOWN_TASK = "do_shutdown"
+"""The cluster action that allows a node's daemon to shut down."""
 POST_NOTIFY = "post-"
-"""What a notification announces when it comes after the work."""
+"""The prefix of `PlannedAction.notify` in a post-notification, as in `post-promote`."""
 WITH_CARRIED_PRE_NOTIFICATIONS = 2
-"""From this feature level on a notification that a plan carries over holds nothing of it."""
+"""From this feature level on, a carried-over pre-notification holds no action of the new plan."""
 WITH_NOTIFICATIONS_AFTER_CARRIED = 4
-"""From this level on, work that a plan carries over does not hold the notification that follows."""
+"""From this feature level on, a carried-over operation does not hold its own post-notification."""
 WITH_MIGRATION_TARGETS = 4
-"""From this level on, a migration in flight is carried over only by one to the same node."""
+"""From this feature level on, a migration is carried over only if its target is the same."""
 WITH_EXACT_LIMITS = 4
-"""From this level on, migrations that begin together count against `migration-limit`, and an action
-that is skipped frees its place at once."""
+"""From this feature level on, migrations that one entry releases together count against
+`migration-limit`, and a skipped action frees its slot in the batch limit at once."""
 WITH_QUIET_NOTIFICATIONS = 5
-"""From this feature level on, the end of a carried notification calls for no new plan."""
+"""From this feature level on, the result of a carried-over pre-notification requests no new
+plan."""
 MIGRATIONS = ("migrate_to", "migrate_from")
 CHANGES = (*START_LIKE, "stop", "demote")
-"""Tasks after which a resource stands elsewhere than before."""
+"""Tasks that change where a resource runs, or in which role."""
 Subject = tuple[str, str]
-"""A resource and the node that something is done to it on."""
+"""A resource and a node. Two operations with the same subject must not run at the same time."""
 
 
 class ActionState(StrEnum):
-    """Where one action of a plan stands."""
+    """The state of one action of a plan. The module's docstring draws the transitions."""
 
     WAITING = "waiting"
     IN_FLIGHT = "in-flight"
@@ -63,19 +79,20 @@ class ActionState(StrEnum):
 
 
 class ReleasedAction(Struct, frozen=True, gc=False, kw_only=True):
-    """An action whose dependencies are done, at this position."""
+    """An action that has just been released, and that the caller now has to carry out or skip."""
 
     action: PlannedAction
     ref: str
+    """Its name in the whole cluster: `VIEW/PLAN/ACTION`. Its result will carry the same name."""
 
 
 def executor_of(action: PlannedAction) -> NodeName:
-    """Return the member that carries a resource action out: a remote node's is its router."""
+    """Return the member that the plan wants to run an action: for a remote node, its router."""
     return action.router or action.node
 
 
 def is_same_work(left: PlannedAction, right: PlannedAction) -> bool:
-    """Say whether an action in flight is what a new plan asks for, so that it is carried over."""
+    """Return whether two actions do the same, so that one in flight can stand in for the other."""
     return (
         left.kind == right.kind
         and left.task == right.task
@@ -90,7 +107,15 @@ def is_same_work(left: PlannedAction, right: PlannedAction) -> bool:
 
 
 class PlanRun:
-    """One delivered plan."""
+    """The progress of one delivered plan.
+
+    Call `prepare`, then `begin`, and then `take_result` for each result. Each method that returns
+    actions has already marked them as in flight.
+
+    The graph is built by `prepare`, and stays unchanged until `free_some` discards it. All that
+    changes later is rolled back if the entry fails (`tables.Undo`). None of this is part of a
+    snapshot, because a plan never outlives its view.
+    """
 
     def __init__(
         self,
@@ -102,43 +127,60 @@ class PlanRun:
         based_position: int,
         position: int,
     ) -> None:
-        """Begin without actions; `prepare` takes them in, `begin` makes the first eligible."""
+        """Create a run without actions. `head` is the plan without its actions."""
         undo = state.undo
         self._state = state
         self.head = head
         self.number = number
         self.view = view
         self.based_position = based_position
+        """The position of the state from which the scheduler computed the plan."""
         self.position = position
+        """The position at which the plan was delivered. Flights from before it are older work."""
         self.is_halted: Cell[bool] = Cell(undo, False)
+        """Set by `halt`, and never cleared."""
         self.has_failed: Cell[bool] = Cell(undo, False)
+        """Set by `take_result` when an action fails, and never cleared."""
         self.refused: Cell[int] = Cell(undo, 0)
-        """How many of its actions the interlock has refused."""
+        """How many refusals by the interlock `apply_plans` has reported for this plan."""
         self.fence_targets: set[NodeName] = set()
+        """The nodes that the plan fences. Set by `prepare`."""
         self.actions: dict[ActionId, PlannedAction] = {}
         self._states: Table[ActionId, ActionState] = Table(undo)
+        """The state of each action. Filled by `begin`."""
         self._unmet: Table[ActionId, int] = Table(undo)
+        """For each action that began as waiting, how many of its prerequisites are not done. Filled
+        by `begin`, and counted down by `_finish`."""
         self._ready: list[tuple[int, int]] = []
+        """A heap of the waiting actions whose prerequisites are done, as (rank, id). An action
+        stays here for as long as a limit leaves no room for it."""
         self._by_ref: Table[str, ActionId] = Table(undo)
+        """The actions that were released or carried over, by the name that their result will carry.
+        They stay here after that result."""
         self._in_flight_count: Cell[int] = Cell(undo, 0)
         self._exempt_count: Cell[int] = Cell(undo, 0)
+        """How many of the actions in flight do not count against the batch limit."""
         self._held_count: Cell[int] = Cell(undo, 0)
+        """How many actions are held, plus one if `begin` found the whole plan outdated."""
         self._done_count: Cell[int] = Cell(undo, 0)
         self._closing: Cell[tuple[ActionId, ...]] = Cell(undo, ())
+        """The closing notifications and the actions that they wait for. Set once, by `halt`."""
         self._prerequisites: dict[ActionId, tuple[ActionId, ...]] = {}
         self._followers: dict[ActionId, list[ActionId]] = {}
         self._post_notifications: list[ActionId] = []
         self._pre_notifications: list[PlannedAction] = []
         self._unnotified = Unnotified(state)
         self._migrations: dict[NodeName, list[ActionId]] = {}
+        """The plan's migration steps, by the node on which they run. Set by `prepare`."""
         self.carried_notifications: frozenset[str] = frozenset()
-        """The notifications of an earlier plan that this one takes over; they hold nothing."""
+        """The refs of the pre-notifications that this plan carried over. Set by `begin`."""
         self.connections: list[NodeName] = []
-        """The remote nodes to whose connections it does something."""
+        """The remote nodes on whose connection resources the plan acts. Set by `prepare`."""
         self.fenced_remotes: list[NodeName] = []
+        """The remote nodes that the plan fences. Set by `prepare`."""
 
     def prepare(self, pieces: Iterable[Sequence[PlannedAction]]) -> Steps[None]:
-        """Take the actions in, and note what waits for what."""
+        """Read the plan's actions, piece by piece, and build the graph of their dependencies."""
         for piece in pieces:
             for action in piece:
                 self.actions[action.id] = action
@@ -164,10 +206,11 @@ class PlanRun:
             yield
 
     def _find_prerequisites(self, action: PlannedAction) -> tuple[ActionId, ...]:
-        """Return what must be done first, each once.
+        """Return the actions that must be done before this one, without duplicates.
 
-        A node is let go only when all else that the plan does there is done: a probe may find
-        what nobody knew of, which must be stopped or recorded before the node leaves.
+        A node's shutdown also waits for every other operation of the plan on that node. A probe may
+        find a resource that nobody knew of, which must be stopped or recorded before the node
+        leaves.
         """
         before = dict.fromkeys(other for other in action.after if other in self.actions)
         if action.task == SHUTDOWN_TASK:
@@ -177,14 +220,21 @@ class PlanRun:
         return tuple(before)
 
     def begin(self, late: Sequence[PlannedAction] = ()) -> Steps[tuple[ReleasedAction, ...]]:
-        """Return the actions that are eligible at once; `late` ended while the plan was computed.
+        """Give each action its first state, and release those that have no prerequisites.
 
-        An action that is in flight already is carried over; one on a resource and node where
-        something is in flight, or ended late, is held.
+        `late` are the actions whose results were delivered while the plan was being computed, so
+        that the scheduler has not seen them. An action that is already in flight is carried over.
+        Any other is held in these cases:
 
-        A resource that is on its way (a stop in flight that this plan does not want any more), or
-        was until late, stands elsewhere than the plan takes it to. Nothing is started then, as it
-        might be on top of it, and its result brings another plan.
+        - A late action had the same resource and node.
+        - Another operation is in flight for the same resource and node.
+        - It would shut a node down while older work is in flight there (`_leaves_early`).
+        - It is a start, promotion or migration, and the plan is outdated.
+
+        The plan is outdated if older work, in flight or late, changes a resource on a node where
+        the plan changes nothing about it. An example is a stop that the plan no longer wants. The
+        resource is then not where the plan assumes, and anything that is started might depend on
+        it. The result of the older work leads to another plan.
         """
         compares_targets = self._state.core.value.level >= WITH_MIGRATION_TARGETS
         flights = _Flights(self._state.flights.values(), compares_targets=compares_targets)
@@ -226,7 +276,7 @@ class PlanRun:
             yield
         self._states.load(states)
         self._unmet.load(unmet)
-        # The run is new: there is no way back to note.
+        # No undo is needed here: if this entry fails, the whole run is discarded.
         for some_unmet in in_portions(unmet.items()):
             self._ready += [self._rank(action) for action, count in some_unmet if not count]
             yield
@@ -238,9 +288,11 @@ class PlanRun:
         return tuple(released)
 
     def _notifications_of_carried(self, flights: "_Flights") -> frozenset[ActionId]:
-        """Return the notifications that tell an instance of its own operation in flight.
+        """Return the post-notifications of carried-over operations, to the same instances.
 
-        They wait for that operation. Held, they would be lost: no later plan has the operation.
+        Their instance is busy with the carried-over operation, which would normally hold them. But
+        they wait for that operation anyway. If they were held they would be lost, because no later
+        plan contains the operation.
         """
         if (
             self._state.core.value.level < WITH_NOTIFICATIONS_AFTER_CARRIED
@@ -258,17 +310,25 @@ class PlanRun:
         )
 
     def covers(self, late: Iterable[PlannedAction]) -> bool:
-        """Say whether the plan does something wherever something ended late: else it missed it."""
+        """Return whether the plan has an action for the resource and node of each late action.
+
+        If not, it has missed a result, and another plan is needed.
+        """
         subjects = {_subject(action) for action in late}
         return not subjects or subjects <= {_subject(action) for action in self.actions.values()}
 
     def _rank(self, action_id: ActionId) -> tuple[int, int]:
+        """Return an action's key in `_ready`: unlimited actions first, then by priority and id."""
         action = self.actions[action_id]
         is_limited = action.kind is ActionKind.RESOURCE
         return (-action.priority if is_limited else UNLIMITED, action_id)
 
     def _leaves_early(self, action: PlannedAction, flights: "_Flights") -> bool:
-        """Say whether a node would be let go while something else is in flight there."""
+        """Return whether the action would make a node leave while older work is in flight there.
+
+        That is the stop of the connection to a remote node to which a resource is migrating, or the
+        shutdown of a member with an operation in flight that this plan does not carry over.
+        """
         if action.task == "stop" and NodeName(action.resource) in self._state.remotes:
             return action.resource in flights.migrate_targets
         return action.task == SHUTDOWN_TASK and any(
@@ -278,7 +338,10 @@ class PlanRun:
         )
 
     def halt(self) -> tuple[ReleasedAction, ...]:
-        """Begin nothing new; return what tells of work that is done, and only waited for room."""
+        """Stop releasing actions, except for the closing notifications.
+
+        Return those of them that are ready and that the batch limit leaves room for.
+        """
         if self.is_halted.value:
             return ()
         self._closing.value = self._find_closing()
@@ -286,10 +349,11 @@ class PlanRun:
         return self._queue_and_release([])
 
     def _find_closing(self) -> tuple[ActionId, ...]:
-        """Return what tells of work that is done or in flight, and what of it is in flight.
+        """Return the closing notifications, and the unfinished actions that they wait for.
 
-        These are the notifications after the work that wait, step by step, for nothing that was
-        not begun; the points on the way to them; and what all these wait for.
+        A post-notification is a closing one if it is in flight, or can be reached without beginning
+        any new operation. So it reports only work that is done or in flight. The result is found by
+        walking back from these notifications through their prerequisites.
         """
         if not self._post_notifications:
             return ()
@@ -309,7 +373,10 @@ class PlanRun:
         return tuple(closing)
 
     def _find_reachable(self) -> frozenset[ActionId]:
-        """Return the waiting points and late notifications that only begun work leads to."""
+        """Return the waiting pseudo-actions and post-notifications that need no new operation.
+
+        Each of their prerequisites is done, in flight, or itself in the result.
+        """
         begun = (ActionState.DONE, ActionState.IN_FLIGHT)
         missing = {
             action.id: sum(self._states.get(i) not in begun for i in self._prerequisites[action.id])
@@ -318,7 +385,8 @@ class PlanRun:
             and (action.kind is ActionKind.PSEUDO or _is_post_notification(action))
         }
         found = [action_id for action_id, count in missing.items() if not count]
-        for action_id in found:  # It grows while it is looked through.
+        # The list grows during the loop, which makes this a breadth-first search.
+        for action_id in found:
             for follower in self._followers.get(action_id, ()):
                 if follower in missing:
                     missing[follower] -= 1
@@ -330,7 +398,11 @@ class PlanRun:
         return self._states.get(action_id) is ActionState.IN_FLIGHT
 
     def take_result(self, ref: str, *, is_done: bool) -> tuple[ReleasedAction, ...]:
-        """An action's one result: return what became eligible by it."""
+        """Mark an action in flight as done or failed, and return the actions that this releases.
+
+        A failure releases none of its followers, but it frees a slot for another ready action. A
+        result is ignored if its action is not in flight in this plan.
+        """
         action_id = self._by_ref.get(ref)
         if action_id is None or not self._is_in_flight(action_id):
             return ()
@@ -342,7 +414,7 @@ class PlanRun:
         return self._queue_and_release(self._finish(action_id))
 
     def hold(self, ref: str) -> None:
-        """Leave out an action that may not be done yet; another plan will have it."""
+        """Change an action in flight to held, so that neither it nor its followers run here."""
         action_id = self._by_ref.get(ref)
         if action_id is not None and self._is_in_flight(action_id):
             self._in_flight_count.value -= 1
@@ -350,51 +422,58 @@ class PlanRun:
             self._states.put(action_id, ActionState.HELD)
 
     def skip(self, ref: str) -> tuple[ReleasedAction, ...]:
-        """Hold an action that was eligible; return what only waited for its place."""
+        """Hold a released action that cannot run now, and return those that get its slot."""
         self.hold(ref)
         return (
             self._queue_and_release([]) if self._state.core.value.level >= WITH_EXACT_LIMITS else ()
         )
 
     def hand_over(self, newer: "PlanRun") -> None:
-        """What a newer plan carries over is its own: it tells of it, too."""
+        """Give up the actions that a newer plan has carried over.
+
+        The newer plan sends their post-notifications. Holding them here prevents duplicates.
+        """
         for ref, _ in newer._by_ref.items():
             self.hold(ref)
 
     def carries(self, ref: str) -> bool:
-        """Say whether what is in flight is work of this plan."""
+        """Return whether this plan has released the action, or has carried it over."""
         return ref in self._by_ref
 
     def finish_without_agent(self, action: PlannedAction) -> tuple[ReleasedAction, ...]:
-        """An action that needs no agent was applied where it became eligible."""
+        """Mark a released action that needs no agent as done, and return what this releases."""
         self._in_flight_count.value -= 1
         return self._queue_and_release(self._finish(action.id))
 
     def exempt_from_limit(self) -> tuple[ReleasedAction, ...]:
-        """A point stays in flight, outside the batch limit; return what waited for its place."""
+        """Raise the batch limit by one, and return the action that gets the new slot, if any.
+
+        This is for a pseudo-action that stays in flight until its plan is replaced
+        (`AWAIT_ANSWER`). It must not keep other actions from running.
+        """
         self._exempt_count.value += 1
         return self._queue_and_release([])
 
     @property
     def is_closing(self) -> bool:
-        """Say whether it was halted, and something may still be told of what it has in flight."""
+        """Whether the plan is halted, and its closing notifications are not finished yet."""
         return any(map(self._is_in_flight, self._closing.value))
 
     @property
     def is_complete(self) -> bool:
-        """Say whether nothing of it is in flight and nothing can follow."""
+        """Whether nothing is in flight and nothing more can be released, even if actions failed."""
         if self._in_flight_count.value:
             return False
         return self.is_halted.value or not self._ready
 
     @property
     def is_done(self) -> bool:
-        """Say whether every action was done."""
+        """Whether every action is done: none has failed, is held or still waits."""
         return self._done_count.value == len(self.actions)
 
     @property
     def has_held(self) -> bool:
-        """Say whether something was held, so that another plan is needed."""
+        """Whether an action was held or the plan was outdated, so that another plan is needed."""
         return self._held_count.value > 0
 
     def unfinished(self) -> Iterator[PlannedAction]:
@@ -404,14 +483,14 @@ class PlanRun:
                 yield action
 
     def counts(self) -> dict[str, int]:
-        """Return how many actions stand where."""
+        """Return the number of actions in each state."""
         counted = {state.value: 0 for state in ActionState}
         for state in self._states.values():
             counted[state.value] += 1
         return counted
 
     def free_some(self) -> bool:
-        """Forget a portion of the actions, as nobody asks for them; say whether there are more."""
+        """Discard a few actions of a plan that is no longer used. Return whether any remain."""
         for _ in range(min(STEP_ITEMS, len(self.actions))):
             action_id, _ = self.actions.popitem()
             self._prerequisites.pop(action_id, None)
@@ -419,6 +498,7 @@ class PlanRun:
         return bool(self.actions)
 
     def _finish(self, action_id: ActionId) -> list[ActionId]:
+        """Mark an action as done, and return the followers whose last prerequisite it was."""
         self._states.put(action_id, ActionState.DONE)
         self._done_count.value += 1
         followers = (self.actions[each] for each in self._followers.get(action_id, ()))
@@ -434,12 +514,17 @@ class PlanRun:
         return ready
 
     def _queue_and_release(self, ready: Sequence[ActionId]) -> tuple[ReleasedAction, ...]:
-        """Queue what is ready and return what the limits let go, highest priority first."""
+        """Add actions to the ready queue, and release as many from it as the limits allow."""
         for action_id in ready:
             self._push(self._rank(action_id))
         return tuple(self._release_ready())
 
     def _release_ready(self) -> Iterator[ReleasedAction]:
+        """Move ready actions to in flight, highest priority first, up to the batch limit.
+
+        A halted plan discards all but its closing notifications from the queue. A migration stays
+        in the queue while its node is at `migration-limit`.
+        """
         limit = (self.head.batch_limit or BATCH_LIMIT_MAX) + self._exempt_count.value
         postponed: list[tuple[int, int]] = []
         while self._ready and (
@@ -471,11 +556,12 @@ class PlanRun:
         return key
 
     def _take_out(self, key: tuple[int, int]) -> None:
+        """Undo a `_push`."""
         self._ready.remove(key)
         heapify(self._ready)
 
     def _is_migration_full(self, action: PlannedAction) -> bool:
-        """Say whether the node has as many migrations as the limit allows (-1: no limit)."""
+        """Return whether the action's node is at `migration-limit`. A negative one is no limit."""
         if self.head.migration_limit < 0:
             return False
         running = [
@@ -485,21 +571,23 @@ class PlanRun:
         ]
         if self._state.core.value.level < WITH_EXACT_LIMITS:
             return len(running) >= self.head.migration_limit
-        # What this plan has just made eligible is not among the flights yet.
+        # Actions that this plan has just released are not in `state.flights` yet.
         own = sum(map(self._is_in_flight, self._migrations[action.node]))
         older = sum(not self.carries(flight.ref) for flight in running)
         return own + older >= self.head.migration_limit
 
 
 class _Flights:
-    """What is in flight when a plan begins, by the resource or the target that it is about."""
+    """An index of the older work that is in flight when a plan begins."""
 
     def __init__(self, flights: Sequence[Flight], *, compares_targets: bool) -> None:
         self._compares_targets = compares_targets
         self._by_target: dict[tuple[bool, str], list[Flight]] = {}
+        """The flights by the resource, or the node to be fenced, that they act on (`_target`)."""
         self._by_target_and_node: dict[tuple[tuple[bool, str], str], list[Flight]] = {}
-        """And by node; a migration at both its ends."""
+        """The same by target and node. A migration is listed for both its source and its target."""
         self.carried: set[str] = set()
+        """The refs of the flights that hold no action of the new plan. Set by `note_carried`."""
         self.migrate_targets: frozenset[str] = frozenset(f.action.migrate_target for f in flights)
         for flight in flights:
             self._by_target.setdefault(_target(flight.action), []).append(flight)
@@ -508,10 +596,11 @@ class _Flights:
                 self._by_target_and_node.setdefault((_target(action), node), []).append(flight)
 
     def note_carried(self, notifications: Iterable[PlannedAction]) -> None:
-        """Let those flights be in nobody's way that tell just what the plan tells before its work.
+        """Find the flights that are identical to pre-notifications of the new plan.
 
-        The work waits for them anyway. Held, it would need another plan, which notifies anew: two
-        nodes that never end at the same moment would do so for ever.
+        Such a flight need not hold the operation that it announces, because the operation waits for
+        it anyway. A held operation would need another plan, which would notify all nodes again.
+        With two nodes whose notifications never end at the same moment, that would repeat forever.
         """
         for action in notifications:
             same = self.find_same(action)
@@ -519,7 +608,7 @@ class _Flights:
                 self.carried.add(same.ref)
 
     def changing(self) -> set[Subject]:
-        """Return where a resource is about to stand elsewhere than it did."""
+        """Return the resources and nodes for which one of the `CHANGES` is in flight."""
         return {
             _subject(flight.action)
             for flights in self._by_target.values()
@@ -528,7 +617,7 @@ class _Flights:
         }
 
     def find_same(self, action: PlannedAction) -> Flight | None:
-        """Return the flight that is what the plan asks for, if there is one."""
+        """Return the flight that does the same as an action of the new plan, if there is one."""
         if not self._by_target or action.kind not in (ActionKind.RESOURCE, ActionKind.FENCE):
             return None
         candidates = self._by_target_and_node.get((_target(action), action.node), [])
@@ -539,7 +628,11 @@ class _Flights:
         return next((each for each in candidates if is_same_work(each.action, action)), None)
 
     def is_busy(self, action: PlannedAction) -> bool:
-        """Say whether something else is in flight for this resource on this node."""
+        """Return whether a flight conflicts with the action.
+
+        That is an operation of the same resource on the same node, a migration of it from or to
+        that node, or another fencing of the same node.
+        """
         if (
             not self._by_target
             or action.kind is ActionKind.PSEUDO
@@ -559,7 +652,7 @@ class _Flights:
 
 
 def _involves_node(action: PlannedAction, node: NodeName) -> bool:
-    """Say whether it is done on the node, or brings a resource to it or away from it."""
+    """Return whether the member runs this operation, or is the source or target of a migration."""
     return action.kind is ActionKind.RESOURCE and (
         executor_of(action) == node
         or (action.task in MIGRATIONS and node in (action.migrate_target, action.migrate_source))
@@ -575,5 +668,6 @@ def _subject(action: PlannedAction) -> Subject:
 
 
 def _target(action: PlannedAction) -> tuple[bool, str]:
+    """Return what an action acts on: (True, node) for a fencing, otherwise (False, resource)."""
     is_fencing = action.kind is ActionKind.FENCE
     return is_fencing, action.node if is_fencing else action.resource

@@ -1,8 +1,12 @@
-"""The replicated state: private tables that only `apply` changes, with one way back.
+"""Define the replicated state, its snapshot and its digest, and the undo log that protects it.
 
-Rows are frozen values; the containers are mutable because a copy of all results for each result
-would be quadratic. Every change is noted in an undo list, so that the one border around `apply`
-can take a failed entry back whole (DESIGN 2: it counts as refused, the same on every node).
+Apart from what a daemon restores when it starts, only delivered entries change the state. Rows are
+frozen values, but the tables are mutable, because copying all results for each new result would
+take quadratic time. So every change is noted in an undo log, by which `log.Log` rolls back an entry
+that raises an exception (DESIGN 2).
+
+The names and the order of the fields of the structs here are transmitted in snapshots and hashed
+into the digest. They must stay as they are, or members of different releases would disagree.
 """
 
 import hashlib
@@ -23,8 +27,9 @@ from paceline.replica.remote.messages import Hold
 from paceline.replica.requests import RequestAnswer
 
 ANSWERS_MAX = 1000
-"""How many answered requests are remembered, so that asking again gets the same answer."""
+"""How many answered requests are remembered, so that a retry gets the same answer."""
 FENCING_RECORDS_MAX = 500
+"""The length of the fencing history. It is limited because every snapshot carries it."""
 
 
 K = TypeVar("K", bound=str | tuple[str, str] | tuple[int, int] | int)
@@ -32,52 +37,54 @@ V = TypeVar("V")
 
 
 class Undo:
-    """The way back of one transaction: closed outside of one."""
+    """The undo log of one transaction. Outside a transaction, it records nothing."""
 
     def __init__(self) -> None:
-        """Begin closed."""
+        """Start outside a transaction."""
         self._steps: list[Callable[[], None]] = []
         self.is_open = False
 
     def begin(self) -> None:
-        """Note changes from here on."""
+        """Begin a transaction."""
         self._steps.clear()
         self.is_open = True
 
     def commit(self) -> None:
-        """Keep what was changed."""
+        """End the transaction, and keep its changes."""
         self._steps.clear()
         self.is_open = False
 
     def roll_back(self) -> None:
-        """Take everything back, newest first."""
+        """End the transaction, and undo its changes in reverse order."""
         for step in reversed(self._steps):
             step()
         self.commit()
 
     def note(self, step: Callable[[], None]) -> None:
-        """Remember how one change is taken back."""
+        """Store a function that undoes one change, if a transaction is open."""
         if self.is_open:
             self._steps.append(step)
 
 
 class Table(Generic[K, V]):
-    """Rows by key; looked through in key order only, so that every node sees the same order.
+    """A mapping whose changes can be rolled back, and that is always iterated in key order.
 
-    A status of many thousand rows is asked for often: they are put in order again only when there
-    are others, not when one of them changes.
+    The fixed order makes every member process the rows alike. The status reads many thousands of
+    rows often, so the sorted keys are cached until a key is added or removed.
     """
 
     def __init__(self, undo: Undo) -> None:
-        """Begin empty."""
+        """Start empty."""
         self._undo = undo
         self._rows: dict[K, V] = {}
         self._keys: tuple[K, ...] | None = ()
+        """The sorted keys, or None after a change. `_items` and `_values` are cached likewise."""
         self._items: tuple[tuple[K, V], ...] | None = ()
         self._values: tuple[V, ...] | None = ()
         self._touched: dict[K, None] | None = None
+        """The keys that have changed since `take_touched`, or None before its first call."""
         self.changes = 0
-        """Grows with every change. It is local, and not part of the replicated state."""
+        """Grows with every change, so that readers can cache. It is local, and not replicated."""
 
     def get(self, key: K) -> V | None:
         """Return a row, or None."""
@@ -90,18 +97,22 @@ class Table(Generic[K, V]):
         self._set(key, row)
 
     def load(self, rows: dict[K, V]) -> None:
-        """Fill a table that was made in this very transaction: there is no way back to note."""
+        """Replace all rows, without an undo.
+
+        Use this only outside a transaction, or on a table that the same transaction has created or
+        cleared.
+        """
         self._replace(rows)
 
     def drop(self, key: K) -> None:
-        """Take a row out, if it is there."""
+        """Remove a row, if it exists."""
         if key in self._rows:
             if self._undo.is_open:
                 self._note(key)
             self._unset(key)
 
     def clear(self) -> None:
-        """Take all rows out."""
+        """Remove all rows."""
         old = self._rows
         self._undo.note(lambda: self._replace(old))
         self._replace({})
@@ -127,7 +138,10 @@ class Table(Generic[K, V]):
         return self._values
 
     def take_touched(self, *, is_first: bool) -> tuple[K, ...]:
-        """Return the keys that were set or dropped since this was last asked; at first, all."""
+        """Return the keys that were set or dropped since the last call.
+
+        On the first call, or with `is_first`, return all keys. Only one reader can use this.
+        """
         touched, self._touched = self._touched, {}
         return tuple(self._rows if is_first or touched is None else touched)
 
@@ -136,7 +150,7 @@ class Table(Generic[K, V]):
         return len(self._rows)
 
     def __contains__(self, key: K) -> bool:
-        """Say whether there is such a row."""
+        """Return whether there is a row with this key."""
         return key in self._rows
 
     def _set(self, key: K, row: V) -> None:
@@ -163,6 +177,7 @@ class Table(Generic[K, V]):
         self._keys = self._items = self._values = None
 
     def _note(self, key: K) -> None:
+        """Add the row's present value, or its absence, to the undo log."""
         if key in self._rows:
             old = self._rows[key]
             self._undo.note(lambda: self._set(key, old))
@@ -171,16 +186,16 @@ class Table(Generic[K, V]):
 
 
 class Cell(Generic[V]):
-    """One replicated value."""
+    """A single value whose changes can be rolled back."""
 
     def __init__(self, undo: Undo, value: V) -> None:
-        """Begin with `value`."""
+        """Start with `value`."""
         self._undo = undo
         self._value = value
 
     @property
     def value(self) -> V:
-        """What it is now."""
+        """The present value."""
         return self._value
 
     @value.setter
@@ -191,12 +206,16 @@ class Cell(Generic[V]):
 
 
 class Presence(StrEnum):
-    """Where a member node stands.
+    """The state of a cluster node, as far as the log knows. `apply_nodes` changes it.
 
-    unseen --Hello--> present --Left--> left
-    present --lost with its Corosync--> lost --confirmed off--> off
-    present --daemon lost, Corosync lives--> missing --grace over--> failed --confirmed off--> off
-    missing, failed --its Corosync goes too--> lost;   any --Hello--> present
+        any --it is in a new view--> present --its Left entry--> left
+        present --its Corosync leaves the ring--> lost
+        present --only its daemon is gone or excluded--> missing --GraceOver--> failed
+        missing, failed --its Corosync leaves the ring too--> lost
+        any --it is fenced, or confirmed to be off--> off
+        left, off --a member that may have seen it return is gone--> unseen
+
+    A node starts as unseen.
     """
 
     UNSEEN = "unseen"
@@ -209,38 +228,51 @@ class Presence(StrEnum):
 
 
 class NodeRow(Struct, frozen=True, gc=False, kw_only=True):
-    """What all know of one member node. Times in ms since 1970, of the cluster's clock."""
+    """The replicated facts about one cluster node. Times are cluster time, in ms since 1970."""
 
     name: NodeName
     node_id: NodeId
     presence: Presence = Presence.UNSEEN
     boot_id: str = ""
+    """From the node's Hello in its latest view, as are `incarnation` and `version`. They stay when
+    the node goes down, so that a fencing can name the incarnation that it ends."""
     incarnation: int = 0
     is_ring_member: bool = False
+    """Its Corosync is in the ring, with or without a daemon. Updated with each view."""
     is_fenced: bool = False
+    """Set when the node is fenced or confirmed to be off. Cleared when it is present or unseen."""
     since_ms: int = 0
+    """When the node entered its present state."""
     ring_since_ms: int = 0
+    """When its Corosync joined the ring, or 0 while it is not in the ring."""
     version: str = ""
+    """The release of Paceline that the node runs."""
     machine: Machine | UnsetType = UNSET
-    """Unset below feature level 5, so that the row encodes as in earlier releases."""
+    """The machine behind the node's name, from its Hello. It is unset below feature level 5, so
+    that the row is encoded as in earlier releases."""
 
 
 class RemoteRow(Struct, frozen=True, gc=False, kw_only=True):
-    """What all know of one remote node: `hold` is the newest there was, in the boot `boot_id`."""
+    """The replicated facts about one remote node. `apply_remotes` changes them."""
 
     reach: Reach = Reach.UNSEEN
     hold: Hold | None = None
+    """The newest lease. It stays after it has ended, so that an older one can be rejected."""
     boot_id: str = ""
+    """What the node reported when that lease was taken, as is `machine`."""
     machine: Machine | UnsetType = UNSET
 
     @property
     def holder(self) -> NodeName | None:
-        """The one member that may have operations run there."""
+        """The only member that may run operations on the node, or None if no lease is in force."""
         return self.hold.member if self.hold is not None and self.reach is Reach.HELD else None
 
 
 class Watchdog(Struct, frozen=True, gc=False, kw_only=True):
-    """What a life of a node said of its watchdog: it is fed on proof only (`entries.Guarded`)."""
+    """A daemon's promise that its watchdog resets the node without quorum (`entries.Guarded`).
+
+    It holds only for this boot and incarnation.
+    """
 
     boot_id: str
     incarnation: int
@@ -248,54 +280,72 @@ class Watchdog(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class ShutdownLock(Struct, frozen=True, gc=False, kw_only=True):
-    """A resource is kept for the node whose shutdown stopped it (`shutdown-lock`)."""
+    """Reserves a resource for the node whose shutdown has stopped it (`shutdown-lock`)."""
 
     node: NodeName
     since_ms: int
 
 
 class Core(Struct, frozen=True, gc=False, kw_only=True):
-    """The single values of the state.
-
-    `time_ms` is the cluster's time, by the coordinator's clock (`cluster_time`).
-    `version` names the configuration's content (the write that made it); `lineage` how far the copy
-    is. `wanted_at` is the position of the last change that may call for another plan.
-
-    `promised` is the highest epoch that this copy has promised to a view: none below is opened with
-    its help any more. `electorate` are the nodes that took part in the newest opened view, or
-    promised one since, and were not confirmed off: less than a majority may go on without a word
-    from them only where it knows that they did not. `voters` are all that had votes in that view:
-    who was added since does not make a majority with an old copy.
-    """
+    """The scalar values of the replicated state."""
 
     lineage: Lineage = Lineage()
+    """How recent the durable state is. It advances with each change of the configuration or of a
+    ticket, and when a view is opened."""
     promised: int = 0
+    """The highest epoch that this state has promised. It is raised when a view with quorum is
+    established, and when an era is skipped. It never decreases."""
     electorate: tuple[NodeId, ...] = ()
+    """The nodes that may have acknowledged changes without the others, so that a minority must wait
+    for them. The members of a view with quorum are added when it is established, and replace the
+    list when it is opened. A node is removed when it leaves cleanly or is off."""
     voters: tuple[NodeId, ...] = ()
+    """The nodes that had votes when the newest view was opened; set at that moment. A majority must
+    also be a majority of them, so that a node that was added later does not count."""
     version: str = "0.0"
+    """The name of the configuration's content (`ancestry.say_version`). Set by each `Changed`."""
     position: int = 0
+    """The position in the log. Each entry of a view, and each new view, increases it."""
     time_ms: int = 0
+    """The cluster time, which each plan and each view take from the coordinator
+    (`cluster_time`)."""
     level: int = 1
+    """The lowest feature level among the members. Set when a view is established."""
     is_seen_deadline_over: bool = False
+    """Nodes that were never seen may be fenced. Set by `SeenDeadline`. The journal does not store
+    it, so it is false again after a cold start."""
     was_quorate: bool = False
+    """Whether the latest view had quorum. Set when a view is established."""
     last_change: ChangeOrigin = ChangeOrigin()
+    """Who made the latest change of the configuration. Set by each `Changed`."""
     cluster_name: str = ""
+    """The name in corosync.conf. Set from the Hellos when a view is established."""
     wanted_at: int = 0
+    """The position at which a new plan was last requested. `State.want_plan` sets it, with the
+    reason in `wanted_why`. Neither is cleared: a plan from a later position makes them obsolete."""
     wanted_why: str = ""
     plans: int = 0
+    """How many plans were accepted. It numbers the next one."""
     fences: int = 0
+    """How many fencings were begun at a client's request. It numbers the next one."""
 
 
 class Answered(Struct, frozen=True, gc=False, kw_only=True):
-    """A request that was applied: `lineage` is what must be durable before it is acknowledged."""
+    """The stored answer to a request that was applied."""
 
     answer: RequestAnswer
     lineage: Lineage | None = None
+    """What must be durable before the client gets the answer, or None if nothing must."""
     fence_ref: str = ""
+    """The fencing that the request still waits for. Cleared when that fencing ends."""
 
 
 class Photograph(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
-    """The whole replicated state as one value: what a state transfer carries."""
+    """A snapshot: the whole replicated state as one value, for a state transfer or a digest.
+
+    The fields are those of `State`. `owned` has each member's history and flights. A new field
+    needs an empty default, and must stay empty while a member runs an older release.
+    """
 
     core: Core
     configuration: bytes
@@ -323,48 +373,82 @@ _PHOTOGRAPHS: msgspec.msgpack.Decoder[Photograph] = msgspec.msgpack.Decoder(Phot
 
 
 class State:
-    """All replicated tables of one member."""
+    """One member's copy of the replicated state.
+
+    A state transfer replaces all of it (`adopt`). The notes on the fields say what else changes
+    them. `journal_records` and `volatile_state` say which parts survive a restart.
+    """
 
     def __init__(self, configuration: bytes) -> None:
-        """Begin as a node that knows nothing but a configuration."""
+        """Start with a configuration, and nothing else."""
         self.undo = Undo()
         undo = self.undo
         self.core: Cell[Core] = Cell(undo, Core())
         self.configuration: Cell[bytes] = Cell(undo, configuration)
+        """The CIB without its status. Each `Changed` replaces it, and the log never parses it."""
         self.nodes: Table[NodeName, NodeRow] = Table(undo)
+        """The cluster nodes. A view adds those of corosync.conf, and `NodeForgotten` removes
+        one."""
         self.attributes: Table[NodeName, tuple[tuple[str, str], ...]] = Table(undo)
+        """Each node's transient attributes, including its fail counts. Set by `AttributesSet` and
+        by results. Cleared when the node leaves, is fenced or has rebooted."""
         self.private_attributes: Table[NodeName, tuple[tuple[str, str], ...]] = Table(undo)
+        """Like `attributes`, but not shown, and ignored by the scheduler (`apply_attributes`)."""
         self.tickets: Table[str, TicketStatus] = Table(undo)
+        """Set and removed by `TicketSet`."""
         self.fencing: Cell[tuple[FencingRecord, ...]] = Cell(undo, ())
+        """The fencing history, oldest first. A record is added as pending when a fencing begins,
+        and replaced when it ends. `FencingForgotten` removes those that have ended."""
         self.answers: Table[RequestId, Answered] = Table(undo)
+        """The answers to the latest requests. `remember_answer` adds one, and drops the oldest."""
         self.answer_order: Cell[tuple[RequestId, ...]] = Cell(undo, ())
+        """The keys of `answers`, oldest first."""
         self.flights: Table[str, Flight] = Table(undo)
+        """The actions in flight, by ref. One is added when it is released, and removed by its
+        result or when its executor leaves the view. This is owned state of the executor."""
         self.unnotified: Table[str, NotifiedOperation] = Table(undo)
+        """The clone operations whose post-notifications are outstanding (`unnotified`)."""
         self.history: dict[NodeName, Table[tuple[str, str], HistoryEntry]] = {}
+        """Each node's operation history. Results add rows. A cleanup, a clean leave and a fencing
+        remove them. A member's own history is owned state, which its Hello replaces."""
         self.reporters: Table[NodeName, NodeName] = Table(undo)
+        """For a node that is neither a member nor in `remotes`, the member that reports its
+        results, and so owns its history. Set by a result, and dropped when that member is down."""
         self.watchdogs: Table[NodeName, Watchdog] = Table(undo)
+        """Each node's latest watchdog promise. Set by `Guarded`, and dropped when the node leaves
+        with resources running."""
         self.remotes: Table[NodeName, RemoteRow] = Table(undo)
+        """The remote and guest nodes. The first plan that concerns one adds it, and it is dropped
+        after it has been removed from the cluster (`apply_remotes`)."""
         self.activations: Table[str, tuple[Activation, ...]] = Table(undo)
-        """The records of all nodes, by the configured name of their resource."""
+        """The activation records of all nodes, by their resource's configured name. A record is
+        written when a start is released, and ended only by a proof (`apply_activations`)."""
         self.locks: Table[ResourceId, ShutdownLock] = Table(undo)
+        """The shutdown locks. One is set when the stop is released. It ends when the resource
+        becomes active, when a refresh or a plan clears its history, or when its node is fenced."""
         self.refusals: Cell[tuple[Refusal, ...]] = Cell(undo, ())
+        """The interlock's latest refusals. Added by `apply_plans`, and removed by a cleanup."""
         self.witnesses: Table[NodeName, tuple[NodeName, ...]] = Table(undo)
-        """By member that left: the members whose records its journal keeps (`Left.witness_of`)."""
+        """For each member that has left, the members whose records its journal keeps. Set by
+        `Left`, and dropped when the member returns."""
         self.ancestry: Cell[tuple[str, ...]] = Cell(undo, ())
-        """The versions that the configuration descends from (`ancestry`)."""
+        """The versions that the configuration descends from. Extended by each `Changed`, and
+        cleared in a view below feature level 5 (`ancestry`)."""
         self.unedited: Cell[Unedited | None] = Cell(undo, None)
+        """Set when a view goes on without a node that may have a newer configuration. Cleared by
+        the first edit, or when all nodes are present (`descendants`)."""
 
-    # Looking
+    # Reading
 
     def history_of(self, node: NodeName) -> Table[tuple[str, str], HistoryEntry]:
-        """Return a node's rows by (resource, entry id); an empty table where nothing is known."""
+        """Return a node's operation history by (resource, entry id), creating it if need be."""
         table = self.history.get(node)
         if table is None:
             table = self.history[node] = Table(self.undo)
         return table
 
     def owned_by(self, member: NodeName) -> Owned:
-        """Return what a member reported: of itself, and of the places it reports for."""
+        """Return a member's owned state: its history, that of nodes it reports for, and flights."""
         places = [member, *(place for place, via in self.reporters.items() if via == member)]
         return Owned(
             history=tuple((place, self.history_of(place).values()) for place in places),
@@ -374,11 +458,15 @@ class State:
     # Changing
 
     def update_core(self, **changes: object) -> None:
-        """Replace some of the single values."""
+        """Replace some fields of `core`."""
         self.core.value = msgspec.structs.replace(self.core.value, **changes)
 
     def want_plan(self, why: str) -> None:
-        """Note that this position may call for another plan."""
+        """Request a new plan.
+
+        `why` is a part of the digest, so its wording must be the same in every release.
+        `model.replan_reasons` rewords it for users.
+        """
         self.update_core(wanted_at=self.core.value.position, wanted_why=why)
 
     def set_attributes(self, node: NodeName, values: dict[str, str]) -> None:
@@ -401,7 +489,7 @@ class State:
         self.private_attributes.drop(node)
 
     def replace_owned(self, member: NodeName, owned: Owned) -> None:
-        """Put what a member says of itself in the place of what was believed."""
+        """Replace a member's history and flights by what the member itself has reported."""
         for place, via in self.reporters.items():
             if via == member:
                 self.history_of(place).clear()
@@ -415,25 +503,29 @@ class State:
             for row in rows:
                 table.put((row.resource, row.entry_id), row)
         for flight in owned.flights:
-            # Its position was one of another log, perhaps: here it is older than all that follows.
+            # Its position may be from the log of another partition. Give it the present one, so
+            # that it is older than everything that follows.
             at = self.core.value.position
             self.flights.put(flight.ref, msgspec.structs.replace(flight, position=at))
 
     def forget_resource(self, node: NodeName, resource: str) -> None:
-        """Forget all results of a resource on a node."""
+        """Remove a resource's history on a node, so that the next plan probes it there."""
         table = self.history_of(node)
         for key, _row in table.items():
             if key[0] == resource:
                 table.drop(key)
 
     def drop_flights(self, executor: NodeName) -> None:
-        """Forget what is in flight at a member."""
+        """Remove all flights of an executor."""
         for flight in self.flights.values():
             if flight.executor == executor:
                 self.flights.drop(flight.ref)
 
     def remember_answer(self, request_id: RequestId, answered: Answered) -> None:
-        """Keep an answer; the oldest goes where there are too many."""
+        """Store a request's answer, and drop the oldest beyond `ANSWERS_MAX`.
+
+        The daemons' own entries have no request id, and get no answer.
+        """
         if not request_id:
             return
         order = tuple(known for known in self.answer_order.value if known != request_id)
@@ -443,29 +535,29 @@ class State:
             self.answers.drop(old)
 
     def record_fencing(self, record: FencingRecord) -> None:
-        """Add to the fencing history; a pending one for the same target and action is replaced."""
+        """Add a record to the fencing history, replacing a pending one for the same fencing."""
         self.drop_pending_fencing(record.target, record.action)
         self.fencing.value = (*self.fencing.value, record)[-FENCING_RECORDS_MAX:]
 
     def drop_pending_fencing(self, target: NodeName, action: str) -> None:
-        """Forget a fencing that is not under way any more."""
+        """Remove the pending record of a fencing from the history."""
         pending = ("pending", target, action)
         self.fencing.value = tuple(
             each for each in self.fencing.value if (each.state, each.target, each.action) != pending
         )
 
     def forget_fencing(self, target: NodeName) -> None:
-        """Drop what ended, of one target or (an empty name) of all."""
+        """Remove the finished fencings of one target, or of all targets if the name is empty."""
         self.fencing.value = tuple(
             each
             for each in self.fencing.value
             if each.state == "pending" or target not in ("", each.target)
         )
 
-    # As a whole
+    # Snapshots
 
     def photograph(self, *, with_owned: bool = True) -> Photograph:
-        """Return the whole state as one value; without what each owns, it is what all share."""
+        """Return a snapshot of the state, with or without the members' owned state."""
         members = self._owners() if with_owned else []
         return Photograph(
             core=self.core.value,
@@ -493,12 +585,13 @@ class State:
         )
 
     def _owners(self) -> list[NodeName]:
+        """Return the names under which the owned state is listed in a snapshot."""
         places = [place for place in self.history if self.reporters.get(place) is None]
         executors = [flight.executor for flight in self.flights.values()]
         return sorted({*places, *executors, *self.reporters.values()})
 
     def adopt(self, photograph: Photograph) -> None:
-        """Become what another member is."""
+        """Replace the whole state by a snapshot."""
         self.core.value = photograph.core
         self.configuration.value = photograph.configuration
         for table in (self.nodes, self.attributes, self.tickets, self.answers):
@@ -539,10 +632,13 @@ class State:
         self.unedited.value = photograph.unedited
 
     def digest(self) -> str:
-        """Return what two members compare: everything but what each owns, as a short digest."""
+        """Return a hash of the state, by which members find out whether they are in sync.
+
+        Owned state is left out, because each member's Hello replaces that anyway.
+        """
         shared = msgspec.structs.replace(self.photograph(with_owned=False), configuration=b"")
-        # As a dict: a struct of more than 15 fields gets a longer header than in older releases,
-        # even if they are all omitted.
+        # Encode a dict, because a struct with more than 15 fields gets a longer header than it had
+        # in older releases, even if the new fields are omitted.
         fields = msgspec.structs.asdict(shared).items()
         given = {name: value for name, value in fields if value or name not in _OPTIONAL}
         summed = hashlib.sha256(_ENCODER.encode(given))
@@ -551,12 +647,12 @@ class State:
 
 
 def encode_photograph(photograph: Photograph) -> bytes:
-    """Return a photograph as bytes, compressed."""
+    """Return a snapshot as compressed bytes."""
     return zlib.compress(_ENCODER.encode(photograph), 1)
 
 
 def decode_photograph(packed: bytes) -> Photograph:
-    """Return the photograph. Raises ValueError where the bytes hold none."""
+    """Return the snapshot in these bytes. Raises ValueError if they are not one."""
     try:
         opened = zlib.decompressobj()
         plain = opened.decompress(packed, BODY_BYTES_MAX)

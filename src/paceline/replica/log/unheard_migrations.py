@@ -1,7 +1,8 @@
-"""Migrations whose end nobody heard: the resource may have come to where it was sent (DESIGN 6).
+"""Find the live migrations that may have arrived without the log knowing it (DESIGN 6).
 
-The agent that sent it outlives its daemon, and a node may lose its power just after. What was known
-at the target before does not count then: it is looked at anew there.
+The agent that sends a resource can outlive its daemon, and the source can lose power just after it
+has sent one. The resource may then be running on the target, although the target's history says
+that it is stopped. The callers remove that history, so that the resource is probed there.
 """
 
 from collections.abc import Container, Iterable
@@ -17,7 +18,10 @@ from paceline.replica.log.tables import State
 
 
 class Migration(NamedTuple):
-    """A resource that was sent to another node, by an order of this position."""
+    """A `migrate_to` that was released or has finished.
+
+    `position` is that of its release or, if it `has_ended`, of its result.
+    """
 
     resource: ResourceId
     source: NodeName
@@ -27,14 +31,15 @@ class Migration(NamedTuple):
 
 
 def find_arrivals(state: State, gone: Container[NodeName]) -> tuple[Subject, ...]:
-    """Return what these nodes were sending away when they were lost, and where to."""
+    """Return the resource and the target of each unconfirmed migration from the nodes `gone`."""
     return tuple((each.resource, each.target) for each in _find_unconfirmed(state, gone))
 
 
 def expects_arrival(state: State, node: NodeName) -> bool:
-    """Say whether a resource is on its way to a node, or has come, and its history does not say so.
+    """Return whether a resource may be migrating to a node, or may have arrived unrecorded.
 
-    A sending that its source has left behind is over where the node has no word of the resource.
+    An unconfirmed migration no longer counts if the source has acted on the resource again since,
+    and the node has no history of it.
     """
     if any(flight.action.migrate_target == node for flight in state.flights.values()):
         return True
@@ -48,7 +53,11 @@ def expects_arrival(state: State, node: NodeName) -> bool:
 
 
 def _find_unconfirmed(state: State, senders: Container[NodeName]) -> list[Migration]:
-    """What was started or stopped there since is known; once the sending ended, what was seen."""
+    """Return the migrations from `senders` whose effect the target's history does not show.
+
+    A migration is confirmed by a later result on the target. While it is still running, that must
+    not be a monitor's, because the resource can arrive after the monitor has looked.
+    """
     sent = [
         Migration(action.resource, action.node, action.migrate_target, flight.position, False)
         for flight in state.flights.values()
@@ -79,7 +88,10 @@ def _find_unconfirmed(state: State, senders: Container[NodeName]) -> list[Migrat
 def _last_positions(
     state: State, nodes: Iterable[NodeName]
 ) -> tuple[dict[Subject, int], dict[Subject, int]]:
-    """Return when each resource was last changed on these nodes, and last heard of at all."""
+    """Return the position of the last result of each resource on each of these nodes.
+
+    The first mapping leaves out monitors and probes. The second has all results.
+    """
     changed: dict[Subject, int] = {}
     seen: dict[Subject, int] = {}
     for node in nodes:
@@ -93,7 +105,7 @@ def _last_positions(
 
 
 def without_arrivals(owned: Owned, arrivals: Container[Subject]) -> Owned:
-    """Return what a member says of itself without what it cannot know any more."""
+    """Return a member's owned state without the history that a migration may have made untrue."""
     return replace(
         owned,
         history=tuple(

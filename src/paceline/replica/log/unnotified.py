@@ -1,9 +1,9 @@
 """Track the operations of clones whose post-notifications have not been sent.
 
-A plan ends with its view, and no history shows a notification. So an operation is listed in the
-replicated state from its release until the step that confirms its notifications. The scheduler
-gets the list, and plans those that are missing. A notification that was running when its view
-ended can be sent again.
+A plan ends with its view, and the history does not show notifications. So the next plan would not
+know that any are missing. Therefore an operation is listed in `State.unnotified` from its release
+until the pseudo-action that confirms its notifications. The scheduler gets that list, and plans the
+missing ones. A notification that was running when its view ended may be sent twice.
 """
 
 from collections.abc import Iterable
@@ -14,17 +14,18 @@ from paceline.model.plan import ActionKind, NotifiedOperation, PlannedAction
 from paceline.replica.log.tables import State
 
 WITH_UNNOTIFIED = 5
-"""The feature level from which the list is kept."""
+"""From this feature level on, the list is kept."""
 
 
 class Unnotified:
-    """Keeps the list up to date for one plan."""
+    """Updates `State.unnotified` as one plan proceeds. Its `PlanRun` calls these methods."""
 
     def __init__(self, state: State) -> None:
-        """Begin with a plan that has no notifications."""
+        """Start with a plan that has no notifications."""
         self._table = state.unnotified
         self._is_kept = state.core.value.level >= WITH_UNNOTIFIED
         self._planned: dict[str, NotifiedOperation] = {}
+        """The operations whose notifications this plan confirms. Filled by `add_planned`."""
 
     def add_planned(self, action: PlannedAction) -> None:
         """Note which operations an action of the plan confirms."""
@@ -32,9 +33,11 @@ class Unnotified:
             self._planned.update((_key(each), each) for each in action.confirms)
 
     def begin(self, actions: Iterable[PlannedAction], undecided: Iterable[PlannedAction]) -> None:
-        """Drop what the plan does not notify, such as failures, except for `undecided` operations.
+        """Update the list when the plan begins.
 
-        A stop that a fencing implies has no action to release, so it is listed from here on.
+        A listed operation that the plan does not notify, such as a failed one, is dropped. It stays
+        if it is `undecided`: the scheduler has not seen its result. A stop that a fencing implies
+        has no action that could be released, so it is listed now.
         """
         if len(self._table):
             kept = self._planned.keys() | map(_key, undecided)
@@ -48,12 +51,16 @@ class Unnotified:
                     self._table.put(key, operation)
 
     def released(self, action: PlannedAction) -> None:
-        """List an operation that begins, if notifications follow it."""
+        """List a released operation, if post-notifications follow it."""
         if self._planned and (operation := self._planned.get(_key(action))) is not None:
             self._table.put(_key(action), operation)
 
     def finished(self, action: PlannedAction, followers: Iterable[PlannedAction]) -> None:
-        """Note who a notification has reached, and drop the operations that a step confirms."""
+        """Update the list for an action that is done.
+
+        A notification adds its instance to the recipients, so that it is not notified again. A
+        confirming pseudo-action removes its operations from the list.
+        """
         for step in followers if action.notify else ():
             for key in map(_key, step.confirms):
                 if (listed := self._table.get(key)) is not None:

@@ -1,10 +1,15 @@
-"""Views: a membership that its members agreed on, in the log (DESIGN 3).
+"""Agree on a view: a membership, and whether it has quorum (DESIGN 3).
 
-`Hellos` is what all members said, in delivery order, the same everywhere; when the last Hello with
-one ring id and one member list is delivered, it yields a `Proposal`, and the view is established
-there. What Corosync told one member is only ever *said* in its Hello, and never decides by itself.
+Corosync's callbacks are not ordered with its messages, so members can see them at different points
+of the log. Therefore a member never acts on a callback here. It reports the callback in a `Hello`
+entry instead, and `Hellos` collects those entries, in the same order on every member.
 
-forming --last Hello--> established;  any group change, or a Hello that differs--> forming
+Once all members have named the same ring and the same process group, `Hellos.find_proposal` returns
+the same `Proposal` on each of them. `log.Log` then brings their states in sync, and establishes the
+proposal as a `View`. Any change of the process group, or a `Hello` that disagrees, ends that view.
+
+Two more entries keep one node from blocking the agreement. `Suspect` excludes a daemon that does
+not respond. `Vouched` ends the wait for an absent node whose journal may be newer.
 """
 
 import hashlib
@@ -19,32 +24,36 @@ from paceline.replica.log.durability import pick_base
 from paceline.replica.log.entries import Hello, Suspect, Vouched
 
 VIEW_ID_LENGTH = 16
+"""Hexadecimal digits of a view's id. With 64 bits, two views do not collide in practice."""
 WITH_VIEWS_AT_REMOVAL = 4
-"""From this level on, removing a node from the node list begins a new view without its vote."""
+"""From this feature level on, removing a node from corosync.conf begins a new view."""
 WITH_MINORITY_VIEWS = 4
-"""The feature level from which a partition without quorum can leave a silent daemon out."""
+"""From this feature level on, a partition without quorum can exclude a silent daemon."""
 
 WITH_LOST_ELECTORS = 4
-"""From this feature level on, all voters are awaited if a copy that would name them is damaged."""
+"""From this feature level on, all nodes with votes are awaited if a member of the electorate has a
+damaged journal (`Hellos._find_awaited`)."""
 
 
 class Proposal(Struct, frozen=True, gc=False, kw_only=True):
-    """A view that everybody's Hellos agree on; the same at every member.
-
-    `hellos` are in order of node id. `is_quorate`: all say so and the daemons hold the votes.
-    `awaited` are the absent nodes whose copies may be newer. `is_vouched`: it would wait for more
-    of them, had a person not vouched that they are off.
-    """
+    """A view on which all members' Hellos agree. Every member derives the same one."""
 
     view: str
+    """The view's id, which later entries carry."""
     members: tuple[MemberAddress, ...]
+    """The process group without the excluded daemons."""
     ring_id: RingId
     ring_nodes: tuple[NodeId, ...]
+    """The nodes whose Corosync is in the ring, whether or not their daemon is a member."""
     is_quorate: bool
+    """Every member reports quorum, and the members hold enough votes (`holds_votes`)."""
     hellos: tuple[Hello, ...]
+    """The members' Hellos, sorted by node id."""
     excluded: tuple[MemberAddress, ...] = ()
     awaited: tuple[NodeId, ...] = ()
+    """The absent nodes whose journals may have acknowledged changes that the members lack."""
     is_vouched: bool = False
+    """More nodes would be awaited, had an administrator not confirmed that they are off."""
 
     @property
     def is_majority(self) -> bool:
@@ -53,12 +62,16 @@ class Proposal(Struct, frozen=True, gc=False, kw_only=True):
 
     @property
     def may_be_established(self) -> bool:
-        """Whether it needs no absent copy, or may serve without. It is then not opened."""
+        """Whether the view may be established, which awaited nodes normally prevent.
+
+        A view without quorum always may, because it acknowledges nothing. So may one whose members
+        can all serve on a quorum device's vote. It is not opened while nodes are awaited.
+        """
         may_serve = all(hello.may_start_alone for hello in self.hellos)
         return not (self.is_quorate and self.awaited) or may_serve
 
     def fits(self, other: "Proposal") -> bool:
-        """Say whether the other is the same view (its members merely said Hello again)."""
+        """Return whether a later proposal is still this view, although Hellos were sent again."""
         return (
             self.members == other.members
             and self.ring_id == other.ring_id
@@ -70,31 +83,46 @@ class Proposal(Struct, frozen=True, gc=False, kw_only=True):
         )
 
     def _loses_a_voter_in(self, other: "Proposal") -> bool:
-        """Say whether a node was removed from the cluster since. A view's votes never change."""
+        """Return whether a node has been removed from corosync.conf since this proposal.
+
+        A view counts the votes that it began with, so dropping that node's needs a new view.
+        """
         if any(hello.level < WITH_VIEWS_AT_REMOVAL for hello in other.hellos):
             return False
         return bool(dict(votes_of(self.hellos)).keys() - dict(votes_of(other.hellos)).keys())
 
 
 def _incarnations(proposal: Proposal) -> tuple[tuple[NodeId, str, int], ...]:
-    """Return which life of each node is in the view."""
+    """Return the node id, boot id and incarnation of each member."""
     return tuple((h.node_id, h.boot_id, h.incarnation) for h in proposal.hellos)
 
 
 class Hellos:
-    """Who said what since the group changed last, and who is suspected of being silent."""
+    """The `Hello`, `Suspect` and `Vouched` entries since the process group last changed.
+
+    `begin` clears all fields. They are not part of a snapshot, and need not be: every member of a
+    process group has received the same entries since that group was formed.
+    """
 
     def __init__(self) -> None:
-        """Begin without a group."""
+        """Start with an empty process group."""
         self.members: tuple[MemberAddress, ...] = ()
+        """The process group, including excluded daemons. Set by `begin`."""
         self._latest: dict[MemberAddress, Hello] = {}
+        """Each member's latest Hello. Set by `take`, and dropped if the member is excluded."""
         self._suspicions: dict[MemberAddress, tuple[MemberAddress, ...]] = {}
+        """For each suspected member, the members that suspect it. Set by `suspect`, and dropped
+        when the suspected member sends a Hello."""
         self._excluded: tuple[MemberAddress, ...] = ()
+        """The members that the view is formed without. Set by `suspect`."""
         self._is_excluded_by_minority = False
+        """A member was excluded by the rule for partitions without quorum. Then `take` cancels all
+        exclusions as soon as a Hello reports quorum."""
         self._vouched: tuple[NodeId, ...] = ()
+        """The nodes that an administrator has confirmed to be off. Set by `vouch`."""
 
     def begin(self, members: tuple[MemberAddress, ...]) -> None:
-        """A new group: what was said before it does not count."""
+        """Start over with this process group, and forget all earlier entries."""
         self.members = tuple(sorted(members))
         self._latest.clear()
         self._suspicions.clear()
@@ -102,10 +130,11 @@ class Hellos:
         self._vouched = ()
 
     def take(self, sender: MemberAddress, hello: Hello) -> bool:
-        """Note a Hello; False where that changes nothing.
+        """Store a Hello, and return whether that changed anything.
 
-        One that speaks of another group was said before the last change, and waited. So had what
-        the sender said before it, though the group was the same then as it is now.
+        A Hello that names another process group was sent before the last change, and was delayed.
+        Any earlier Hello of its sender is then outdated too, even if it names the present group,
+        because the group has changed and changed back. So that one is dropped.
         """
         if sender not in self.members:
             return False
@@ -114,27 +143,25 @@ class Hellos:
         self._latest[sender] = hello
         self._suspicions.pop(sender, None)
         if hello.is_quorate and self._is_excluded_by_minority:
-            # A view with quorum may leave a daemon out only by the stricter rule in `suspect`.
+            # A view with quorum may exclude a daemon only by the stricter rule of `_may_exclude`.
             self._excluded, self._is_excluded_by_minority = (), False
             self._suspicions.clear()
         return True
 
     def is_excluded(self, member: MemberAddress) -> bool:
-        """Say whether a member was silent, and the others go on without it."""
+        """Return whether the others have excluded this member because it did not respond."""
         return member in self._excluded
 
     def find_hello(self, member: MemberAddress) -> Hello | None:
-        """Return what a member said last."""
+        """Return a member's latest Hello, if it has sent one."""
         return self._latest.get(member)
 
     def suspect(self, sender: MemberAddress, suspicion: Suspect) -> bool:
-        """Note a suspicion; True where it leaves its target out from here on.
+        """Count a suspicion, and return whether its target is excluded as a result.
 
-        That takes the votes for quorum among the suspecting daemons. Where quorum is less than a
-        majority (two nodes, a quorum device), one of them must come from a quorate view: a daemon
-        that has just started may not go on with an old copy while the other is only slow.
-
-        Without quorum it takes all daemons that said Hello: they need a view to stop resources.
+        Normally the suspecting members must hold the votes for quorum (`_may_exclude`). A partition
+        without quorum could never do that, yet it needs a view to stop its resources. There it is
+        enough that all other members that have sent a Hello agree.
         """
         target = suspicion.target
         if suspicion.members != self.members or sender not in self.members:
@@ -155,7 +182,7 @@ class Hellos:
     def _is_unanimous_minority(
         self, senders: Sequence[MemberAddress], target: MemberAddress
     ) -> bool:
-        """Say whether these are all others that said Hello, and none of them has quorum."""
+        """Return whether all other members with a Hello suspect the target, and lack quorum."""
         others = {member: hello for member, hello in self._latest.items() if member != target}
         return bool(others) and all(
             member in senders and not hello.is_quorate and hello.level >= WITH_MINORITY_VIEWS
@@ -163,7 +190,7 @@ class Hellos:
         )
 
     def vouch(self, sender: MemberAddress, vouched: Vouched) -> bool:
-        """Note that a person vouches for a node being off; True where that is news."""
+        """Store an administrator's confirmation that a node is off. Return whether it is new."""
         if vouched.members != self.members or sender not in self.members:
             return False
         if vouched.target in self._vouched:
@@ -172,7 +199,7 @@ class Hellos:
         return True
 
     def find_node_id(self, node: NodeName) -> NodeId | None:
-        """Return the id of a configured node, as the members know it."""
+        """Return the id that the members' corosync.conf gives a node, if any has that name."""
         for hello in self._latest.values():
             for node_id, name in hello.nodes:
                 if name == node:
@@ -180,7 +207,10 @@ class Hellos:
         return None
 
     def holding_up(self, me: MemberAddress) -> tuple[MemberAddress, ...]:
-        """Return the others of whom no Hello came, or one of another ring than ours."""
+        """Return the members that block the view: their Hello is missing, or names another ring.
+
+        The caller suspects them if this lasts too long.
+        """
         mine = self._latest.get(me)
         found: list[MemberAddress] = []
         for member in self.members:
@@ -192,7 +222,7 @@ class Hellos:
         return tuple(found)
 
     def find_proposal(self) -> Proposal | None:
-        """Return the view that all considered members agree on, or None."""
+        """Return the next view, or None until all members that are not excluded name one ring."""
         considered = tuple(m for m in self.members if m not in self._excluded)
         hellos = [self._latest.get(member) for member in considered]
         known = [hello for hello in hellos if hello is not None]
@@ -217,6 +247,8 @@ class Hellos:
             awaited=tuple(n for n in awaited if n not in self._vouched),
             is_vouched=any(n in self._vouched for n in awaited),
         )
+        # A node that is alone may give up its quorum instead of waiting for an absent journal. It
+        # can then run the stateless services of a pair (`member.stateless.pair`).
         if len(self.members) == 1 and first.may_waive_quorum and not proposal.may_be_established:
             return replace(proposal, is_quorate=False)
         return proposal
@@ -224,16 +256,23 @@ class Hellos:
     def _find_awaited(
         self, hellos: list[Hello], members: tuple[MemberAddress, ...]
     ) -> tuple[NodeId, ...]:
-        """Return the nodes without whose copies these may not go on, though they have quorum.
+        """Return the absent nodes that members with quorum must still wait for (ADR 10).
 
-        A majority may: it has all that was acknowledged, where it is one also among those who had
-        votes when their copy's view was opened (a node that was added since has nothing of its
-        own). So may who took part in an opened view in this very boot: nobody can have counted it
-        as gone since. Whose copy is damaged or lost counts to neither: it may lack what it had
-        confirmed, as one of a majority that had no need of the others. Else these may have been
-        left behind (a node that was fenced and boots, whose Corosync met the other's but whose
-        daemon did not): all whose copies may be newer must be there. Who was removed from the
-        cluster never comes.
+        Quorum does not prove that the members have every acknowledged change. For example, one of
+        two nodes is fenced, and the other acknowledges changes alone. The first boots, and its
+        Corosync meets the other's and gains quorum, but the other node dies before the daemons
+        meet. Nothing is awaited in two cases:
+
+        - The members with intact journals are a majority, both of the configured votes and of the
+          base's voters. Then one of them has each acknowledged change. The second count keeps a
+          newly added node, whose journal has nothing, from completing a majority.
+        - A member with an intact journal is current: it was in an opened view during its present
+          boot, so no other node can have counted it as off since. This is not enough if another
+          member's journal is damaged and the nodes without an intact journal here are a majority.
+          That majority may have acknowledged changes without the current member.
+
+        Otherwise all nodes of the base's electorate must be present, except those that have been
+        removed from the cluster.
         """
         base = pick_base(hellos)
         intact = [hello for hello in hellos if _is_journal_intact(hello, base)]
@@ -245,8 +284,9 @@ class Hellos:
             return ()
         present = [member.node_id for member in members]
         electorate = base.electorate
-        # A copy that never was in an opened view knows nothing at all. A member of its last view
-        # may have gone on with any others, and with a damaged copy cannot say with whom.
+        # A journal that was never in an opened view has no electorate. And a node of the electorate
+        # whose journal is damaged may have continued with any other nodes, and no longer knows
+        # which. In both cases, every node with a vote is awaited.
         has_damaged_elector = any(
             each.node_id in electorate and each not in intact for each in hellos
         )
@@ -254,13 +294,19 @@ class Hellos:
         if not electorate or (has_damaged_elector and is_outvoted and is_strict):
             electorate = tuple(node_id for node_id, _ in votes_of(hellos))
         configured = {node_id for hello in hellos for node_id, _ in hello.nodes}
-        if configured:  # Without a node list nobody knows who was removed.
+        # Without a node list, it is not known which nodes were removed.
+        if configured:
             electorate = tuple(node_id for node_id in electorate if node_id in configured)
         return tuple(n for n in electorate if n not in present)
 
 
 def _may_exclude(hellos: list[Hello], senders: tuple[MemberAddress, ...]) -> bool:
-    """Say whether these daemons may form a view with quorum without one that they suspect."""
+    """Return whether the suspecting members may form a view with quorum without the suspect.
+
+    They must hold the votes for quorum. If that is less than a majority (two nodes, or a quorum
+    device), one of them must also come from a view with quorum. Otherwise a daemon that has just
+    started could continue with an old configuration while the other is merely slow.
+    """
     if not hellos or not holds_votes(hellos, senders):
         return False
     ids = [member.node_id for member in senders]
@@ -268,14 +314,19 @@ def _may_exclude(hellos: list[Hello], senders: tuple[MemberAddress, ...]) -> boo
 
 
 def _is_journal_intact(hello: Hello, base: Hello) -> bool:
-    """Say whether it has all that it confirmed: not after a damage, nor on another disk."""
+    """Return whether a member's journal still has everything that it reported as durable.
+
+    It does not if it is damaged. Nor does it if it knows no opened view although the base counts
+    the node as a voter, which is how a replaced disk looks.
+    """
     return not hello.is_damaged and (bool(hello.voters) or hello.node_id not in base.voters)
 
 
 def holds_votes(hellos: list[Hello], members: tuple[MemberAddress, ...]) -> bool:
-    """Say whether these daemons, and not only their Corosyncs, hold the votes for quorum.
+    """Return whether these daemons, and not just their Corosyncs, hold the votes for quorum.
 
-    The votes are as the lowest node says them; a quorum device's own count as Corosync gave them.
+    The votes are taken from the Hello with the lowest node id, so that all members count alike. A
+    quorum device's votes count if that Hello reports them.
     """
     lowest = min(hellos, key=lambda hello: hello.node_id)
     present = [member.node_id for member in members]
@@ -288,28 +339,32 @@ def holds_votes(hellos: list[Hello], members: tuple[MemberAddress, ...]) -> bool
 def holds_majority(
     hellos: list[Hello], nodes: Sequence[NodeId], voters: tuple[NodeId, ...] = ()
 ) -> bool:
-    """Say whether these nodes have more than half of all configured votes, or of the voters'."""
+    """Return whether `nodes` hold more than half of all votes, or of the votes of `voters`.
+
+    A quorum device has no disk, so its votes are not counted.
+    """
     votes = [(n, count) for n, count in votes_of(hellos) if not voters or n in voters]
     held = sum(count for node_id, count in votes if node_id in nodes)
     return held * 2 > sum(count for _, count in votes)
 
 
 def configured_nodes(hellos: Sequence[Hello]) -> tuple[tuple[NodeId, NodeName], ...]:
-    """Return the nodes of corosync.conf that have a name, by id.
+    """Return the id and name of each node in the members' corosync.conf, sorted by id.
 
-    Where the file has none for a node, only the node itself knows it: one that never came has none.
+    If the file gives a node no name, only that node knows it. Such a node is left out unless it is
+    a member.
     """
     return tuple(sorted({pair for hello in hellos for pair in hello.nodes if pair[1]}))
 
 
 def votes_of(hellos: Sequence[Hello]) -> tuple[tuple[NodeId, int], ...]:
-    """Return each configured node's votes, as the lowest of these knows them."""
+    """Return the votes of each configured node, as the Hello with the lowest node id has them."""
     lowest = min(hellos, key=lambda hello: hello.node_id)
     return lowest.votes or tuple((node_id, 1) for node_id, _ in lowest.nodes)
 
 
 def _view_id(hellos: list[Hello]) -> str:
-    """Return an id that no other view has: made of lives and their Hello numbers only."""
+    """Return a unique id for the view: a hash of each member's incarnation and Hello number."""
     text = ";".join(
         f"{h.node_id}/{h.boot_id}/{h.incarnation}/{h.number}"
         for h in sorted(hellos, key=lambda hello: hello.node_id)
@@ -318,23 +373,30 @@ def _view_id(hellos: list[Hello]) -> str:
 
 
 class View(Struct, frozen=True, gc=False, kw_only=True):
-    """The established view. `coordinator` plans; `position` is where it was established."""
+    """An established view: a proposal whose members all have the same state."""
 
     proposal: Proposal
     coordinator: NodeName
+    """The member that runs the scheduler. It has the lowest feature level, so that every member
+    understands its plans."""
     nodes: tuple[NodeName, ...]
+    """The members' names, sorted."""
     position: int
+    """The position at which the view was established."""
 
     @property
     def id(self) -> str:
-        """The name that entries carry."""
+        """The id that all entries of this view carry."""
         return self.proposal.view
 
     def awaited_of(self, electorate: Sequence[NodeId]) -> tuple[NodeId, ...]:
-        """Return the nodes whose copies may be newer, unless a person has confirmed them off."""
+        """Return the nodes that are still awaited, given the present electorate.
+
+        A node leaves the electorate when an administrator confirms that it is off.
+        """
         return tuple(node_id for node_id in self.proposal.awaited if node_id in electorate)
 
     @property
     def is_quorate(self) -> bool:
-        """Whether everybody said so and the daemons hold the votes."""
+        """Whether every member reported quorum, and the members hold enough votes."""
         return self.proposal.is_quorate

@@ -1,13 +1,15 @@
-"""The part of the state that a daemon leaves in /run for the next daemon of the same boot.
+"""Save a part of the state in /run, for the next daemon of the same boot.
 
-The journal has no node states, watchdog promises or transient attributes. Without them a daemon
-that restarts with no peer to ask would fence a partner that left cleanly, and demote a primary
-whose score it has forgotten. Of the history it keeps only the failures (`kept_failures`):
-probes bring back the rest.
+The journal has no node states, watchdog promises or transient attributes. Without them, a daemon
+that restarts with no peer to ask would fence a partner that has left cleanly, and demote a primary
+whose score it has forgotten. Of the history, only failures are saved (`kept_failures`), because
+probes rebuild the rest.
 
-The other members may have gone on while no daemon listened here. So each that had a daemon comes
-back as *unheard*: missing, with incarnation 0. Nothing starts until it reports, or is fenced.
-The names of the class and its fields are the format.
+The other members may have continued while no daemon was running here. So each node that had a
+daemon is restored as unheard: missing, with the incarnation 0. Nothing starts until it reports or
+is fenced.
+
+The field names of `VolatileState` are the stored format, and must not change.
 """
 
 from collections.abc import Container
@@ -31,7 +33,7 @@ Attributes = tuple[tuple[NodeName, tuple[tuple[str, str], ...]], ...]
 
 
 class VolatileState(Struct, frozen=True, gc=False, kw_only=True):
-    """What one boot of a member knew at a position of the log."""
+    """What a daemon knew at one position of the log. The fields are those of `Core` and `State`."""
 
     boot_id: str
     position: int
@@ -47,7 +49,7 @@ class VolatileState(Struct, frozen=True, gc=False, kw_only=True):
     locks: tuple[tuple[ResourceId, ShutdownLock], ...]
     activations: tuple[tuple[str, tuple[Activation, ...]], ...]
     failures: Kept | None = None
-    """None if release 0.4.0 wrote this."""
+    """The history of failed resources. None if release 0.4.0 wrote the file."""
 
 
 _DECODER = msgspec.msgpack.Decoder(VolatileState)
@@ -56,10 +58,10 @@ _DECODER = msgspec.msgpack.Decoder(VolatileState)
 def encode_volatile(
     state: State, boot_id: str, joining: Container[NodeId], failures: Kept
 ) -> bytes:
-    """Return the state as bytes; none while a member runs an older release.
+    """Return the volatile state as bytes. They are empty below feature level 5.
 
-    `joining` are the nodes with which a view is being agreed. They may establish it and start
-    resources before this daemon hears of that, so they no longer count as down.
+    `joining` are the nodes with which a view is being formed. They may establish it and start
+    resources before this daemon learns of that, so they are no longer saved as down.
     """
     core = state.core.value
     if core.level < WITH_VOLATILE_STATE:
@@ -90,9 +92,9 @@ def encode_volatile(
 
 
 def restore_volatile(state: State, kept: bytes, me: NodeName, boot_id: str) -> Kept | None:
-    """Add what an earlier daemon knew, and return the failures that it kept.
+    """Load what an earlier daemon has saved into `state`, and return the failures that it kept.
 
-    Bytes of another boot or format change nothing.
+    If the bytes are from another boot or cannot be decoded, change nothing and return None.
     """
     try:
         known = _DECODER.decode(kept)
@@ -100,7 +102,8 @@ def restore_volatile(state: State, kept: bytes, me: NodeName, boot_id: str) -> K
         return None
     if known.boot_id != boot_id:
         return None
-    # A member that stayed up and has reached the same position knows more, and must be the base.
+    # Go back one position. A member that stayed up at the same position knows more, and must win
+    # when the base is chosen.
     state.update_core(
         position=known.position - 1,
         level=known.level,
@@ -125,11 +128,15 @@ def restore_volatile(state: State, kept: bytes, me: NodeName, boot_id: str) -> K
 
 
 def is_unheard(row: NodeRow) -> bool:
-    """Say whether a member's daemon is gone, and it is not known what it had started."""
+    """Return whether a node has not reported since this state was restored from /run.
+
+    It had a daemon before, so it may have started anything in the meantime.
+    """
     return row.presence in (Presence.MISSING, Presence.FAILED) and not row.incarnation
 
 
 def _after_restart(row: NodeRow, me: NodeName) -> NodeRow:
+    """Return a saved node as it counts now: this node is missing, and other daemons are unheard."""
     if row.name == me:
         return replace(row, presence=Presence.MISSING)
     if row.presence not in _WITH_DAEMON:
@@ -139,5 +146,8 @@ def _after_restart(row: NodeRow, me: NodeName) -> NodeRow:
 
 
 def _disconnected(row: RemoteRow) -> RemoteRow:
-    """Without its history, a remote node that was in use may run anything until it is asked."""
+    """Return a saved remote node as it counts now.
+
+    Its history was not saved. So if it was in use, it counts as lost until a member reconnects.
+    """
     return replace(row, reach=Reach.LOST) if row.reach in (Reach.HELD, Reach.IDLE) else row
