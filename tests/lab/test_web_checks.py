@@ -209,7 +209,7 @@ def test_reader_gets_no_logs_and_no_controls(lab: Lab) -> None:
 @pytest.mark.expects("node loss")
 def test_fencing_test_reboots_another_node(lab: CheckedLab, browser: Browser) -> None:
     browser.go("#fencing")
-    browser.sees("tbody tr", "^worker1.*This node serves the page")
+    browser.sees("tbody tr", "^worker1.*This node serves the web UI")
     browser.sees("tbody tr", "^worker3.*power3.*Never")
     browser.click("button[aria-label='Check and test worker3']")
     with lab.booting_at_once():

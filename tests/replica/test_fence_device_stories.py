@@ -310,17 +310,17 @@ def test_devices_are_asked_level_by_level_and_none_acts_once_the_reason_is_gone(
 @pytest.mark.parametrize(
     ("levels", "answers", "reason"),
     [
-        ([], [], "no fence device can fence n2, nor does its watchdog count: none"),
+        ([], [], "no fence device can fence n2, and its watchdog cannot be used instead: none"),
         (
             [[switch("a", pcmk_host_list="n3")]],
             [],
-            "a: its host list has no n2; nor does its watchdog count: none",
+            "a: its host list has no n2; and its watchdog cannot be used instead: none",
         ),
-        ([[LISTING]], [0], "a: it does not know n2; nor does its watchdog count: none"),
+        ([[LISTING]], [0], "a: it does not know n2; and its watchdog cannot be used instead: none"),
         (
             [[A]],
             [TIMED_OUT],
-            "a: off failed after 0.3 s (timed-out); nor does its watchdog count: none",
+            "a: off failed after 0.3 s (timed-out); and its watchdog cannot be used instead: none",
         ),
     ],
 )

@@ -235,7 +235,7 @@ def test_monitor_fails_when_the_node_has_booted():
     bus = connected()
     bus.far.boot()
     bus.tick(1000)
-    assert (bus.node("far").reach, failure(bus).exit_reason) == (Reach.LOST, "it has booted")
+    assert (bus.node("far").reach, failure(bus).exit_reason) == (Reach.LOST, "it has rebooted")
 
 
 def test_monitor_does_not_fail_when_another_member_has_the_node():

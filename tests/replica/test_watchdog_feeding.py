@@ -232,7 +232,7 @@ def test_fencing_by_watchdog_fails_when_the_node_is_still_there():
     bus.tick(10_000)
     assert (
         bus.status().fencing[-1].exit_reason
-        == "worker2 is still there: its watchdog did not reset it"
+        == "worker2 is still a member: its watchdog did not reset it"
     )
 
 
@@ -257,7 +257,7 @@ def test_member_counts_as_reset_after_a_new_view_only_if_it_knew_of_its_fencing(
         (
             lambda bus: bus.split(["worker1"], ["worker2"]),
             "failed",
-            "quorum was lost while its watchdog had its time",
+            "quorum was lost during the wait for its watchdog",
         ),
         (lambda bus: bus.request(ConfirmOff(target="worker3", user="root")), "done", ""),
     ],
@@ -375,7 +375,7 @@ def test_watchdog_neither_switches_a_node_on_nor_fences_its_own_executor():
         (Guard("worker1"), fence(1, "worker1")),
     ):
         bus.plan(planned)
-        assert "somebody else must see" in bus.status().fencing[-1].exit_reason
+        assert "another node requests" in bus.status().fencing[-1].exit_reason
 
 
 def test_promise_of_an_earlier_daemon_does_not_count():
@@ -392,10 +392,10 @@ def test_promise_of_an_earlier_daemon_does_not_count():
 
     assert (why_not(), why_not(0)) == ("", "stonith-watchdog-timeout is not set")
     ledger.view("n1")
-    assert "others may have quorum" in why_not()
+    assert "another one may have quorum" in why_not()
     ledger.lives["n2"] = ("first", 2)
     ledger.view("n1", "n2")
-    assert "did not say" in why_not()
+    assert "has not reported" in why_not()
 
 
 @pytest.mark.parametrize(

@@ -178,7 +178,7 @@ def test_node_without_a_watchdog_is_never_counted_as_off() -> None:
     failed, waiting = bus.replica("worker2").status().fencing[-2:]
     reason = failed.exit_reason
     assert waiting.state == "pending", "it is tried again after a while, not at once"
-    assert "no fence device can fence worker1, nor does its watchdog count" in reason
+    assert "no fence device can fence worker1, and its watchdog cannot be used instead" in reason
     assert starts(bus, "worker2") == before
 
 

@@ -32,7 +32,6 @@ AVOIDED = re.compile(rf"\b(?:{'|'.join(PREFERRED)})\b", re.IGNORECASE)
 ALLOWED = {
     # Part of the replicated state, which must be identical to that of earlier releases.
     "the member that fenced began anew or was cut off",
-    "it is connected anew",
     # The name of a check in the output of `doctor --json`.
     "node service",
 }

@@ -44,7 +44,7 @@ async def serve_line(
     """
     take = await next_order()
     if not isinstance(take, Take):
-        raise ConnectionError("a line begins by taking the node")
+        raise ConnectionError("a connection begins by taking the node")
     async with AsyncExitStack() as opened:
         stream = await _open(place, keys, opened)
         try:

@@ -60,7 +60,7 @@ def wait_for(what: str, look: Callable[[], Found | None]) -> Found:
             if found := look():
                 return found
         time.sleep(1)
-    raise LabError(f"waited {WAIT_S} s in vain for {what}")
+    raise LabError(f"waited {WAIT_S} s for {what} without success")
 
 
 class Database:

@@ -130,7 +130,7 @@ def _root_of(document: bytes) -> etree._Element:
     for _, element in etree.iterparse(BytesIO(document), events=("start",), resolve_entities=False):
         root: etree._Element = element
         return root
-    raise EpochError("not-xml", "there is nothing in it")
+    raise EpochError("not-xml", "it is empty")
 
 
 def _number(root: etree._Element, name: str) -> int:

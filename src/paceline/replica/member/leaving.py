@@ -275,7 +275,7 @@ class Leaving:
             "copy without knowing that: the watchdog stays armed and will reset this node"
         )
         self._outlet.note("error", "watchdog-kept", text)
-        self.leave("left with resources running, unheard by other nodes")
+        self.leave("left with resources running, which some nodes do not know")
 
     def node_changed(self, happening: NodeChanged) -> None:
         """This node was fenced, and is alive: the others start elsewhere what still runs here.

@@ -52,7 +52,7 @@ PATIENCE_MS = 30_000
 PATIENCE_MS_MIN = 3 * TICK_MS
 RC_ERROR = 1
 MACHINE_ID_CHARACTERS_MAX = 64
-TOO_OLD = "a member's release knows no remote nodes: upgrade all members"
+TOO_OLD = "a cluster node's release does not support remote nodes: upgrade all nodes"
 
 
 @dataclass(slots=True, kw_only=True)
@@ -136,7 +136,7 @@ class RemoteLinks:
             self._answer(operation, RC_ERROR, reason=TOO_OLD)
             return
         if node in self._links:
-            self._give_up(self._links[node], "it is connected anew", is_failure=False)
+            self._give_up(self._links[node], "a new connection replaces it", is_failure=False)
         link = self._links[node] = Link(
             hold=Hold(epoch=core.promised, position=core.position, member=action.node, node=node),
             ref=flight.ref,
@@ -233,7 +233,7 @@ class RemoteLinks:
         self._release_if_quiet(link)
 
     def _denied(self, link: Link, denied: Denied) -> None:
-        why = f"{denied.holder} is connected to it" if denied.holder else "it has booted"
+        why = f"{denied.holder} is connected to it" if denied.holder else "it has rebooted"
         if link.taking is None:
             self._give_up(link, why, is_failure=not denied.holder)
         else:
@@ -310,7 +310,7 @@ class RemoteLinks:
             if link is None or link.ref in self._state.flights:
                 continue
             if row is None or row.holder is None or row.hold != link.hold:
-                self._give_up(link, "the cluster counts on it no more", is_failure=False)
+                self._give_up(link, "the cluster no longer uses it", is_failure=False)
 
     def end_refused_leases(self) -> None:
         """Results of ours took effect: give up the new holds that the log has refused."""

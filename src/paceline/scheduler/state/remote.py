@@ -159,7 +159,7 @@ def suspect_lost_guests(work: Work) -> None:
             runs_on = container.assigned in container.running_on or container.allow_migrate
             is_dialled = runs_on and connection.assigned is not None
             if container.is_managed and connection.is_managed and not is_dialled:
-                want_fencing(node, "nobody can connect to it")
+                want_fencing(node, "no cluster node can connect to it")
         elif is_lost(node) and (connection.failed or not connection.running_on):
             node.remote_needs_reset = True
 

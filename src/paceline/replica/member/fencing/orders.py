@@ -282,7 +282,7 @@ class FenceOrders:
     def _why_no_reset(self, flight: Flight, view: View, settings: Settings) -> str:
         """Return why the target's watchdog does not count as its fencing, or "" if it does."""
         if flight.action.task not in OFF_TASKS or flight.action.node == self._identity.node:
-            return "somebody else must see that it is reset"
+            return "it counts only when another node requests a reboot or power-off"
         if self._has_left_resources(flight.action):
             return (
                 f"sbd and watchdog stopped when {flight.action.node} left the cluster with "
@@ -385,7 +385,7 @@ class FenceOrders:
             why_unneeded = self._why_unneeded(run)
             if why_unneeded and run.is_for_loss and not run.has_sent_command:
                 return self._abandon(run, why_unneeded)
-            why_not = "" if may_fence else "quorum was lost, or the view that wanted it"
+            why_not = "" if may_fence else "quorum was lost, or the cluster membership changed"
             effects = run.finish(event.result, why_not=why_unneeded or why_not)
             return (*effects, *self._power_returns.begin(run.owed if run.may_switch_on else ()))
         else:
@@ -398,7 +398,7 @@ class FenceOrders:
         The target counts as reset, unless it is still in the view with the same boot id.
         """
         if run.target in view.nodes and not self._has_booted(run):
-            run.abandon(f"{run.target} is still there: its watchdog did not reset it")
+            run.abandon(f"{run.target} is still a member: its watchdog did not reset it")
         else:
             run.was_reset()
 
@@ -433,7 +433,7 @@ class FenceOrders:
             is_needless = run.is_for_loss and not run.has_sent_command
             run.abandon(f"{run.target} came back", is_needless=is_needless)
         elif not excludes_others(view):
-            run.abandon("quorum was lost while its watchdog had its time")
+            run.abandon("quorum was lost during the wait for its watchdog")
         elif not is_direct:
             return run.start_reset_timer()
         return ()
@@ -455,7 +455,7 @@ class FenceOrders:
         if (row.boot_id, row.incarnation) != (run.life.boot_id, run.life.incarnation):
             return f"{run.target} came back"
         if self._is_confirmed(run):
-            return f"{run.target} is confirmed off by now"
+            return f"{run.target} has been confirmed off meanwhile"
         is_back = find_present(self._state, self._log.view, run.target) is not None
         is_final = run.incident.has_device_acted or run.incident.is_repeat
         may_end = is_back and run.is_for_loss and not is_final

@@ -158,7 +158,9 @@ class FenceRun:
         self._timeout_ms = timeout_ms
         self._reset_timer = OperationId("")
         """The id of the timer for the target's watchdog; "" while none counts."""
-        self._why_no_reset = why_no_reset and f"nor does its watchdog count: {why_no_reset}"
+        self._why_no_reset = (
+            why_no_reset and f"and its watchdog cannot be used instead: {why_no_reset}"
+        )
         self._delay_of = delay_of
         self._delay_served: set[str] = set()
         """The devices whose own delay has begun or is part of another wait, so none waits twice."""

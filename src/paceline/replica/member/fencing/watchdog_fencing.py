@@ -36,11 +36,11 @@ def why_not_counted(state: State, view: View, settings: Settings, target: NodeNa
     if settings.watchdog_timeout_ms <= 0:
         return "stonith-watchdog-timeout is not set"
     if watchdog is None:
-        return f"{target} did not say that a watchdog guards it"
+        return f"{target} has not reported a usable watchdog"
     if not is_long_enough(watchdog, settings):
-        return f"stonith-watchdog-timeout is less than twice the time of {target}'s watchdog"
+        return f"stonith-watchdog-timeout is less than twice the timeout of {target}'s watchdog"
     if not excludes_others(view):
-        return "others may have quorum, too: these are not more than half of all votes"
+        return "this partition has no majority of all votes, so another one may have quorum"
     return ""
 
 

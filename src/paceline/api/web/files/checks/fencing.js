@@ -152,7 +152,7 @@ function testControls({ name, test_problem }, { local_node, nodes }) {
   const other = nodes.find((each) => each.is_member && each.name !== local_node)?.name;
   const elsewhere = other
     ? [
-        "This node serves the page. Test it from ",
+        "This node serves the web UI. Test it from ",
         make("a", { href: pageOf(other) + linkTo("fencing") }, other),
         ".",
       ]
