@@ -120,10 +120,12 @@ def test_top_follows_the_cluster_and_acts_without_colour(shop: Lab) -> None:
         top.press(f"{DOWN}{DOWN}s")
         top.sees("worker2:.*1  Standby until you end it")
         top.press("1")
-        top.sees(r"# pcs node standby worker2.*Move +Web.*y confirm")
+        top.sees(r"# paceline node standby worker2.*Move +Web.*y confirm")
         assert "standby" not in run(shop, "pcs node attribute")
         confirm(top)
-        top.sees("worker2 is in standby.*# pcs node unstandby worker2.*Web +started on worker1")
+        top.sees(
+            "worker2 is in standby.*# paceline node unstandby worker2.*Web +started on worker1"
+        )
         run(shop, "pcs node unstandby worker2")
         top.sees(WELL)
         top.press("q")
@@ -185,10 +187,10 @@ def test_page_does_every_action(shop: Lab, page: Browser) -> None:
     page.sees("#verdict", WELL)
     do(page, "worker2", "Standby", r"Move\s+Web")
     page.sees(column("worker2"), "in standby.*No resources")
-    page.sees("#picture", "worker2 is in standby.*since.*pcs node unstandby worker2")
+    page.sees("#picture", "worker2 is in standby.*since.*paceline node unstandby worker2")
     do(page, "worker2", "End standby", r"Start\s+Database")
     run(shop, "crm_resource --fail --resource Web --node worker1")
-    page.sees("#picture", "Web has failed.*worker1.*since.*pcs resource cleanup Web")
+    page.sees("#picture", "Web has failed.*worker1.*since.*paceline resource cleanup Web")
     do(page, "Web", "Clean up", "Would clear")
     page.sees("#verdict", WELL)
     boots = dict(shop.state.boots)["worker2"]
@@ -200,7 +202,7 @@ def test_page_does_every_action(shop: Lab, page: Browser) -> None:
 @pytest.mark.long
 def test_agents_words_are_shown_and_stay_text(shop: Lab, page: Browser) -> None:
     run(shop, f"pcs resource create Odd ocf:heartbeat:IPaddr2 'ip={HOSTILE}' passwd=hush --force")
-    page.sees("#picture", f"Odd is DOWN.*{re.escape(HOSTILE)}.*pcs resource update Odd")
+    page.sees("#picture", f"Odd is DOWN.*{re.escape(HOSTILE)}.*paceline resource update Odd")
     page.picture("failed")
     page.click(".concern a", "^Odd")
     shown = page.sees("#detail", f"OPERATIONS.*Odd on worker.*SETTINGS.*{re.escape(HOSTILE)}")
@@ -265,7 +267,7 @@ def test_old_picture_is_called_old(shop: Lab, page: Browser) -> None:
     page.sees("#refusal", "session has expired")
     page.sign_in("hacluster", cluster.PASSWORD)
     run(shop, "pcs cluster stop")
-    page.sees("#picture", "is not running on worker1.*check on worker2.*pcs cluster start")
+    page.sees("#picture", "is not running on worker1.*check on worker2.*paceline cluster start")
     assert "Web" not in page.value("document.getElementById('nodes').innerText")
     run(shop, "pcs cluster start")
     page.sees("#verdict", WELL)

@@ -192,7 +192,9 @@ def test_link_of_an_alert_leads_to_its_incident_when_it_is_over(lab: Lab, page: 
     url = json.loads(run(lab, "head -1 /tmp/alerts"))["url"]
     address = url.removeprefix("https://worker1:2224/")
     page.go(address)
-    page.sees("#view", "Zebra is DOWN.*pcs resource update Zebra.*INCIDENT.*Zebra failed to start")
+    page.sees(
+        "#view", "Zebra is DOWN.*paceline resource update Zebra.*INCIDENT.*Zebra failed to start"
+    )
     page.check_view("alert")
     run(lab, "pcs resource update Zebra ip=192.168.222.31 cidr_netmask=24")
     page.sees("#view h1", "not current")

@@ -8,7 +8,7 @@ import os
 import sys
 from collections.abc import Callable, Sequence
 
-from paceline.adapters.clients.command_socket import socket_path
+from paceline.adapters.clients.command_socket import NOT_SERVED, is_shut_out
 from paceline.cli.launcher import hand_over
 from paceline.cli.service_link import ask_service
 from paceline.cli.short_life import collect_garbage_rarely, escape_unprintable, leave
@@ -33,10 +33,6 @@ Error: 'paceline {command}' needs the package paceline-lab, which is not install
     dnf install ./paceline-lab-*.rpm
 """
 TOOL_VARIABLES = ("CIB_shadow", "CIB_file", "CIB_port", "CIB_user")
-NOT_SERVED = (
-    "  Only root and members of the group haclient may use the API service. To add a user:  "
-    "usermod -aG haclient USER\n"
-)
 
 
 def main() -> int:
@@ -73,8 +69,8 @@ def _run_command(program: str, words: Sequence[str]) -> int:
     from paceline.cli.local import run_locally
 
     status = run_locally(program, words)
-    if status != 0 and not _is_in_place(words) and not _may_ask_service():
-        sys.stderr.write(NOT_SERVED)
+    if status != 0 and not _is_in_place(words) and is_shut_out(os.environ):
+        sys.stderr.write(f"{NOT_SERVED}\n")
     return status
 
 
@@ -103,12 +99,6 @@ def _simulate(words: list[str]) -> int:
     else:
         from paceline.cli.simulating import main as simulate
     return simulate(words)
-
-
-def _may_ask_service() -> bool:
-    """Say whether the node's service, if it runs, lets this user in."""
-    path = socket_path(os.environ)
-    return not os.path.exists(path) or os.access(path, os.W_OK, effective_ids=True)
 
 
 def _run_program(words: Sequence[str]) -> int:

@@ -28,7 +28,7 @@ AGENT_PING_S_MAX, PING_S_MAX = 1.0, 5.0
 wait, because it undoes a temporary change even if the tool is killed."""
 NO_ANSWER = (
     "Error: the API service did not respond in time; the command may still take effect\n"
-    "  check:  systemctl status paceline-api; pcs status; pcs config\n"
+    "  check:  systemctl status paceline-api; {program} status; {program} config\n"
 )
 
 
@@ -139,7 +139,7 @@ def _show_answers(link: RawSocket, request: dict[str, object]) -> int | None:
     try:
         return _run(link, request)
     except TimeoutError:
-        sys.stderr.write(NO_ANSWER)
+        sys.stderr.write(NO_ANSWER.format(program=request["program"]))
     except EOFError:
         sys.stderr.write(
             "Error: the API service closed the connection before the command finished; whether it "

@@ -16,6 +16,7 @@ import msgspec
 
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.terminal.screen import Screen, has_screen, open_screen
+from paceline.commands.dispatch.rendering import with_program
 from paceline.display.overview import text
 from paceline.display.overview.pane import Pane
 from paceline.display.overview.records import (
@@ -48,7 +49,7 @@ t                   show since when each resource has been running
 ?                   show these keys
 q, escape           go back; q on the overview quits
 
-Every action first shows what the cluster would do, and its pcs command.
+Every action first shows what the cluster would do, and its command.
 Symbols: + healthy, ~ in progress, ! warning, X problem, - stopped on purpose."""
 USAGE = f"""Usage: paceline top
 
@@ -91,7 +92,8 @@ class _Sheet:
 
 
 def _plain(*lines: str) -> Callable[[int], list[Line]]:
-    return lambda width: [part for line in lines for part in text.wrapped(line, width)]
+    named = [with_program(each, "paceline") for each in lines]
+    return lambda width: [part for line in named for part in text.wrapped(line, width)]
 
 
 class Top:
@@ -101,7 +103,7 @@ class Top:
         """Begin with a picture that is good."""
         self._screen, self._onlooker = screen, onlooker
         self._overview, self._seen = _overview_of(first), first.id
-        self._shown = Shown()
+        self._shown = Shown(is_watched=True)
         self._confirmed_s, self._problem, self._acts = time.time(), "", 0
         hint = "w why  e expand  h history  m move  s standby  a actions  ? keys  q quit"
         self._sheets = [_Sheet(lines=self._overview_lines, hint=hint)]
@@ -267,11 +269,11 @@ def _now_ms() -> int:
 
 
 def _overview_of(picture: Picture) -> Overview:
-    return msgspec.json.decode("".join(picture.said.out), type=Overview)
+    return msgspec.json.decode(with_program("".join(picture.said.out), "paceline"), type=Overview)
 
 
 def _detail_of(said: Said) -> Detail:
-    return msgspec.json.decode("".join(said.out), type=Detail)
+    return msgspec.json.decode(with_program("".join(said.out), "paceline"), type=Detail)
 
 
 def main(words: Sequence[str]) -> int:

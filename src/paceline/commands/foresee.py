@@ -10,6 +10,7 @@ from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.running_votes import with_daemons
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.design import design_of
+from paceline.commands.request.no_daemon import why_no_daemon
 from paceline.commands.request.output_format import JSON, as_json, output_format, wants_json
 from paceline.commands.request.snapshots import cluster_of, timings_of
 from paceline.foresight.input import snapshot_of_input
@@ -106,8 +107,7 @@ def read_steady(
     try:
         read = ports.cib.read()
     except UnreachableError as error:
-        message = "cluster is not currently running on this node"
-        raise refusal("not-running", message, advice=advice) from error
+        raise refusal("not-running", why_no_daemon(error), advice=advice) from error
     if ports.cib.is_live:
         snapshot = cluster_of(read, ports.now_ms())
     else:

@@ -306,7 +306,7 @@ def _look(
     accepted = []
     for place, greeting in peers.greet(places):
         if isinstance(greeting, PeerProblem):
-            request.findings.add(report_problem(place.name, greeting))
+            request.findings.add(report_problem(place.name, greeting, suspects_firewall=True))
             continue
         if is_clock_apart(greeting.clock_ms, greeting.clock_error_ms):
             request.findings.warn("clock-apart", clock_apart(place.name, greeting.clock_ms))

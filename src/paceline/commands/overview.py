@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from paceline.cib.access.masking import find_secrets, mask_document
 from paceline.cib.tree import parse_cib
+from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.history.show import chosen_episodes
 from paceline.commands.peers.dry_run import ring_of
 from paceline.commands.peers.members import cluster_names
@@ -53,6 +54,7 @@ from paceline.model.state import NodeState
 from paceline.model.text.plain_text import as_plain_json, as_plain_text
 from paceline.model.values.node_name import find_name
 from paceline.ports.cib_store import CibSnapshot
+from paceline.ports.daemon import AnswerLostError
 from paceline.ports.history import RECORDS_MAX, HistoryStore
 from paceline.ports.node_calls import ReadStatus, StatusRead
 from paceline.ports.peers import PeerProblem
@@ -70,15 +72,16 @@ def overview(request: Request, ports: Ports) -> Outcome:
     """Show the first look, or the closer look at one thing."""
     if request.arguments:
         detail = _detail(request, ports)
-        return _show(request, detail, text.detail_lines(detail, WIDTH))
+        return _show(request, detail, text.detail_lines(_for_people(request, detail), WIDTH))
     try:
         read = ports.cib.read()
         found = _secrets_of(read).mask_record(_look(read, ports)[1])
-    except UnreachableError:
+    except UnreachableError as error:
         if not ports.cib.is_live:
             raise
-        found = _not_running(ports)
-    lines = _lines(found, ports, is_full=request.has("full"))
+        is_hung = isinstance(error, AnswerLostError)
+        found = _not_responding(ports) if is_hung else _not_running(ports)
+    lines = _lines(_for_people(request, found), ports, is_full=request.has("full"))
     if found.services and not request.has("full"):
         hint = f"To see all resources and more history: {request.program} overview --full"
         lines += [(), *text.wrapped(hint, WIDTH)]
@@ -89,6 +92,12 @@ def _show(request: Request, record: object, lines: Sequence[text.Line]) -> Outco
     if wants_json(request):
         return Outcome(text=as_plain_json(msgspec.json.encode(record)).decode())
     return Outcome(text=as_plain_text(text.as_text(lines)))
+
+
+def _for_people(request: Request, record: RecordT) -> RecordT:
+    """Name the program in all advice. That must be done before its lines are broken."""
+    named = with_program(msgspec.json.encode(record).decode(), request.program)
+    return msgspec.json.decode(named, type=type(record))
 
 
 def _secrets_of(read: CibSnapshot) -> Secrets:
@@ -151,6 +160,17 @@ def _members(ports: Ports) -> tuple[str, ...]:
         return cluster_names(ports)
     except InvalidRequestError:
         return ()
+
+
+def _not_responding(ports: Ports) -> Overview:
+    node = ports.open_node().look.name()
+    return overview_without_cluster(
+        node,
+        f"the Paceline daemon on {node} is not responding",
+        "It is overloaded or hung, or has just ended. The services may still be running.",
+        Remedy(text="See why", command="journalctl -u paceline -n 50"),
+        Remedy(text="If this persists, restart it", command="systemctl restart paceline"),
+    )
 
 
 def _not_running(ports: Ports) -> Overview:
@@ -255,9 +275,11 @@ def others(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError()
     found = list(_neighbours(ports))
-    lines = [line for each in found for line in ((), *_lines(each.overview, ports))][1:]
+    shown = [_for_people(request, each.overview) for each in found]
+    lines = [line for each in shown for line in ((), *_lines(each, ports))][1:]
     none = text.wrapped(
-        "This host is not authenticated to any other cluster. To add one:  pcs host auth NODE",
+        "This host is not authenticated to any other cluster. To add one:  "
+        f"{request.program} host auth NODE",
         WIDTH,
     )
     return _show(request, {"clusters": found}, lines or none)

@@ -9,10 +9,10 @@ from msgspec.structs import replace
 
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.booth.holders import say_holder
-from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.history import AT, get_moment, is_episode_name
+from paceline.commands.request.no_daemon import why_no_daemon
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.why_node import why_node, why_node_without_cluster
 from paceline.display.dates import date_text
@@ -61,7 +61,7 @@ def why(request: Request, ports: Ports) -> Outcome:
     except UnreachableError as error:
         if node is None and (answer := why_node_without_cluster(request, ports, name)):
             return answer
-        raise UnreachableError("cluster is not currently running on this node") from error
+        raise UnreachableError(why_no_daemon(error)) from error
     view = known.view
     states = find_resources(view.resources, name)
     named = view.node(name)
@@ -114,7 +114,7 @@ def why(request: Request, ports: Ports) -> Outcome:
         if Subject(Kind.RESOURCE, main) in subjects:
             blocks.append(f"{main} has a preferred node. {failback_text(known.snapshot, main)}")
     blocks += ("\n".join(problem_lines(each, subjects)) for each in problems)
-    return Outcome(text=with_program("\n\n".join(filter(None, blocks)), request.program))
+    return Outcome(text="\n\n".join(filter(None, blocks)))
 
 
 def _known(request: Request, ports: Ports, name: str) -> Known:

@@ -2,7 +2,6 @@
 
 from msgspec import to_builtins
 
-from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.request.contract import Outcome, Ports, Request
 from paceline.commands.request.history import find_named_episode
 from paceline.commands.request.incidents import all_episodes, whole_episode
@@ -54,7 +53,7 @@ def why_node(request: Request, ports: Ports, known: Known, name: str) -> Outcome
         lines += [each.text for each in blocking_records(status) if each.record.node == name]
     lines += last_tries(status.fencing, name)
     blocks = (lines, *(problem_lines(each, subjects) for each in problems))
-    return Outcome(text=with_program("\n\n".join(map("\n".join, blocks)), request.program))
+    return Outcome(text="\n\n".join(map("\n".join, blocks)))
 
 
 def why_node_without_cluster(request: Request, ports: Ports, name: str) -> Outcome | None:
@@ -66,7 +65,7 @@ def why_node_without_cluster(request: Request, ports: Ports, name: str) -> Outco
     if wants_json(request):
         empty = dict.fromkeys(("tasks", "fencing", "problems"), ())
         return as_json({"node": name, **empty, "last_fenced": to_builtins(fencing)})
-    return Outcome(text=with_program("\n".join(_fencing_lines(fencing)), request.program))
+    return Outcome(text="\n".join(_fencing_lines(fencing)))
 
 
 def _fencing_lines(fencing: Fencing, *, is_last: bool = True) -> tuple[str, str]:

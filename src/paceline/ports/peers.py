@@ -17,6 +17,9 @@ CONNECT_MS_MAX = 5_000
 HANDSHAKE_MS_MAX = 20_000
 """The same once it has accepted: its HTTPS server starts on demand, which is slow under load."""
 
+NO_HOST = "no machine answers for this address"
+"""The `detail` of `Trouble.REJECTED` if nothing on the local network has the address at all."""
+
 AnswerT = TypeVar("AnswerT", bound=NodeAnswer)
 
 

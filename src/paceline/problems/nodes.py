@@ -255,7 +255,7 @@ def _fenced(known: Known, state: NodeState, start: Remedy) -> Problem:
     has_switch = known.view.has_devices and state.kind != "guest"
     power_on = Remedy(
         text=f"Power {name} on" if is_off else f"If {name} is powered off, power it on",
-        command=join(("stonith_admin", "--unfence", name)) if has_switch else "",
+        command=join(("pcs", "stonith", "unfence", name)) if has_switch else "",
     )
     fenced_ms = last.completed_ms if last else 0
     causes = []

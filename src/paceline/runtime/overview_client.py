@@ -20,11 +20,11 @@ from typing import Protocol
 
 from msgspec import Struct, convert
 
-from paceline.adapters.clients.command_socket import connect, run_command
+from paceline.adapters.clients.command_socket import NOT_SERVED, connect, is_shut_out, run_command
 from paceline.cib.access.masking import find_secrets
 from paceline.cib.tree import parse_cib
 from paceline.display.overview.records import Subject
-from paceline.model.errors import UnreachableError
+from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.secrecy.masking import Secrets
 from paceline.model.status import ClusterStatus
 from paceline.model.text.plain_text import as_plain_text
@@ -108,10 +108,8 @@ def run_in_service(
     try:
         link = connect(environment, COMMAND_S_MAX)
     except OSError as error:
-        advice = "systemctl start paceline-api"
-        if isinstance(error, PermissionError):
-            advice = "only root and members of the group haclient can use it"
-        keep(err, f"Error: cannot connect to the API service: {error.strerror}\n  {advice}")
+        advice = NOT_SERVED if is_shut_out(environment) else "  systemctl start paceline-api"
+        keep(err, f"Error: cannot connect to the API service: {error.strerror}\n{advice}")
         return Said(is_ok=False, err=tuple(err))
     status = None
     try:
@@ -252,7 +250,7 @@ def watch(daemon: Daemon, seen: str, wait_ms: int) -> str:
     """
     try:
         mark = daemon.watch(seen, timeout_ms=wait_ms)
-    except UnreachableError:
+    except (UnreachableError, InvalidRequestError):  # The command that follows says why.
         mark = ""
     if not mark and not seen:
         time.sleep(wait_ms / 1000)

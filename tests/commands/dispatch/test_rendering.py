@@ -20,6 +20,7 @@ def test_hint_at_force_ends_the_first_line() -> None:
             "`paceline resource cleanup A`; paceline cluster sync",
         ),
         ("the words of pcs 0.9, and pcs did it", "the words of pcs 0.9, and pcs did it"),
+        ("+ pcs host auth a\nrun pcs -f x config", "+ pcs host auth a\nrun paceline -f x config"),
         ("/usr/sbin/pcs status", "/usr/sbin/pcs status"),
     ],
 )

@@ -55,3 +55,29 @@ def test_advice_for_a_failed_login_includes_sudo_and_the_agent(tmp_path: Path) -
 def test_machine_without_paceline_gets_the_command_for_its_own_system(tmp_path: Path) -> None:
     answer = SshResult(66, out='ID="rhel"\n', err="Authorized users only.")
     assert "on node2:  dnf install ./paceline-" in WithSsh(tmp_path, {"": answer})(INIT, 1)
+
+
+CHANGED = "@ WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED! @\r\nHost key verification failed."
+
+
+@pytest.mark.parametrize("option", ["", " --ssh-user root"])
+@pytest.mark.parametrize(
+    ("err", "cause", "cure"),
+    [
+        ("Host key verification failed.", "is not known yet", "key:  ssh root@node2 true"),
+        (CHANGED, "host key of node2 has changed", "ssh-keygen -R node2; ssh root@node2 true"),
+        ("root@node2: Permission denied (publickey).", "denied", "ssh-copy-id root@node2"),
+        ("ssh: connect to host node2 port 22: No route to host", "No route", "ping -c 1"),
+    ],
+)
+def test_failure_of_ssh_is_not_blamed_on_a_firewall(tmp_path, option, err, cause, cure) -> None:
+    hosts = WithSsh(tmp_path, {"": SshResult(255, err=err)})
+    hosts.network.silent.add("node2")
+    said = hosts(INIT + option, 1)
+    assert cause in said and cure in said
+    assert "firewall-cmd" not in said and "@@" not in said
+
+
+def test_host_key_is_accepted_as_root_if_init_runs_under_sudo(tmp_path: Path) -> None:
+    hosts = WithSsh(tmp_path, {"": SshResult(255, err="Host key verification failed.")})
+    assert "sudo ssh root@node2 true" in hosts(INIT, 1, SUDO_USER="alice")

@@ -114,6 +114,10 @@ def test_names_have_to_lead_to_one_address_on_all_nodes() -> None:
         "resolves to different addresses: 10.0.0.1 on n2; 10.0.0.9 on n3"
         in name_trouble("n1", other)[0]
     )
+    both = same | {"n1": resolved("127.0.1.1", "10.0.0.1")}
+    assert name_trouble("n1", both)[1] == (
+        "delete the line that gives n1 the address 127.0.1.1 from /etc/hosts on n1"
+    )
     none = same | {"n3": resolved()}
     assert name_trouble("n1", none)[0] == "the name 'n1' cannot be resolved on n3"
 

@@ -164,3 +164,13 @@ def test_partner_that_reboots_is_named_instead_of_the_quorum(pair):
     limits = read_limits(pair.replicas.pcs.read().document)
     found = foresee_failovers(now, view_of(now, updated_ms=0), services, votes, limits)
     assert found["dns"].text == "cannot fail over: node2 is joining"
+
+
+def test_top_shows_the_services_before_the_problems(tmp_path):
+    eight = fenced_pair(tmp_path, (*UNITS, "web"))
+    eight.run("pcs property set stonith-enabled=false --force")
+    found = msgspec.json.decode(eight.run("paceline overview --json"), type=Overview)
+    lines = text.overview_lines(found, text.Shown(is_watched=True), 80, 0, 24 - FRAME_LINES)
+    head, *rest = text.as_text(lines).splitlines()
+    assert head.split()[0] == "SERVICE" and rest[8] == ""
+    assert any("stonith-enabled=true" in each for each in rest[: 24 - FRAME_LINES - 1])

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 import pytest
 from calm_cluster import CalmCluster, calm_cluster
 
+from paceline.commands.dispatch.rendering import with_program
 from paceline.sim.agents import Trouble
 
 WELL = "No problems found"
@@ -135,7 +136,7 @@ TROUBLES: dict[str, tuple[list[Step], str, str]] = {
     "fenced and off": (
         ["pcs stonith fence node3 --off"],
         "node3 was fenced and is powered off",
-        "stonith_admin --unfence node3",
+        "pcs stonith unfence node3",
     ),
     "typo in the host list": (
         ["pcs stonith update power pcmk_host_list=node1,nod2,node3 --force"],
@@ -231,7 +232,8 @@ def test_headline_names_the_cause_and_the_first_command_cures_it(cluster, troubl
     screen, found = first_screen(cluster), look(cluster)
     first = found["concerns"][0]
     assert re.fullmatch(headline, found["headline"])
-    assert re.fullmatch(command, first["command"]) and first["command"] in screen
+    shown = with_program(first["command"], "paceline")
+    assert re.fullmatch(command, first["command"]) and f"# {shown}" in screen
     others = [each["id"] for each in found["concerns"][1:]]
     assert others == (["node-standby:node3"] if trouble == "leftover ban" else [])
     if trouble == "start fails everywhere":
@@ -254,7 +256,7 @@ def test_lost_node_that_cannot_be_fenced_is_one_incident_with_confirm_first(clus
     (incident,) = found["concerns"]
     assert incident["id"] == "node-lost:node2" and "confirm" not in incident["command"]
     assert incident["remedies"][0]["command"] == "pcs stonith confirm node2"
-    assert screen.index("DANGER") < screen.index("pcs stonith confirm")
+    assert screen.index("DANGER") < screen.index("paceline stonith confirm")
     states = {item["state"] for item in found["columns"][1]["items"]}
     assert states == {"DOWN (node lost)"}
 
@@ -279,7 +281,7 @@ def test_lost_majority_is_one_incident_whose_last_resort_is_the_real_cure(cluste
     screen = first_screen(cluster)
     (incident,) = look(cluster)["concerns"]
     assert "DOWN or out of reach" in screen and incident["id"] == "no-quorum"
-    assert screen.index("split brain") < screen.index("pcs quorum expected-votes 1")
+    assert screen.index("split brain") < screen.index("paceline quorum expected-votes 1")
 
 
 def test_remote_node_that_was_disconnected_is_not_called_fenced():

@@ -4,6 +4,7 @@
 what starts fast.
 """
 
+import os
 import time
 from collections.abc import Callable, Iterator, Mapping
 
@@ -18,6 +19,7 @@ TOO_LONG = (
     f"the command is too long: it may have up to {WORDS_MAX} arguments and "
     f"{LINE_BYTES_MAX >> 20} MiB; split it into several commands"
 )
+NOT_SERVED = "  Use sudo, or have your user added to the group haclient:  usermod -aG haclient USER"
 UNDO_S_MAX = 30
 """After Ctrl-C: how long to wait for the service to undo a temporary change."""
 ALIVE_EVERY_S, SILENCE_S_MAX = 5, 70
@@ -29,6 +31,13 @@ PING, PONG = b'{"ping":true}\n', b'{"pong":true}\n'
 def socket_path(environment: Mapping[str, str]) -> str:
     """Return the path of the socket."""
     return f"{runtime_dir(environment)}/api.sock"
+
+
+def is_shut_out(environment: Mapping[str, str]) -> bool:
+    """Say whether the API service or the daemon runs, and this user may not connect to it."""
+    paths = socket_path(environment), f"{runtime_dir(environment)}/daemon.sock"
+    present = [each for each in paths if os.path.exists(each)]
+    return bool(present) and not any(os.access(x, os.W_OK, effective_ids=True) for x in present)
 
 
 def connect(environment: Mapping[str, str], timeout_s: float | None) -> RawSocket:

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 
 from paceline.adapters.clients.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket, runtime_dir
 from paceline.adapters.clients.restart_file import RestartFile
-from paceline.model.errors import UnreachableError
+from paceline.model.errors import UnreachableError, refusal
 from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import TIMEOUT_MS, AnswerLostError, Daemon
 
@@ -22,6 +22,7 @@ ANSWER_SLACK_MS = 5_000
 RESTART_LOOK_S = 0.05
 READS = ("state", "internals", "watch", "wait", "identify")
 """These requests change nothing, so they may be sent again."""
+DENIED = "permission denied: only root and members of the group haclient may use the cluster"
 
 
 class DaemonClient(Daemon):
@@ -39,7 +40,7 @@ class DaemonClient(Daemon):
         """Send one request and return the answer. During a planned restart, wait for the daemon.
 
         Raises UnreachableError where nothing listens, AnswerLostError where the connection breaks
-        or the time is over once something was sent.
+        or the time is over once something was sent, InvalidRequestError if this user may not ask.
         """
         line = json.dumps(request, separators=(",", ":")).encode() + b"\n"
         while True:
@@ -67,6 +68,8 @@ class DaemonClient(Daemon):
     def _connect(self, link: RawSocket) -> None:
         try:
             link.connect(self._path)
+        except PermissionError as error:  # This says nothing about whether the cluster runs.
+            raise refusal("not-permitted", DENIED) from error
         except OSError as error:
             raise UnreachableError(
                 f"cannot connect to the daemon at {self._path}: {error}"

@@ -10,6 +10,7 @@ import http.client
 import socket
 import ssl
 import time
+from pathlib import Path
 from typing import TypeVar
 
 import msgspec
@@ -21,6 +22,7 @@ from paceline.ports.node_calls import CallRefused, Hello, NodeAnswer
 from paceline.ports.peers import (
     CONNECT_MS_MAX,
     HANDSHAKE_MS_MAX,
+    NO_HOST,
     Greeting,
     PeerProblem,
     Place,
@@ -35,6 +37,8 @@ kernel is asked, so many times, whether it still knows the connection."""
 
 AnswerT = TypeVar("AnswerT", bound=NodeAnswer)
 
+ARP_TABLE = "/proc/net/arp"
+_ARP_UNANSWERED = "0x0"
 _NO_RESPONSE = "the connection was accepted, but no response followed"
 _UNREACHED = {
     errno.ECONNREFUSED: Trouble.REFUSED,
@@ -147,9 +151,11 @@ def open_link(
         plain = socket.create_connection(
             (address, place.port), timeout=min(wait_ms_max, CONNECT_MS_MAX) / 1000
         )
-    except TimeoutError as error:
-        raise LinkError(_problem(Trouble.SILENT, problem, "")) from error
     except OSError as error:
+        if _is_absent(address, error):
+            raise LinkError(_problem(Trouble.REJECTED, problem, NO_HOST)) from error
+        if isinstance(error, TimeoutError):
+            raise LinkError(_problem(Trouble.SILENT, problem, "")) from error
         trouble = _UNREACHED.get(error.errno or 0, Trouble.REJECTED)
         raise LinkError(_problem(trouble, problem, error.strerror or str(error))) from error
     try:
@@ -165,6 +171,20 @@ def open_link(
         detail = _NO_RESPONSE if is_silent else f"TLS handshake failed: {error}"
         found = _problem(trouble, problem, detail)
         raise LinkError(found, is_handshake=not is_silent) from error
+
+
+def _is_absent(address: str, error: OSError) -> bool:
+    """Tell a machine that is off from a firewall, which lets ARP and neighbour discovery pass.
+
+    With IPv4 both give "No route to host". With IPv6, a firewall's rejection is another error.
+    """
+    if ":" in address:
+        return error.errno == errno.EHOSTUNREACH
+    try:
+        rows = [line.split() for line in Path(ARP_TABLE).read_text().splitlines()]
+    except OSError:
+        return False
+    return {row[2] for row in rows if row[0] == address} == {_ARP_UNANSWERED}
 
 
 def notice_lost_peer(plain: socket.socket) -> None:

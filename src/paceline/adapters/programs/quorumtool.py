@@ -1,5 +1,6 @@
 """Corosync's words on membership and quorum, by running `corosync-quorumtool`."""
 
+import os
 import re
 import shutil
 import tempfile
@@ -129,8 +130,15 @@ class QuorumTool:
         done = self._ask(self._program, option)
         text = done.out.decode(errors="replace")
         if done.rc not in (0, 1, NOT_QUORATE_RC) or not text.strip():
+            if self._is_denied():
+                raise UnreachableError("permission denied: this user may not query Corosync")
             raise UnreachableError("cluster is not currently running on this node")
         return text
+
+    def _is_denied(self) -> bool:
+        """Of Corosync's tools, only the one for its map says why it cannot connect."""
+        found = shutil.which(MAP_PROGRAM, path=self._path) if os.geteuid() else None
+        return found is not None and b"CS_ERR_ACCESS" in self._ask(found, VOTES_KEYS).err
 
     def _ask(self, *words: str) -> Completed:
         return run_bounded(words, {"LC_ALL": "C"}, ASK_MS_MAX, waits=self._waits)

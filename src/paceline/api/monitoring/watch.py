@@ -20,6 +20,7 @@ from msgspec.structs import replace
 
 from paceline.api.monitoring.sharing import Shared
 from paceline.cib.features.builtin_alerts import Receiver, find_fault
+from paceline.commands.dispatch.rendering import with_program
 from paceline.display.alerts.alarm import Alarm
 from paceline.display.alerts.redundancy import RedundancyAlarm
 from paceline.display.alerts.troubles import Troubles
@@ -63,7 +64,8 @@ class Outbox:
 
     def put(self, message: AlertMessage) -> None:
         """Send it after those before."""
-        self._waiting.append(message)
+        lines = tuple(with_program(each, "paceline") for each in message.lines)
+        self._waiting.append(replace(message, lines=lines))
         if self._task is None or self._task.done():
             self._task = asyncio.create_task(self._send_all())
 

@@ -13,17 +13,29 @@ _PREFIX = {
 }
 FORCE_HINT = ", use --force to override"
 CLOSING_LINE = "Error: Errors have occurred, therefore {program} is unable to continue"
+_ADVISING = re.compile(
+    r"(?:adopt|cluster (?:node (?:join|replace)|patch)|doctor|foresee|history show|init"
+    r"|problem|service|stonith (?:coverage|schedule|test)|tune|upgrade|why)\b"
+)
+"""The commands whose results have advice. Those of others may be data that has to stay exact."""
 
 
 def with_program(text: str, program: str) -> str:
     """Return advice with the commands named as the user calls the program.
 
-    Advice is written with `pcs`, which most people type; where the real pcs is installed, that
-    name is not ours.
+    Advice is written with `pcs`, and scripts get it so in JSON. People read the name that they have
+    typed, and `paceline` wherever they typed none. A line that begins with `+ ` or `- ` is no
+    advice but a step or a difference, and stays as it is.
     """
     if program == "pcs":
         return text
-    return re.sub(rf"(?<![\w/.-])pcs (?=(?:{'|'.join(AREAS)})\b)", f"{program} ", text)
+    command = rf"(?m)^[+-] .*|(?<![\w/.-])(pcs) (?=(?:{'|'.join(AREAS)}|-f)\b)"
+    return re.sub(command, lambda found: f"{program} " if found[1] else found[0], text)
+
+
+def has_advice(words: str) -> bool:
+    """Say whether the text that this command returns is for people, and may name commands."""
+    return bool(_ADVISING.match(words))
 
 
 def render_report(report: Report) -> str:

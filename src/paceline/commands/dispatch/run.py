@@ -16,7 +16,12 @@ from paceline.commands.dispatch.help import (
 )
 from paceline.commands.dispatch.reading import own_options, read_words
 from paceline.commands.dispatch.rehearsal_ports import on_copy
-from paceline.commands.dispatch.rendering import CLOSING_LINE, render_report, with_program
+from paceline.commands.dispatch.rendering import (
+    CLOSING_LINE,
+    has_advice,
+    render_report,
+    with_program,
+)
 from paceline.commands.dispatch.routing import Route
 from paceline.commands.dispatch.table import AREAS
 from paceline.commands.dispatch.usage import overview
@@ -227,15 +232,18 @@ def _run_command(
             findings.keep(report)
         has_error = True
     except (UnreachableError, OSError) as error:
-        last_words = [f"Error: {_failure_text(error)}"]
+        last_words = [with_program(f"Error: {_failure_text(error)}", session.program)]
         has_error = True
     except UsageError:
         told.tell_rest()
         raise
     told.tell_rest()
     if outcome.text:
-        is_script = given.get("output-format") == "cmd"
-        terminal.out(outcome.text + "\n", is_exact=outcome.is_exact or is_script)
+        form, text = "json" if "json" in given else given.get("output-format"), outcome.text
+        is_exact = outcome.is_exact or form == "cmd"
+        if has_advice(route.command.words) and not is_exact and form != "json":
+            text = with_program(text, session.program)
+        terminal.out(text + "\n", is_exact=is_exact)
     for line in last_words:
         terminal.err(line + "\n")
     if outcome.status is not None:
@@ -469,7 +477,7 @@ def _make_request(
         environment=session.environment,
         is_terminal=session.is_terminal,
         waits=session.waits,
-        progress=told.progress,
+        progress=lambda text: told.progress(with_program(text, session.program)),
         ask=lambda prompt, is_secret: terminal.ask(prompt, is_secret=is_secret),
     )
 

@@ -114,6 +114,7 @@ MODULES: Mapping[str, str] = {
     "stonith confirm": "stonith.fence",
     "stonith coverage": "stonith.coverage",
     "stonith fence": "stonith.fence",
+    "stonith unfence": "stonith.fence",
     "stonith history": "stonith.fence",
     "stonith schedule": "stonith.schedule",
     "stonith test": "stonith.test",

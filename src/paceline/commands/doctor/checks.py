@@ -29,7 +29,7 @@ from paceline.model.health.node_report import (
     NodeReport,
     SharedFile,
 )
-from paceline.model.health.problem import Problem, node
+from paceline.model.health.problem import Problem, node, problem_id
 from paceline.model.host.packages import install_advice
 from paceline.model.values.node_name import find_name, is_address
 from paceline.ports.node_calls import (
@@ -51,6 +51,8 @@ from paceline.problems.hosts import (
 
 _AT_BOOT = ("enabled", "alias", "static", "unknown")
 _OUR_UNITS = {"pcsd": "paceline-api", "pacemaker_remote": "paceline-remote"}
+_DOWN = ("node-lost", "node-fenced")
+"""With these problems a node is silent because it is down, and not because of a firewall."""
 
 
 class State(StrEnum):
@@ -140,28 +142,30 @@ def _examine_node(name: str, found: Examined) -> Iterator[Check]:
 def _check_reached(name: str, found: Examined) -> Iterator[Check]:
     """Look at names, port 2224, keys and clocks: this node's way to the others, and theirs."""
     problem = found.problems.get(name)
+    is_down = any(problem_id(code, name) in found.problem_ids for code in _DOWN)
     if problem is not None:
         yield Check(
             what="node service",
             state=State.BROKEN,
             detail=f"requests from {found.local} fail ({TROUBLE_TEXTS[problem.trouble]})",
-            fix=_fix(name, problem),
+            fix=_fix(name, problem, is_down=is_down),
         )
     for observer, seen in found.seen.items():
         for one in seen:
             if one.name == name and not (problem is not None and observer == found.local):
-                yield _check_seen(observer, one)
+                yield _check_seen(observer, one, is_down=is_down)
 
 
-def _fix(name: str, problem: PeerProblem) -> tuple[str, ...]:
+def _fix(name: str, problem: PeerProblem, *, is_down: bool, observer: str = "") -> tuple[str, ...]:
     if problem.trouble in (Trouble.NOT_KNOWN, Trouble.NOT_AUTHORIZED):
         return (f"pcs host auth {name}",)
     if problem.trouble is Trouble.REFUSED_CALL:
         return (problem.detail,)
-    return tuple(line.strip() for line in explain(name, problem).splitlines())
+    advice = explain(name, problem, observer=observer, suspects_firewall=not is_down)
+    return tuple(line.strip() for line in advice.splitlines())
 
 
-def _check_seen(observer: str, seen: PeerSeen) -> Check:
+def _check_seen(observer: str, seen: PeerSeen, *, is_down: bool) -> Check:
     what = f"from {observer}"
     where = f"{seen.address}:{seen.port}/tcp" if seen.address else f"port {seen.port}/tcp"
     if seen.state == "wrong-node":
@@ -176,9 +180,7 @@ def _check_seen(observer: str, seen: PeerSeen) -> Check:
         problem = PeerProblem(
             trouble=Trouble(seen.state), address=seen.address, port=seen.port, detail=seen.detail
         )
-        lines = tuple(
-            line.strip() for line in explain(seen.name, problem, observer=observer).splitlines()
-        )
+        lines = _fix(seen.name, problem, is_down=is_down, observer=observer)
         detail = f"{where}: {TROUBLE_TEXTS[problem.trouble]}"
         return Check(what=what, state=State.BROKEN, detail=detail, fix=lines)
     if is_clock_apart(seen.clock_ms, seen.clock_error_ms):

@@ -13,7 +13,6 @@ from paceline.cib.edit.ignored_options import find_ignored
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.commands.corosync.single_link import find_single_link
-from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.doctor.checks import (
     Check,
     Examined,
@@ -30,6 +29,7 @@ from paceline.commands.peers.members import NO_CLUSTER, read_conf
 from paceline.commands.peers.web_certificate import INSTALL, find_trouble
 from paceline.commands.problems.gather import Depth, gather
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request
+from paceline.commands.request.no_daemon import NOT_RESPONDING
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.dates import date_text
 from paceline.model.corosync.corosync_conf import (
@@ -45,6 +45,7 @@ from paceline.model.rights import Right
 from paceline.model.stateless import is_all_stateless
 from paceline.model.values.json import Json, JsonRecord
 from paceline.model.values.node_name import find_name, is_same_name
+from paceline.ports.daemon import AnswerLostError
 from paceline.ports.node_calls import (
     Datagrams,
     DatagramsTried,
@@ -104,7 +105,7 @@ def examine_nodes(request: Request, ports: Ports) -> Outcome:
             "problems": [{"id": each.id, **to_builtins(each)} for each in problems],
         }
         return as_json(record, status=status)
-    return Outcome(text=with_program(_text(sections), request.program), status=status)
+    return Outcome(text=_text(sections), status=status)
 
 
 def _record(check: Check) -> dict[str, Json]:
@@ -126,6 +127,7 @@ def _check_cluster(ports: Ports) -> _Cluster:
         known = gather(ports, ports.cib.read(), Depth.DOCTOR)
     except (UnreachableError, InvalidRequestError) as error:
         why = "the cluster is not running on this node"
+        why = NOT_RESPONDING if isinstance(error, AnswerLostError) else why
         detail = f"not checked: {why if isinstance(error, UnreachableError) else error}"
         return _Cluster(checks=(Check(what="problem", state=State.NOTE, detail=detail),))
     problems = find_problems(known)

@@ -5,6 +5,7 @@ out from the machines what is already done.
 
     nodes          the nodes as named on the command line, and what they say about themselves
     access         reach each machine (in place, by token, by ssh or by password); authenticate
+    ssh_failure    why ssh has failed, and the cure
     call           the other end of a call through ssh
     membership     refuse machines of another cluster; recognize an earlier run
     network        the firewall, `doctor`, and Corosync's ports

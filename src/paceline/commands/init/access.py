@@ -14,6 +14,7 @@ import msgspec
 
 from paceline.commands.init.call import CallResult
 from paceline.commands.init.nodes import Machine
+from paceline.commands.init.ssh_failure import SshFailure, explain_ssh_failure
 from paceline.commands.peers.introducing import introduce
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.contract import Ports, Request, UsageError
@@ -21,6 +22,7 @@ from paceline.commands.request.questions import ask_secret
 from paceline.commands.request.steps import Steps
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.host.packages import OWN_PACKAGE, install_advice, parse_os_release
+from paceline.model.reports import Report
 from paceline.model.text.plain_text import one_line
 from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import (
@@ -56,6 +58,7 @@ _NOT_INSTALLED = 66
 _FIND_PACELINE = (
     "sh", "-c", f"command -v paceline || {{ cat /etc/os-release; exit {_NOT_INSTALLED}; }}",
 )  # fmt: skip
+_CLOSED = (Trouble.REFUSED, Trouble.REJECTED, Trouble.SILENT)
 _HOLDER_BYTES = 4
 _OUTPUT_BEGINS = "-- output --"
 """A login script may print something before it."""
@@ -80,6 +83,7 @@ class Access:
         """For each machine, the local user whose keys open it; "" for root."""
         self._without_paceline: dict[str, str] = {}
         """The same for machines that take only shell commands."""
+        self._ssh_failures: dict[str, SshFailure] = {}
         self._borrowed: dict[str, KnownHost] = {}
         # A holder of its own, so that revoking it can never hit the token of a real node.
         self._holder = f"init-{ports.open_node().random_bytes(_HOLDER_BYTES).hex()}"
@@ -244,18 +248,19 @@ class Access:
                 f"{place.name}: Paceline is not installed",
                 advice=f"  on {place.name}:  {install}",
             )
-        why = f"{place.name}: no ssh access as {self._ssh_user} ({one_line(done.err.strip())})"
+        failure = explain_ssh_failure(
+            done.err,
+            user=self._ssh_user,
+            host=host,
+            is_under_sudo=bool(self._sudo_user) and not local_user,
+            lacks_agent=bool(local_user) and "SSH_AUTH_SOCK" not in self._request.environment,
+        )
+        why = f"{place.name}: no ssh access as {self._ssh_user} ({failure.cause})"
         if self._request.has("ssh-user"):
-            raise refusal("ssh-failed", why, advice=self._ssh_advice(host, local_user))
-        self._request.progress(why)
+            raise refusal("ssh-failed", why, advice=failure.advice)
+        self._request.progress(f"{why}\n{failure.advice}" if failure.is_about_key else why)
+        self._ssh_failures[place.name] = failure
         return False
-
-    def _ssh_advice(self, host: str, local_user: str) -> str:
-        sudo = "" if self._ssh_user == "root" else "sudo -n "
-        advice = f"  this must work without a prompt:  ssh {self._ssh_user}@{host} {sudo}true"
-        if local_user and "SSH_AUTH_SOCK" not in self._request.environment:
-            advice += "\n  if your key is in an ssh agent, use:  sudo --preserve-env=SSH_AUTH_SOCK"
-        return advice
 
     def _ask_by_ssh(
         self, name: str, call: NodeRequest, answer: type[AnswerT]
@@ -318,8 +323,23 @@ class Access:
     def _greet(self, place: Place) -> Greeting:
         ((_, greeting),) = self._peers.greet([place])
         if isinstance(greeting, PeerProblem):
-            raise InvalidRequestError(report_problem(place.name, greeting))
+            raise InvalidRequestError(self._report_no_greeting(place.name, greeting))
         return greeting
+
+    def _report_no_greeting(self, name: str, problem: PeerProblem) -> Report:
+        """A closed port is normal on a new machine: through ssh, `init` opens it by itself."""
+        failure = self._ssh_failures.get(name)
+        if failure and failure.has_answered and problem.trouble in _CLOSED:
+            return Report(
+                code="ssh-failed",
+                message=f"{name}: ssh as {self._ssh_user} has failed: {failure.cause}",
+                advice=f"{failure.advice}\n  then run this command again\n"
+                f"  to use a password instead, {name} must accept connections on port "
+                f"{problem.port}/tcp; see:  pcs doctor {name}",
+            )
+        is_down = failure is not None and failure.is_unreachable
+        is_down = is_down and problem.trouble is not Trouble.REFUSED
+        return report_problem(name, problem, suspects_firewall=not is_down)
 
     def _start_api(self, name: str) -> None:
         if name in self._by_ssh:

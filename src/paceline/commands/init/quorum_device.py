@@ -33,7 +33,7 @@ from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.host.packages import install_advice
 from paceline.model.values.node_name import find_name, is_node_name, is_same_name
 from paceline.ports.node_calls import PeersSeen, ProbePeers, ReadServices, Service, ServicesRead
-from paceline.ports.peers import Trouble
+from paceline.ports.peers import NO_HOST, Trouble
 
 NAME_LENGTH_MAX = 32
 """GFS2 accepts no longer cluster name."""
@@ -82,24 +82,29 @@ def prepare_witness(
         )
     witness = reach_witness(site.request, site.steps, site.access, host, may_ask=not is_current)
     if witness.prepare():
-        if _why_unreachable(site, host):
+        if _find_unreachable(site, host):
             witness.offer_port()
-        if why := _why_unreachable(site, host):
-            lines = firewall_lines(host, ((QNETD_PORT, "tcp"),))
-            raise refusal("port-closed", why, advice="\n".join(f"  {line}" for line in lines))
+        if error := _find_unreachable(site, host):
+            raise error
         cluster = _free_name(site, witness, cluster, may_rename=may_rename, is_current=is_current)
     return CheckedWitness(witness=witness, cluster=cluster)
 
 
-def _why_unreachable(site: Site, host: str) -> str:
+def _find_unreachable(site: Site, host: str) -> InvalidRequestError | None:
     """The probe speaks HTTPS and qnetd does not, so only a failure to connect counts."""
     probe = ProbePeers(targets=((host, "", QNETD_PORT),))
     for name, answer in site.access.get_each(site.nodes, probe, PeersSeen).items():
         (seen,) = answer.seen
         is_dropped = seen.state == Trouble.SILENT and not seen.detail
         if is_dropped or seen.state in (Trouble.UNKNOWN_NAME, Trouble.REFUSED, Trouble.REJECTED):
-            return f"{name} cannot connect to {host} on port {QNETD_PORT}/tcp ({seen.state})"
-    return ""
+            lines = firewall_lines(host, ((QNETD_PORT, "tcp"),))
+            if seen.state == Trouble.UNKNOWN_NAME:
+                lines = (f"add a line 'ADDRESS {host}' to /etc/hosts on {name}",)
+            elif seen.detail == NO_HOST:
+                lines = (f"no machine answers {name} at {seen.address}: check their network",)
+            why = f"{name} cannot connect to {host} on port {QNETD_PORT}/tcp ({seen.state})"
+            return refusal("port-closed", why, advice="\n".join(f"  {line}" for line in lines))
+    return None
 
 
 def _free_name(

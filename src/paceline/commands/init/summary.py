@@ -7,7 +7,6 @@ from paceline.cib.fencing.devices import read_devices
 from paceline.cib.fencing.shared_power import devices_lost_with
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.corosync.single_link import find_single_link
-from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.init.fencing.fallback import WITNESS_PAGE, fallback_advice
 from paceline.commands.init.fencing.plan import Site
 from paceline.commands.peers.members import read_cluster_conf
@@ -53,7 +52,7 @@ def summary(site: Site, untested: Sequence[str]) -> str:
     ]
     if not site.is_adding:
         lines += ["", *_next_step(site)]
-    return with_program("\n".join(lines), site.request.program)
+    return "\n".join(lines)
 
 
 def _wait_until_settled(site: Site) -> None:

@@ -217,10 +217,13 @@ def name_trouble(target: str, facts: Mapping[str, NodeFacts]) -> tuple[str, str]
         )
     if len(seen) > 1:
         shown = "; ".join(f"{a[0]} on {', '.join(names)}" for a, names in seen.items())
-        return (
-            f"the name '{target}' resolves to different addresses: {shown}",
-            "make /etc/hosts the same on all nodes",
-        )
+        fix = "make /etc/hosts the same on all nodes"
+        if loopback := next((each for each in seen if _is_only_loopback(each)), None):
+            fix = (
+                f"delete the line that gives {target} the address {loopback[0]} from /etc/hosts "
+                f"on {', '.join(seen[loopback])}"
+            )
+        return f"the name '{target}' resolves to different addresses: {shown}", fix
     return "", ""
 
 

@@ -6,7 +6,7 @@ from paceline.commands.request.contract import Request
 from paceline.commands.request.request_timeout import request_timeout_ms
 from paceline.model.health.node_report import CLOCK_APART_MS
 from paceline.model.reports import Report
-from paceline.ports.peers import PORT, PeerProblem, Trouble
+from paceline.ports.peers import NO_HOST, PORT, PeerProblem, Trouble
 
 TROUBLE_TEXTS = {
     Trouble.UNKNOWN_NAME: "name not resolved",
@@ -41,8 +41,8 @@ def repeated(request: Request, *, is_forced: bool = False) -> str:
     return shlex.join(words)
 
 
-def report_problem(name: str, problem: PeerProblem) -> Report:
-    """Return the error for a node that gave no answer."""
+def report_problem(name: str, problem: PeerProblem, *, suspects_firewall: bool = False) -> Report:
+    """Return the error for a node that gave no answer. For `suspects_firewall`, see `explain`."""
     if problem.trouble is Trouble.REFUSED_CALL:
         return Report(
             code=problem.code or "call-refused",
@@ -60,17 +60,23 @@ def report_problem(name: str, problem: PeerProblem) -> Report:
         code="node-unreachable",
         message=f"Unable to communicate with {name}",
         facts=(("address", problem.address), ("port", str(problem.port))),
-        advice=explain(name, problem),
+        advice=explain(name, problem, suspects_firewall=suspects_firewall),
     )
 
 
-def explain(name: str, problem: PeerProblem, *, observer: str = "") -> str:
+def explain(
+    name: str, problem: PeerProblem, *, observer: str = "", suspects_firewall: bool = False
+) -> str:
     """Return what came of looking for a node's service, and what to do, as indented lines.
 
-    `observer` is the node that looked; "" is this one.
+    `observer` is the node that looked; "" is this one. A caller `suspects_firewall` if the port
+    may never have been open. A node that has answered before is far more likely to be down.
     """
     here = f"on {observer}" if observer else "on this node"
     where = f"{problem.address} port {problem.port}/tcp"
+    ping = f"check that {name} is running; {here}:  ping -c 1 {problem.address}"
+    opening = firewall_lines(name, ((problem.port, "tcp"),)) if suspects_firewall else ()
+    if_running = f"if it answers, check that its firewall allows port {problem.port}/tcp"
     lines: tuple[str, ...]
     match problem.trouble:
         case Trouble.UNKNOWN_NAME if problem.address not in ("", name):
@@ -87,17 +93,24 @@ def explain(name: str, problem: PeerProblem, *, observer: str = "") -> str:
             )
         case Trouble.REFUSED:
             lines = (
-                f"{where}: connection refused: the API service is not running there, or a firewall "
-                "rejects the connection",
+                f"{where}: connection refused: the API service is not running there"
+                + ", or a firewall rejects the connection" * suspects_firewall,
                 f"on {name}, start the API service:  systemctl enable --now paceline-api",
-                *firewall_lines(name, ((problem.port, "tcp"),)),
+                *opening,
+            )
+        case Trouble.REJECTED if problem.detail == NO_HOST:
+            lines = (
+                f"no machine answers at {problem.address}: {name} is powered off, is disconnected "
+                "from the network, or has another address",
+                ping,
             )
         case Trouble.REJECTED:
             lines = (
-                f"{where}: unreachable ({problem.detail}): a firewall rejects the connection, "
-                "there is no route, or no host has this address (it may be powered off)",
-                f"{here}:  ip route get {problem.address}; ping -c 1 {problem.address}",
-                *firewall_lines(name, ((problem.port, "tcp"),)),
+                f"{where}: unreachable ({problem.detail}): {name} is down, there is no route to "
+                "it, or it rejects the connection",
+                ping,
+                if_running,
+                *opening,
             )
         case Trouble.SILENT if problem.detail:
             lines = (
@@ -107,9 +120,10 @@ def explain(name: str, problem: PeerProblem, *, observer: str = "") -> str:
             )
         case Trouble.SILENT:
             lines = (
-                f"{where}: connection timed out: a firewall drops the packets, or the host is down",
-                f"{here}:  ping -c 1 {problem.address}",
-                *firewall_lines(name, ((problem.port, "tcp"),)),
+                f"{where}: connection timed out: {name} is down, or packets do not reach it",
+                ping,
+                if_running,
+                *opening,
             )
         case Trouble.OTHER_KEY:
             lines = (

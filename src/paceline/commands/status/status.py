@@ -5,6 +5,7 @@ from collections.abc import Callable, Sequence
 import msgspec
 
 from paceline.cib.parse.option_names import FENCE_TESTS
+from paceline.commands.dispatch.rendering import with_program
 from paceline.commands.peers.members import read_conf
 from paceline.commands.request.arguments import parse_pairs
 from paceline.commands.request.contract import (
@@ -16,6 +17,7 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.no_daemon import why_no_daemon
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.display.status.classic import classic_resources, classic_status
@@ -45,7 +47,6 @@ from paceline.model.values.json import Json
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.node_calls import Service, ServiceState
 
-NOT_RUNNING = "cluster is not currently running on this node"
 SERVICES = (
     (Service.COROSYNC, "corosync"),
     (Service.PACELINE, "pacemaker"),
@@ -67,7 +68,7 @@ def _read_cib(ports: Ports) -> CibSnapshot:
     try:
         return ports.cib.read()
     except UnreachableError as error:
-        raise UnreachableError(NOT_RUNNING) from error
+        raise UnreachableError(why_no_daemon(error)) from error
 
 
 def _named(request: Request, ports: Ports, view: StatusView) -> StatusView:
@@ -125,7 +126,8 @@ def status(request: Request, ports: Ports) -> Outcome:
         if is_full:
             body += "\n\n" + "\n".join(["Tickets:", *_ticket_lines(view)])
     head = f"Cluster name: {view.cluster_name}"
-    blocks = [f"{head}\n\nWARNINGS:\n" + "\n".join(found) + "\n"] if found else [head]
+    warnings = with_program("\n".join(found), request.program)
+    blocks = [f"{head}\n\nWARNINGS:\n{warnings}\n"] if found else [head]
     blocks.append(body)
     text = "\n".join(blocks)
     if services is not None:
@@ -161,7 +163,7 @@ def _internals(request: Request, ports: Ports) -> Outcome:
     try:
         answer = ports.daemon.internals()
     except UnreachableError as error:
-        raise UnreachableError(NOT_RUNNING) from error
+        raise UnreachableError(why_no_daemon(error)) from error
     if not answer.is_ok:
         raise UnreachableError(answer.message)
     figures = answer.values

@@ -48,6 +48,15 @@ def fence(request: Request, ports: Ports) -> Outcome:
     return Outcome(text=f"Node: {node} fenced")
 
 
+def unfence(request: Request, ports: Ports) -> Outcome:
+    """Power a node on, or give it access to its disks again."""
+    node = _only_node(request)
+    answer = ports.daemon.fence(node, "on", client=request.program, timeout_ms=FENCE_MS_MAX)
+    if not answer.is_ok:
+        raise refusal("not-unfenced", f"unable to unfence '{node}': {answer.message}")
+    return Outcome(text=f"Node: {node} unfenced")
+
+
 def confirm(request: Request, ports: Ports) -> Outcome:
     """Tell the cluster that a person has made sure that a node is off."""
     node = _only_node(request)
@@ -116,6 +125,14 @@ COMMANDS = (
         arguments="<node>",
         options=("off", "dry-run"),
         help="Fence a node now: reboot it, or power it off with --off.",
+    ),
+    Command(
+        words="stonith unfence",
+        handler=unfence,
+        needs=Needs.CIB_LIVE,
+        right=Right.EVERYTHING,
+        arguments="<node>",
+        help="Power a node on through its fence device, or give it access to its disks again.",
     ),
     Command(
         words="stonith confirm",

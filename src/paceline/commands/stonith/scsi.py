@@ -131,7 +131,7 @@ def _unfence(request: Request, ports: Ports) -> None:
             request.findings.error(
                 "not-unfenced",
                 f"{node}: Unfencing failed: {answer.message}",
-                advice=f"  try again:  stonith_admin --unfence {quote(node)}",
+                advice=f"  try again:  pcs stonith unfence {quote(node)}",
             )
 
 

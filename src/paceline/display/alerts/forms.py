@@ -49,7 +49,7 @@ def _shortened(message: AlertMessage) -> AlertMessage:
     short, kept = message, len(message.lines)
     while kept and len(short.text.encode()) > TEXT_BYTES_MAX:
         kept -= 1
-        note = f"Lines omitted: {len(message.lines) - kept}. See: pcs status"
+        note = f"Lines omitted: {len(message.lines) - kept}. See: paceline overview"
         short = replace(message, lines=(*message.lines[:kept], note))
     return short
 

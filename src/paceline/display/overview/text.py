@@ -52,13 +52,15 @@ Line = tuple[Span, ...]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Shown:
-    """What the keys `e`, `n`, `r`, `f` and `t` switch."""
+    """What is shown. The keys `e`, `n`, `r`, `f` and `t` switch the first five."""
 
     is_full: bool = False
     is_by_node: bool = True
     has_inactive: bool = True
     has_fail_counts: bool = False
     has_times: bool = False
+    is_watched: bool = False
+    """The screen does not scroll by itself, so the services come before the problems."""
 
 
 def as_text(lines: Sequence[Line]) -> str:
@@ -108,11 +110,15 @@ def overview_lines(
     """
     first = _in_headline(overview)
     columns = [replace(each, items=_unfolded(each.items, shown)) for each in overview.columns]
+    table, notes = list(_services(overview)), list(_service_notes(overview, width))
+    # A long table would push the cure off the screen, and the headline names what is down.
+    leads = shown.is_watched and overview.roots and len(table) <= height // 2
     blocks = [
+        table if leads else [],
         list(_explained(first, width)) if first else [],
         *(list(_concern(each, width, now_ms)) for each in overview.roots if each is not first),
         wrapped(f"  {', '.join(overview.facts)}", width) if overview.facts else [],
-        list(_services(overview, width)),
+        notes if leads else [*table, *notes],
         list((_by_node if shown.is_by_node else _by_resource)(columns, shown, width)),
     ]
     if shown.has_inactive and (inactive := _unfolded(overview.inactive, shown)):
@@ -131,8 +137,7 @@ def _unfolded(items: Sequence[Item], shown: Shown) -> tuple[Item, ...]:
     return tuple(each for each in items if shown.is_full or not each.is_folded)
 
 
-def _services(overview: Overview, width: int) -> Iterator[Line]:
-    """Yield the table of services, then why some cannot fail over, and the standing caveats."""
+def _services(overview: Overview) -> Iterator[Line]:
     if not overview.services:
         return
     titles = ("SERVICE", "ADDRESS", "NODE", "CHECK", "CAN FAIL OVER TO")
@@ -142,6 +147,10 @@ def _services(overview: Overview, width: int) -> Iterator[Line]:
         level = None if each.level is Level.WELL else each.level
         subject = Subject(Kind.RESOURCE, each.resource)
         yield (Span(f"{SIGNS[each.level]} {row}", level, subject=subject),)
+
+
+def _service_notes(overview: Overview, width: int) -> Iterator[Line]:
+    """Yield why some services cannot fail over, and the standing caveats."""
     for warning in overview.failover_warnings:
         yield from _note(SIGNS[Level.WARNING], warning, width, Level.WARNING)
     for caveat in overview.caveats:

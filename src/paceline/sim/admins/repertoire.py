@@ -321,7 +321,7 @@ EXCEPTIONS: Mapping[str, tuple[str, ...]] = {
     ),
     "is another way to a command of the repertoire (cib-push, stonith fence, resource defaults)": (
         "cluster edit", "cluster cib-upgrade", "stonith test", "stonith schedule",
-        "stonith defaults", "stonith op defaults",
+        "stonith defaults", "stonith op defaults", "stonith unfence",
     ),
     "runs commands of the repertoire, and prepares machines, which are not simulated": (
         "init", "cluster patch", "cluster node replace", "service add", "service remove",

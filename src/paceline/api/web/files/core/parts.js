@@ -39,11 +39,17 @@ export function sign(level) {
 }
 
 /**
+ * Return advice with its commands under the name `paceline`. The API gives them as `pcs`.
+ * @param {string} text
+ */
+const withProgram = (text) => text.replace(/(?<=^|[`'(]|: +|[;&] |\b(?:run|see) )pcs /g, "paceline ");
+
+/**
  * Return a sentence in which text in `backticks` is code.
  * @param {string} text
  */
 export function sentence(text) {
-  return text.split(/`([^`]+)`/).map((piece, at) => (at % 2 ? make("code", piece) : piece));
+  return withProgram(text).split(/`([^`]+)`/).map((piece, at) => (at % 2 ? make("code", piece) : piece));
 }
 
 /**
@@ -62,9 +68,10 @@ export function prose(lines) {
 
 /**
  * Return a command line with a button that copies it.
- * @param {string} line
+ * @param {string} given
  */
-export function command(line) {
+export function command(given) {
+  const line = withProgram(given);
   const code = make("code", line);
   const button = make("button", { type: "button", click, "aria-label": `Copy ${line}` }, "Copy");
   async function click() {
