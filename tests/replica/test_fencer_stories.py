@@ -11,6 +11,7 @@ from paceline.cib.parse.document import read_configuration
 from paceline.model.identifiers import NodeName
 from paceline.model.operation import FenceOperation
 from paceline.model.status import FencingRecord
+from paceline.replica.events import Departure
 from paceline.replica.requests import FenceNode, Outcome
 
 NAMES = ("worker1", "worker2", "worker3")
@@ -175,3 +176,18 @@ def test_members_take_turns_whatever_failed_in_an_earlier_incident() -> None:
     assert first_after(*old) == "worker2"
     assert first_after(*old, ("worker2", "failed")) == "worker1"
     assert first_after(*old, ("worker2", "cancelled")) == "worker1"
+
+
+def test_client_is_told_in_plain_words_that_the_executor_has_restarted() -> None:
+    bus = fencing_cluster(AVOIDS)
+    bus.fence_agent = lambda _operation: None
+    answer = bus.ask("worker1", FenceNode(target=NodeName("worker3"), task="off", client="me"))
+    bus.settle()
+    bus.crash("worker2", why=Departure.PROCESS_DOWN)
+    bus.start("worker2")
+    bus.settle()
+    reply = bus["worker1"].replies[answer]
+    assert (reply.outcome, reply.detail) == (
+        Outcome.UNKNOWN,
+        "the node that was executing the fencing has restarted its daemon or was cut off",
+    )

@@ -33,6 +33,8 @@ WITH_ANSWERED_LEAVES = 5
 """From this feature level on, members confirm the `Left` of a node that leaves resources running,
 and those that leave earlier are its witnesses (`member.left_running`)."""
 SHUTDOWN_ATTRIBUTE = "shutdown"
+EXECUTOR_RESTARTED = "the member that fenced began anew or was cut off"
+"""This text is replicated state, so it cannot change. `member.answering` rewords it for users."""
 
 
 def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list[Happening]:
@@ -268,7 +270,7 @@ def _end_forgotten_fencings(state: State) -> None:
             answer = RequestAnswer(
                 outcome=Outcome.UNKNOWN,
                 code="executor-lost",
-                detail="the member that fenced began anew or was cut off",
+                detail=EXECUTOR_RESTARTED,
             )
             state.remember_answer(request_id, Answered(answer=answer))
 

@@ -7,6 +7,7 @@ from paceline.replica.effects import Reply
 from paceline.replica.events import MemberAddress, Submitted
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_activations import has_activations
+from paceline.replica.log.apply_nodes import EXECUTOR_RESTARTED
 from paceline.replica.log.durability import Missing
 from paceline.replica.log.entries import Changed, Lineage, Vouched
 from paceline.replica.log.happenings import (
@@ -251,6 +252,9 @@ class Answering:
                 self.submitted(Submitted(request_id=next_id, request=request))
                 return
         answer: RequestAnswer | None = answered.answer
+        if answered.answer.detail == EXECUTOR_RESTARTED:
+            text = "the node that was executing the fencing has restarted its daemon or was cut off"
+            answer = replace(answered.answer, detail=text)
         if answered.lineage is not None:
             answer = self._safe_answer(request_id, answered.answer, answered.lineage)
         if answer is not None and self._pending.answered(request_id):
