@@ -1,12 +1,14 @@
-"""Make the state in which a base has adopted a descendant's configuration (`log.descendants`).
+"""Build the snapshot in which the base has adopted a descendant's configuration.
 
-Only the base computes it, and sends it to all, because the log reads no configuration.
+`log.descendants` decides when that happens: the base has run with an old configuration that was
+never edited, and a node returns with a newer version of it. The merge needs the XML, which the log
+never parses. So the base computes it here, and sends the result to all members.
 
 Agents on the base's side may have stored permanent node attributes, such as the result of a
-database election. Those were acknowledged and acted on, so they stay. The attributes of two
-histories are never mixed, because each could name another primary. So if the base has changed any,
-its whole `<nodes>` section replaces the descendant's, whose copy is then saved and reported like
-every copy that loses something.
+database election. Those were acknowledged and acted on, so they must stay. The attributes of the
+two sides are never mixed, because each side could name a different primary. So if the base has
+changed any, its whole `<nodes>` section replaces the descendant's. The descendant then saves and
+reports its own configuration, like every member that loses changes in a merge.
 """
 
 from msgspec.structs import replace
@@ -19,7 +21,7 @@ from paceline.replica.member.cib_root import counted_from, stamp, with_nodes_of
 
 
 def changes_only_nodes(before: bytes, after: bytes) -> bool:
-    """Say whether two configurations are equal apart from their `<nodes>` sections."""
+    """Return whether two configurations are equal apart from their `<nodes>` sections."""
     try:
         return _without_nodes(before) == _without_nodes(after)
     except InvalidRequestError:
@@ -33,14 +35,19 @@ def _without_nodes(document: bytes) -> bytes:
 
 
 def adopt_configuration(base: Photograph, other: Photograph, view: str, wall_ms: int) -> Photograph:
-    """Return the base's state with the other's configuration, as a change before `view` opens."""
+    """Return the base's snapshot with the configuration of the descendant, `other`.
+
+    The result counts as one forced change on top of the base's lineage, because `view` is not
+    opened yet. So it outranks both inputs. If the base keeps its own `<nodes>`, the result does not
+    list the descendant among its ancestors, which makes the descendant save its configuration.
+    """
     lineage = replace(base.core.lineage, forced=base.core.lineage.forced + 1)
     version, origin = say_version(lineage, view), other.core.last_change
     has_node_changes = base.unedited is not None and base.unedited.has_node_changes
     configuration, ancestry = other.configuration, combine(other.ancestry, base.ancestry)
     if has_node_changes:
         configuration, ancestry = with_nodes_of(configuration, base.configuration), base.ancestry
-    # A client that asks again for one of the adopted changes must hear that it was applied.
+    # A client that retries one of the adopted changes must be told that it was applied.
     known = dict(base.answers)
     answers = [
         (request_id, replace(answered, lineage=lineage))

@@ -1,4 +1,19 @@
-"""This member's disk: the journal's writes, cib.xml, and how much this boot's copy is worth."""
+"""Keep this member's durable state on its disk, and report to the others what is there (DESIGN 5).
+
+Three things are written:
+
+- The *journal* holds the configuration, the tickets and the epochs. When a write is confirmed, this
+  member sends `Durable`. The log counts those entries to open a view, and `answering` counts them
+  to acknowledge a change. The journal also keeps the activation records that no probe would find
+  after a restart of the cluster, such as those of a node that left with resources running.
+- *cib.xml* is a copy of the configuration for administrators and tools. It is read only if the
+  journal is empty (`recovery`).
+- The *standing*, in /run, says whether the journal is *current*: this boot of the node was in an
+  opened view, and has not left it. Less than a majority needs such a member to continue without the
+  absent nodes (`log.views`).
+
+This module decides when to write. `journal` turns the state into records.
+"""
 
 from msgspec.structs import replace
 
@@ -27,7 +42,7 @@ from paceline.replica.member.settings import SettingsReader
 
 
 class Disk:
-    """What must be on this member's disk, and what is."""
+    """Decides what this member writes to its disk, and tracks what has been written."""
 
     def __init__(
         self,
@@ -38,19 +53,28 @@ class Disk:
         stored: Stored,
         recovered: Recovered,
     ) -> None:
-        """Begin with what the disk held."""
+        """Begin with what was found on the disk and in /run."""
         self._node = node
         self._log = log
         self._outlet = outlet
         self._settings = settings
         self._format = settings.read().format
+        """The format that the configuration allowed when `_follow_format` last checked."""
         self._recovered = recovered
+        """What the disk held when this daemon started. It never changes."""
         self._removed: set[NodeName] = set()
+        """The nodes in the state that corosync.conf no longer lists. `_find_left_running`
+        recomputes it in a view, and uses the last value between views."""
         self._addresses = RemoteAddresses(log.state)
         self._witness_of: tuple[NodeName, ...] = ()
+        """The nodes whose records the journal keeps for this member's leave. Set by
+        `prepare_to_leave`."""
         found = recovered.state
         self._has_left = found is not None and found.has_left
+        """Set by `prepare_to_leave`, cleared by `mark_current`, and stored in the journal."""
         self._left_running = (found.left_running, found.left_on_remotes) if found else ((), ())
+        """The activation records that each write includes: those of members, and those of remote
+        nodes. Replaced by the result of `_find_left_running` when they may have changed."""
         has_journal = recovered.state is not None and not recovered.is_from_cib
         self.journal = JournalKeeper(is_empty=not has_journal, superseded=recovered.superseded)
         if recovered.is_journal_stale:
@@ -58,43 +82,50 @@ class Disk:
         self._standing = KeepStanding(
             is_current=stored.was_current and has_journal, promised=stored.promised
         )
-        self._retry = Timer(name="journal", owner=self._write_again)
+        """The standing that is in /run. Set by `mark_current` and `mark_not_current`."""
+        self._retry_timer = Timer(name="journal", owner=self._write_again)
 
     @property
-    def is_copy_damaged(self) -> bool:
-        """Say whether this copy may lack what it had confirmed."""
+    def is_journal_damaged(self) -> bool:
+        """Whether the journal may lack confirmed writes. That ends with the next confirmed one."""
         return self._recovered.is_damaged and self.journal.on_disk is None
 
     @property
-    def is_copy_current(self) -> bool:
-        """Say whether this boot took part in an opened view, and nobody left it behind since."""
+    def is_journal_current(self) -> bool:
+        """Whether this boot was in an opened view, and the others cannot count it as gone."""
         return self._standing.is_current
 
     @property
     def unshared_remote_records(self) -> tuple[Activation, ...]:
-        """The records of remote nodes that a member with a newer copy may never have seen."""
+        """The records on remote nodes that a member with a newer journal may never have seen."""
         return self._left_running[1] if self._may_be_outdated() else ()
 
     def _may_be_outdated(self) -> bool:
-        """Say whether this node has had quorum with a copy that may still lose to an absent one."""
+        """Return whether this node has had quorum with a state that may lose to an absent node's.
+
+        That is so if it has promised an epoch that was never opened, and is not in a majority now.
+        """
         core, view = self._log.state.core.value, self._log.view
         return core.promised > core.lineage.epoch and not (view and view.proposal.is_majority)
 
     def has_left_running(self, boot_id: str) -> bool:
-        """Say whether this node left with resources running earlier in this boot."""
+        """Return whether an earlier daemon of this boot left the cluster with resources running."""
         found = self._recovered.state.left_running if self._recovered.state is not None else ()
         own = (record for left in found if left.node == self._node for record in left.records)
         return any(record.boot_id == boot_id for record in own)
 
     @property
     def may_start_alone(self) -> bool:
-        """Say whether this copy is good enough to fence absent nodes and serve (ADR 0010).
+        """Whether a quorum device's vote lets this node serve without the absent nodes (ADR 10).
 
-        With sbd or watchdogs it is not if it saw the others go on: one of them may have left
-        resources running since, and would only seem to be fenced.
+        It never does if the journal is damaged or has never been in an opened view.
+
+        With sbd or watchdog fencing there is one more condition: nothing may suggest that the
+        others continued without this node. One of them may since have left with resources running
+        and its watchdog disarmed, so that fencing it would only seem to succeed.
         """
         found = self._recovered.state
-        if self.is_copy_damaged or found is None or not found.voters:
+        if self.is_journal_damaged or found is None or not found.voters:
             return False
         has_seen_others = self._has_left or found.left_running or len(self._log.state.watchdogs)
         if self._log.node_id in found.electorate and not has_seen_others:
@@ -102,7 +133,7 @@ class Disk:
         return not (self._settings.read().watchdog_timeout_ms or uses_sbd(self._settings))
 
     def begin(self) -> None:
-        """The first event came: say what was found, and write it for people."""
+        """Log any problem that was found in the journal, and write cib.xml."""
         if self._recovered.is_damaged:
             text = f"the journal was damaged: {self._recovered.detail}"
             self._outlet.note("error", "journal-damaged", text)
@@ -115,10 +146,13 @@ class Disk:
             self._outlet.note("error", "cib-taken", text)
         self._write_cib()
 
-    # What the disk says
+    # Results of writes
 
     def written(self, event: JournalWritten) -> None:
-        """Our disk has more: the others may be waiting for that."""
+        """Report a confirmed write with `Durable`, if it has the epoch of the current view.
+
+        Nothing is reported without quorum, because such a view acknowledges nothing.
+        """
         state, view = self.journal.written(event.sequence), self._log.view
         if state is None or view is None or not view.is_quorate:
             return
@@ -126,21 +160,25 @@ class Disk:
             self._outlet.send(Durable(view=view.id, lineage=state.lineage, promised=state.promised))
 
     def failed(self, event: JournalFailed) -> None:
-        """The disk refused: it is tried again."""
+        """Log a failed write, and retry it after `RETRY_MS`."""
         self._outlet.note("error", "journal-failed", f"cannot write the journal: {event.error}")
-        self._outlet.set_timer(self._retry, RETRY_MS)
+        self._outlet.set_timer(self._retry_timer, RETRY_MS)
 
     def _write_again(self) -> None:
         again = self.journal.write_again()
         if again is not None:
             self._outlet.emit(again)
 
-    # What it must have
+    # Reasons to write
 
     def view_established(self, happening: ViewEstablished) -> None:
-        """Bring the disk to what the view begins with: the base's state, or the new epoch."""
+        """Write what a new view begins with: the base's whole state, or just the promised epoch.
+
+        If the base's state lacks changes that this member had, the old configuration is saved
+        first, in a file of its own and in the journal.
+        """
         self._follow_format()
-        durable = self._durable()
+        durable = self._durable_state()
         lost = happening.superseded
         if lost is not None:
             text = f"{happening.why_superseded}; version {lost.version} was saved but is not used"
@@ -157,37 +195,47 @@ class Disk:
             self._outlet.emit(self.journal.write_epoch(durable, happening.view.nodes))
 
     def state_taken(self, _: StateTaken) -> None:
-        """The durable part of the state changed."""
+        """Write the journal and cib.xml, because the configuration or a ticket has changed."""
         self._follow_format()
         self._left_running = self._find_left_running()
-        self._outlet.emit(self.journal.write_state(self._durable()))
+        self._outlet.emit(self.journal.write_state(self._durable_state()))
         self._write_cib()
 
     def epoch_raised(self, _: EpochRaised) -> None:
-        """How far the copy is has moved, its content has not."""
+        """Write a new lineage or electorate. The configuration and the tickets are unchanged."""
         view = self._log.view
         nodes = view.nodes if view is not None else ()
-        self._outlet.emit(self.journal.write_epoch(self._durable(), nodes))
+        self._outlet.emit(self.journal.write_epoch(self._durable_state(), nodes))
 
     def prepare_to_leave(self, witness_of: tuple[NodeName, ...]) -> None:
-        """Write that this node leaves, with the records of these members (`Left.witness_of`)."""
+        """Write that this node is leaving, with the records of these nodes (`Left.witness_of`)."""
         self._witness_of, self._has_left = witness_of, True
         self._left_running = self._find_left_running()
-        self._outlet.emit(self.journal.write_state(self._durable()))
+        self._outlet.emit(self.journal.write_state(self._durable_state()))
 
     def keep_left_running(self, _: Happening) -> None:
-        """Write the state again if the records of members that left are not the written ones."""
+        """Write the state again if the activation records that it must include have changed."""
         left_running = self._find_left_running()
         if left_running != self._left_running:
             self._left_running = left_running
-            self._outlet.emit(self.journal.write_state(self._durable()))
+            self._outlet.emit(self.journal.write_state(self._durable_state()))
 
     def keep_remote_records(self, happening: Happening) -> None:
-        """Follow each start and stop on remote nodes, while their addresses may be outdated."""
+        """Journal each start and stop on a remote node, while this state may be outdated.
+
+        A newer configuration may give the remote node another address, where no probe would find
+        what was started at the old one.
+        """
         if len(self._log.state.remotes) and self._may_be_outdated():
             self.keep_left_running(happening)
 
     def _find_left_running(self) -> tuple[tuple[LeftRunning, ...], tuple[Activation, ...]]:
+        """Return the records that the journal must keep: those of members, and of remote nodes.
+
+        `log.journal_records` always includes the nodes that left or were not seen. This adds the
+        nodes that this member is a witness of, removed nodes if fencing is on, and remote nodes
+        whose address has changed or may change.
+        """
         state, view, settings = self._log.state, self._log.view, self._settings.read()
         if view is not None and (listed := dict(configured_nodes(view.proposal.hellos))):
             self._removed = {
@@ -203,7 +251,7 @@ class Disk:
             state, also_of=also_of
         )
 
-    def _durable(self) -> DurableState:
+    def _durable_state(self) -> DurableState:
         durable = durable_state(self._log.state)
         on_members, on_remotes = self._left_running
         return replace(
@@ -211,7 +259,7 @@ class Disk:
         )
 
     def _follow_format(self) -> None:
-        """Begin the journal anew with another format: no record of the one before stays in it."""
+        """Force a checkpoint if the allowed format has changed, so that no older record stays."""
         allowed = self._settings.read().format
         if allowed != self._format:
             self._format = allowed
@@ -223,22 +271,26 @@ class Disk:
             WriteCib(configuration=state.configuration.value, version=state.core.value.version)
         )
 
-    # What the copy is worth
+    # The standing
 
     def mark_current(self) -> None:
-        """This boot takes part in an opened view: its copy is current, and as new as the disk."""
+        """Record that this boot is in an opened view.
+
+        The standing includes the epoch that is on disk, so that `recovery` notices if the journal
+        is later replaced by an older one.
+        """
         on_disk = self.journal.on_disk
         promised = on_disk.promised if on_disk is not None else self._standing.promised
-        self._keep(KeepStanding(is_current=True, promised=promised))
+        self._store_standing(KeepStanding(is_current=True, promised=promised))
         if self._has_left:
             self._has_left = False
-            self._outlet.emit(self.journal.write_state(self._durable()))
+            self._outlet.emit(self.journal.write_state(self._durable_state()))
 
     def mark_not_current(self) -> None:
-        """The others may go on without this node from here on."""
-        self._keep(KeepStanding(is_current=False))
+        """Record that the others may now acknowledge changes without this node."""
+        self._store_standing(KeepStanding(is_current=False))
 
-    def _keep(self, standing: KeepStanding) -> None:
+    def _store_standing(self, standing: KeepStanding) -> None:
         if standing != self._standing:
             self._standing = standing
             self._outlet.emit(standing)

@@ -1,4 +1,13 @@
-"""The way of the durable state to this member's disk, and what the disk has by now (DESIGN 5)."""
+"""Turn the durable state into journal writes, and track which of them are on disk (DESIGN 5).
+
+The journal is an append-only file. A record holds either the whole durable state, or only the new
+epoch (`log.journal_records`). A *checkpoint* replaces the file by one that begins with the whole
+state, which limits its size. Writes are asynchronous: each has a sequence number, and the driver
+confirms them in order.
+
+The journal also keeps *superseded* states, which lost changes in a merge. They are never used
+again, and are only there for an administrator.
+"""
 
 from paceline.model.errors import InvariantError
 from paceline.model.identifiers import NodeName
@@ -13,33 +22,41 @@ from paceline.replica.log.journal_records import (
 )
 
 RETRY_MS = 1000
-"""How long after a disk refused the whole state is written again."""
+"""The pause after a failed write, before the whole state is written again."""
 CHECKPOINT_RECORDS = 64
-"""After so many records the journal begins anew with a checkpoint..."""
+"""After this many records, a daemon's next write is a checkpoint."""
 CHECKPOINT_BYTES = 4 * 1024 * 1024
-"""... or after so many bytes: reading it back stays well under a second."""
+"""The same after this many bytes, so that reading the journal takes well under a second."""
 SUPERSEDED_MAX = 4
-"""How many copies that lost at a merge are carried over a checkpoint."""
+"""How many superseded states, the newest ones, a checkpoint keeps."""
 
 
 class JournalKeeper:
-    """Turns durable states into journal writes, and remembers which of them are on disk."""
+    """Builds the `WriteJournal` effects, and remembers the newest state that is on disk."""
 
     def __init__(self, *, is_empty: bool, superseded: tuple[bytes, ...] = ()) -> None:
-        """Begin; an empty journal gets a checkpoint first. `superseded` are kept copies."""
+        """Begin with the journal's superseded states. An empty journal needs a checkpoint."""
         self._superseded = list(superseded)
+        """The encoded superseded states, oldest first. A checkpoint drops the oldest."""
         self._sequence = 0
-        self._waiting: dict[int, DurableState] = {}
-        self._records = 0
-        self._bytes = 0
+        """The number of the last write."""
+        self._unconfirmed: dict[int, DurableState] = {}
+        """The state of each write by its number, until `written` confirms it or a later one."""
+        self._record_count = 0
+        """The records that this daemon has written since the last checkpoint."""
+        self._byte_count = 0
+        """The size of those records."""
         self._needs_checkpoint = is_empty
+        """Set by `force_checkpoint`, and cleared by the next write."""
         self._last: DurableState | None = None
+        """The state of the last write, for `write_again`."""
         self.on_disk: DurableState | None = None
+        """Set by `written`. None until the first write of this daemon is confirmed."""
 
     def write_state(
         self, state: DurableState, superseded: DurableState | None = None, why: str = ""
     ) -> WriteJournal:
-        """Return the write of a changed state, after the copy that it supersedes."""
+        """Return the write of a whole state. A state that it supersedes is saved before it."""
         records: list[JournalRecord] = []
         if superseded is not None:
             records.append(SupersededState(state=superseded, why=why))
@@ -47,7 +64,7 @@ class JournalKeeper:
         return self._write(state, records)
 
     def write_epoch(self, state: DurableState, members: tuple[NodeName, ...]) -> WriteJournal:
-        """Return the write of a promise or of a new epoch, with unchanged content."""
+        """Return the write of a promised or opened epoch, without the unchanged configuration."""
         if self._needs_checkpoint:
             return self._write(state, [state])
         record = EpochRecord(
@@ -61,23 +78,24 @@ class JournalKeeper:
         return self._write(state, [record])
 
     def force_checkpoint(self) -> None:
-        """Let the next write be a checkpoint: it makes void what stands before it."""
+        """Make the next write a checkpoint, which replaces all earlier records."""
         self._needs_checkpoint = True
 
     def write_again(self) -> WriteJournal | None:
-        """Return the write of the whole state after the disk refused; None if there is none."""
+        """Return a checkpoint of the last state, after a failed write; None if there was none."""
         self.force_checkpoint()
         return self._write(self._last, [self._last]) if self._last is not None else None
 
     def _write(self, state: DurableState, records: list[JournalRecord]) -> WriteJournal:
+        """Return the next write: these records, or a checkpoint of `state` if one is due."""
         packed = tuple(encode_record(record) for record in records)
         self._sequence += 1
         self._last = state
-        self._waiting[self._sequence] = state
-        self._records += len(packed)
-        self._bytes += sum(len(each) for each in packed)
+        self._unconfirmed[self._sequence] = state
+        self._record_count += len(packed)
+        self._byte_count += sum(len(each) for each in packed)
         checkpoint: bytes | None = None
-        is_full = self._records > CHECKPOINT_RECORDS or self._bytes > CHECKPOINT_BYTES
+        is_full = self._record_count > CHECKPOINT_RECORDS or self._byte_count > CHECKPOINT_BYTES
         self._superseded.extend(
             piece
             for piece, record in zip(packed, records, strict=True)
@@ -87,22 +105,22 @@ class JournalKeeper:
             checkpoint = encode_record(state)
             self._superseded = self._superseded[-SUPERSEDED_MAX:]
             packed = tuple(self._superseded)
-            self._records, self._bytes = len(packed), sum(len(each) for each in packed)
+            self._record_count, self._byte_count = len(packed), sum(len(each) for each in packed)
             self._needs_checkpoint = False
         return WriteJournal(sequence=self._sequence, records=packed, checkpoint=checkpoint)
 
     def written(self, sequence: int) -> DurableState | None:
-        """Everything up to `sequence` is on disk: return how far that is, if it is news."""
-        done = [number for number in self._waiting if number <= sequence]
+        """Confirm all writes up to `sequence`. Return the state on disk; None if nothing is new."""
+        done = [number for number in self._unconfirmed if number <= sequence]
         if not done:
             return None
-        self.on_disk = self._waiting[max(done)]
+        self.on_disk = self._unconfirmed[max(done)]
         for number in done:
-            del self._waiting[number]
+            del self._unconfirmed[number]
         return self.on_disk
 
     def describe_superseded(self) -> str:
-        """Return how many copies that lost at a merge are kept, and why the newest lost."""
+        """Return, for display, how many superseded states are kept and why the newest one lost."""
         if not self._superseded:
             return ""
         count = len(self._superseded)
@@ -113,5 +131,5 @@ class JournalKeeper:
 
     @property
     def is_writing(self) -> bool:
-        """Say whether a write was not confirmed yet."""
-        return bool(self._waiting)
+        """Whether a write has not been confirmed yet."""
+        return bool(self._unconfirmed)

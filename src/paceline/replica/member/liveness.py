@@ -1,7 +1,14 @@
-"""Signs of life: who was heard when, and whose state differs (DESIGN 2, 3).
+"""Track each member's last heartbeat, and detect a state digest that differs (DESIGN 2, 3).
 
-A hung daemon is restarted by its own supervisor first. Where that does not help, the others stop
-hearing it, say so, and with the votes for quorum it is left out of the view until it says Hello.
+Corosync notices when a daemon exits, but not when it hangs. So every delivered entry counts as a
+heartbeat of its sender, and an idle member sends a `Ping`. A hung daemon is normally restarted by
+systemd. If it is not, the other members send `Suspect`, and exclude it from the view until it sends
+a new `Hello` (`log.views`).
+
+The members also exchange digests of their state at regular positions. A member whose digest differs
+from the most common one has diverged, and restarts.
+
+This module only keeps the books. `membership` sets the timers and sends the entries.
 """
 
 from collections import Counter
@@ -9,71 +16,87 @@ from collections import Counter
 from paceline.replica.events import MemberAddress
 
 HEARTBEAT_MS = 5000
-"""A member that sent nothing else for this long says that it is there."""
+"""A member that has sent no entry for this long sends a heartbeat."""
 SILENT_MS = 20_000
-"""A member not heard for this long is suspected: longer than a supervisor needs to restart it."""
+"""A member is suspected after this long without an entry. That leaves systemd the time to restart a
+hung daemon first."""
 DIGESTS_MAX = 8
-"""How many positions' digests are kept until all members said theirs."""
+"""The number of positions whose digests are kept. It limits memory if a member never sends its own.
+"""
 
 
 class Liveness:
-    """What this member heard of the others in the view."""
+    """The heartbeats and digests that this member has received in the current view."""
 
     def __init__(self) -> None:
-        """Begin deaf."""
-        self._heard: dict[MemberAddress, int] = {}
-        self._said_ms = 0
+        """Begin without a view."""
+        self._heard_ms: dict[MemberAddress, int] = {}
+        """When the last entry of each member of the view, including this one, was delivered.
+        Updated by `heard`, and reset by `begin_view` and `reset_after_stall`."""
+        self._sent_ms = 0
+        """When this member last sent an entry. Set by `sent`."""
         self._digests: dict[int, dict[MemberAddress, str]] = {}
+        """By position and sender. Added by `note_digest`, and cleared by `begin_view`."""
 
     def begin_view(self, members: tuple[MemberAddress, ...], now_ms: int) -> None:
-        """In a new view everybody was heard just now."""
-        self._heard = dict.fromkeys(members, now_ms)
+        """Start a new view, in which every member counts as just heard."""
+        self._heard_ms = dict.fromkeys(members, now_ms)
         self._digests.clear()
 
     def heard(self, member: MemberAddress, now_ms: int) -> None:
-        """An entry of a member was delivered."""
-        if member in self._heard:
-            self._heard[member] = now_ms
+        """Record that an entry of a member was delivered."""
+        if member in self._heard_ms:
+            self._heard_ms[member] = now_ms
 
     def sent(self, now_ms: int) -> None:
-        """This member sent something."""
-        self._said_ms = now_ms
+        """Record that this member sent an entry."""
+        self._sent_ms = now_ms
 
     def reset_after_stall(self, now_ms: int) -> None:
-        """This member itself stood still: what it did not hear says nothing about others."""
-        self._heard = dict.fromkeys(self._heard, now_ms)
+        """Count all members as just heard, since this daemon could not receive while it stalled."""
+        self._heard_ms = dict.fromkeys(self._heard_ms, now_ms)
 
     def is_heartbeat_due(self, now_ms: int) -> bool:
-        """Say whether this member should give a sign of life."""
-        return now_ms - self._said_ms >= HEARTBEAT_MS
+        """Return whether this member has sent nothing for `HEARTBEAT_MS`."""
+        return now_ms - self._sent_ms >= HEARTBEAT_MS
 
     def silent(self, me: MemberAddress | None, now_ms: int) -> tuple[MemberAddress, ...]:
-        """Return the members that were not heard for too long.
+        """Return the other members from which nothing was delivered for `SILENT_MS`.
 
-        If this member does not hear its own entries either, Corosync is delivering nothing.
+        Return none if this member's own heartbeats are not delivered either. Then Corosync is
+        delivering nothing, and the silence is no evidence against the others.
         """
-        if me is not None and now_ms - self._heard.get(me, now_ms) > 2 * HEARTBEAT_MS:
+        if me is not None and now_ms - self._heard_ms.get(me, now_ms) > 2 * HEARTBEAT_MS:
             return ()
         return tuple(
             member
-            for member, heard_ms in sorted(self._heard.items())
+            for member, heard_ms in sorted(self._heard_ms.items())
             if member != me and now_ms - heard_ms >= SILENT_MS
         )
 
     def note_digest(self, member: MemberAddress, position: int, digest: str) -> None:
-        """Keep what a member's state came to at a position."""
+        """Store a member's state digest at a position."""
         self._digests.setdefault(position, {})[member] = digest
         for old in sorted(self._digests)[:-DIGESTS_MAX]:
             del self._digests[old]
 
-    def has_diverged(self, me: MemberAddress | None, position: int, first: MemberAddress) -> bool:
-        """Say whether this member's state differs from most others', all having said theirs.
+    def has_diverged(
+        self, me: MemberAddress | None, position: int, coordinator: MemberAddress
+    ) -> bool:
+        """Return whether this member's digest at a position differs from the most common one.
 
-        Where the counts are equal the state of `first` (the coordinator) is taken for right.
+        The answer is False until all members have sent theirs. The coordinator's digest wins a tie.
         """
-        said = self._digests.get(position, {})
-        if me is None or me not in said or len(said) < len(self._heard) or first not in said:
+        digests = self._digests.get(position, {})
+        if (
+            me is None
+            or me not in digests
+            or len(digests) < len(self._heard_ms)
+            or coordinator not in digests
+        ):
             return False
-        counts = Counter(said.values())
-        right = max(sorted(counts), key=lambda digest: (counts[digest], digest == said[first]))
-        return said[me] != right
+        counts = Counter(digests.values())
+        accepted = max(
+            sorted(counts), key=lambda digest: (counts[digest], digest == digests[coordinator])
+        )
+        return digests[me] != accepted

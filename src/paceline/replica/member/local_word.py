@@ -1,4 +1,12 @@
-"""What Corosync told this member: only ever said, in a Hello; it decides nothing by itself."""
+"""Combine Corosync's callbacks into the report that this member puts into its `Hello`.
+
+Corosync reports the process group, the ring and quorum on three sockets, and the three are not
+ordered with each other. Right after a change they may describe different memberships. This module
+holds the report back until they agree, so that a `Hello` describes one membership.
+
+The callbacks are local knowledge, and other members may have seen others. So they never decide
+whether an entry is accepted; only the `Hello` entries in the log do (`log.views`).
+"""
 
 from msgspec import Struct
 
@@ -14,10 +22,11 @@ from paceline.replica.events import (
 )
 
 NO_RING = RingId(0, 0)
+"""The ring id of a member that has no ring, for example because its Corosync is down."""
 
 
 class LocalReport(Struct, frozen=True, gc=False, kw_only=True):
-    """What this member would say now; a Hello goes out whenever it is another than said last."""
+    """Corosync's state as this member sees it. A new `Hello` is sent whenever this changes."""
 
     members: tuple[MemberAddress, ...]
     ring_id: RingId
@@ -32,98 +41,112 @@ class LocalReport(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class CorosyncCallbacks:
-    """The newest of each of Corosync's callbacks, and whether they speak of one membership.
+    """The latest callback of each kind, and whether they describe the same membership.
 
-    Group, ring and quorum come from three sockets, each at its own pace. They fit together when
-    the ring has every member's node, has none that the group lost with its node, and the quorum
-    callback names that ring. Rings can be skipped, so this is never awaited for ever: after the
-    settle time the newest of each counts as it is.
+    They agree when all of these hold:
+
+    - The ring contains the node of every member of the process group.
+    - The ring contains no node that the process group has reported as down.
+    - The quorum callback names the same ring id as the ring callback.
+
+    A callback can skip a ring, so they might never agree. `membership` therefore calls `settle`
+    after a timeout, and then the latest callbacks are used as they are.
     """
 
     def __init__(self) -> None:
-        """Know nothing."""
+        """Begin before the first connection to Corosync."""
         self.address: MemberAddress | None = None
+        """This daemon's address in the process group. Set by `connect`."""
         self.members: tuple[MemberAddress, ...] = ()
+        """The process group, sorted. Set by `take_group`, and cleared by `connect`."""
         self.ring: RingChanged | None = None
+        """Set by `take_ring`, and cleared by `connect`."""
         self.quorum: QuorumChanged | None = None
+        """Set by `take_quorum`, and cleared by `connect`."""
         self.newest_ring = NO_RING
+        """The ring id in the latest ring or quorum callback. Cleared by `connect`."""
         self.configured: NodesConfigured | None = None
+        """The node list of corosync.conf. Set by `configure`, and kept when Corosync is lost."""
         self.is_settled = False
-        self._gone: tuple[NodeId, ...] = ()
-        self._found: LocalReport | None = None
-        self._is_found = False
+        """Set by `settle`, and cleared by the next group, ring or quorum callback or `connect`."""
+        self._down_in_ring: tuple[NodeId, ...] = ()
+        """The nodes that the process group reported as down, but that `ring` still lists. While
+        there are any, `ring` is outdated. A node is removed when a ring callback omits it or its
+        daemon is back, and all are removed by `settle` and `connect`."""
+        self._report: LocalReport | None = None
+        self._is_report_cached = False
+        """Whether `_report` is up to date. Set by `find_report`, and cleared by every change."""
 
     def connect(self, address: MemberAddress) -> None:
-        """Forget what was known of the ring before."""
+        """Start a new connection to Corosync, and forget the callbacks of the previous one."""
         self.address = address
         self.members = ()
         self.ring = None
         self.quorum = None
         self.newest_ring = NO_RING
-        self.is_settled = self._is_found = False
-        self._gone = ()
+        self.is_settled = self._is_report_cached = False
+        self._down_in_ring = ()
 
     def configure(self, event: NodesConfigured) -> None:
-        """Corosync's node list is another."""
+        """Store a new node list from corosync.conf."""
         self.configured = event
-        self._is_found = False
+        self._is_report_cached = False
 
     def take_group(self, event: GroupChanged) -> None:
-        """The group is another from here on."""
+        """Store a new membership of the process group."""
         self.members = tuple(sorted(event.members))
         present = [member.node_id for member in self.members]
         downed = [address.node_id for address, why in event.left if why is Departure.NODE_DOWN]
         in_ring = self.ring.node_ids if self.ring is not None else ()
-        self._gone = tuple(
+        self._down_in_ring = tuple(
             sorted(
                 {
                     node_id
-                    for node_id in (*self._gone, *downed)
+                    for node_id in (*self._down_in_ring, *downed)
                     if node_id not in present and node_id in in_ring
                 }
             )
         )
-        self.is_settled = self._is_found = False
+        self.is_settled = self._is_report_cached = False
 
     def take_ring(self, event: RingChanged) -> None:
-        """Corosync's membership is another."""
+        """Store a new ring."""
         self.ring = event
-        self.is_settled = self._is_found = False
+        self.is_settled = self._is_report_cached = False
         self.newest_ring = event.ring_id
-        self._gone = tuple(node_id for node_id in self._gone if node_id in event.node_ids)
+        self._down_in_ring = tuple(
+            node_id for node_id in self._down_in_ring if node_id in event.node_ids
+        )
 
     def take_quorum(self, event: QuorumChanged) -> None:
-        """Corosync's word on quorum is another."""
+        """Store a new quorum state."""
         self.quorum = event
-        self.is_settled = self._is_found = False
+        self.is_settled = self._is_report_cached = False
         self.newest_ring = event.ring_id
 
     def settle(self) -> None:
-        """The settle time is over: the newest of each counts."""
-        self.is_settled, self._is_found = True, False
-        self._gone = ()
+        """Stop waiting for the callbacks to agree, and accept the latest of each."""
+        self.is_settled, self._is_report_cached = True, False
+        self._down_in_ring = ()
 
     @property
     def is_quorate(self) -> bool:
-        """What Corosync said last."""
+        """Whether the latest callback reported quorum. The view may not reflect that yet."""
         return self.quorum is not None and self.quorum.is_quorate
 
     def find_report(self) -> LocalReport | None:
-        """Return what to say, or None while the callbacks do not fit together.
+        """Return the report, or None while a callback is missing or they do not agree yet."""
+        if not self._is_report_cached:
+            self._report, self._is_report_cached = self._build_report(), True
+        return self._report
 
-        It is asked for after every event, and worked out after Corosync's only.
-        """
-        if not self._is_found:
-            self._found, self._is_found = self._work_out(), True
-        return self._found
-
-    def _work_out(self) -> LocalReport | None:
+    def _build_report(self) -> LocalReport | None:
         ring, quorum = self.ring, self.quorum
         if self.address is None or self.address not in self.members:
             return None
         if ring is None or quorum is None:
             return None
-        nodes_fit = not self._gone and all(
+        nodes_fit = not self._down_in_ring and all(
             member.node_id in ring.node_ids for member in self.members
         )
         if not self.is_settled and not (nodes_fit and quorum.ring_id == ring.ring_id):

@@ -1,4 +1,13 @@
-"""The waits that end by the coordinator's clock: lost daemons, nodes not seen at a cold start."""
+"""Time the waits for absent nodes, after which they may be fenced (DESIGN 3, 6).
+
+- A daemon that is lost while its Corosync runs has a *grace time* to return. Then the coordinator
+  sends `GraceOver`, and the daemon counts as failed.
+- A node that has not been seen since the cluster started has `dc-deadtime` to appear. Then the
+  coordinator sends `SeenDeadline`, and the log no longer holds back its fencing.
+
+The log has no clock, so each timeout has to be an entry. Every member runs the timers, because any
+of them may become the coordinator, but only the coordinator sends the entries.
+"""
 
 from paceline.model.identifiers import NodeName
 from paceline.replica.identity import Identity
@@ -14,7 +23,7 @@ from paceline.replica.member.settings import SettingsReader
 
 
 class NodeWaits:
-    """Timers for nodes; every member keeps them, only the coordinator's word counts."""
+    """This member's timers for missing daemons and unseen nodes."""
 
     def __init__(
         self, identity: Identity, log: Log, outlet: Outlet, settings: SettingsReader
@@ -25,20 +34,23 @@ class NodeWaits:
         self._state = log.state
         self._outlet = outlet
         self._settings = settings
-        self._deadline = Timer(name="dc-deadtime", owner=self._end_deadline)
+        self._unseen_timer = Timer(name="dc-deadtime", owner=self._end_wait_for_unseen)
         self._in_grace: dict[NodeName, bool] = {}
-        """For each missing daemon, whether its grace time still runs."""
+        """For each missing daemon, whether its grace time still runs on this member's clock. A new
+        view adds or removes the node, and `_end_grace` sets the value to False."""
 
     @property
     def is_daemon_awaited(self) -> bool:
-        """Say whether the cluster changes nothing for now, because a daemon may yet return.
+        """Whether planning and clean leaves must wait, because a daemon may still return.
 
-        A plan made without it would do harm that nothing calls for, in three cases:
+        While a daemon is in its grace time, going on without it would do needless harm in three
+        cases:
 
-        - It is not known what runs on its node, so what depends on that would be stopped.
-        - Corosync has quorum and only the daemons lack the votes, so `no-quorum-policy` would stop
+        - It is unheard, so the resources on its node are unknown, and those that depend on them
+          would be stopped.
+        - Corosync has quorum and only the daemons lack the votes. `no-quorum-policy` would stop
           resources that no other partition can start.
-        - All others are leaving, so nobody could tell it that they left cleanly.
+        - All members are shutting down. None would remain to tell it that they left cleanly.
         """
         view = self._log.view
         rows = [self._state.nodes.get(name) for name, runs in self._in_grace.items() if runs]
@@ -50,51 +62,56 @@ class NodeWaits:
         are_leaving = all(SHUTDOWN_ATTRIBUTE in each for each in attributes)
         return lacks_votes or are_leaving or any(map(is_unheard, missing))
 
-    def _grace(self, node: NodeName) -> Timer:
+    def _grace_timer(self, node: NodeName) -> Timer:
         return Timer(name=f"grace {node}", owner=lambda: self._end_grace(node))
 
     def view_established(self, happening: ViewEstablished) -> None:
-        """Start and stop timers as the nodes stand now."""
+        """Start or cancel the timers, according to the nodes' states in the new view."""
         rows = self._state.nodes.values()
         for row in rows:
             if row.presence is Presence.MISSING:
                 wait_ms = self._settings.read().daemon_grace_ms
-                self._outlet.set_timer_once(self._grace(row.name), wait_ms)
+                self._outlet.set_timer_once(self._grace_timer(row.name), wait_ms)
                 self._in_grace.setdefault(row.name, True)
             else:
                 self._in_grace.pop(row.name, None)
-                self._outlet.cancel_timer(self._grace(row.name))
+                self._outlet.cancel_timer(self._grace_timer(row.name))
         has_unseen = any(row.presence is Presence.UNSEEN for row in rows)
         is_over = self._state.core.value.is_seen_deadline_over
         if has_unseen and happening.view.is_quorate and not is_over:
             self._wait_for_unseen()
         else:
-            self._outlet.cancel_timer(self._deadline)
+            self._outlet.cancel_timer(self._unseen_timer)
 
     def fencing_too_early(self, _: FencingTooEarly) -> None:
-        """A node that was never seen is to be fenced: it may yet come."""
+        """Start the wait for unseen nodes, because the log has held back the fencing of one."""
         self._wait_for_unseen()
 
     def _wait_for_unseen(self) -> None:
-        """Give nodes that were not seen their time; it is not begun anew while it runs."""
-        self._outlet.set_timer_once(self._deadline, self._settings.read().dc_deadtime_ms)
+        """Start the `dc-deadtime` timer, unless it is running."""
+        self._outlet.set_timer_once(self._unseen_timer, self._settings.read().dc_deadtime_ms)
 
-    def _end_deadline(self) -> None:
-        """Nodes that were not seen had their time; where nobody can act on it, it begins again."""
+    def _end_wait_for_unseen(self) -> None:
+        """Send `SeenDeadline` if this member is the coordinator. Otherwise restart the timer."""
         view = self._coordinated_view()
         if view is None:
-            self._outlet.set_timer(self._deadline, self._settings.read().dc_deadtime_ms)
+            self._outlet.set_timer(self._unseen_timer, self._settings.read().dc_deadtime_ms)
         else:
             self._outlet.send(SeenDeadline(view=view.id))
 
     def _end_grace(self, node: NodeName) -> None:
-        """A lost daemon had its time; where nobody can act on it, or before they do, it goes on."""
+        """End a daemon's grace time, and send `GraceOver` if this member is the coordinator.
+
+        The timer is restarted, because the entry may be refused, or this member may become the
+        coordinator later. It stops in a new view where the daemon is not missing, or when it fires
+        on the coordinator and the daemon is no longer missing.
+        """
         self._in_grace[node] = False
         self._outlet.want(Turn.LEAVE, Turn.PLAN)
         view, row = self._coordinated_view(), self._state.nodes.get(node)
         if view is not None and (row is None or row.presence is not Presence.MISSING):
             return
-        self._outlet.set_timer(self._grace(node), self._settings.read().daemon_grace_ms)
+        self._outlet.set_timer(self._grace_timer(node), self._settings.read().daemon_grace_ms)
         if view is not None and row is not None:
             self._outlet.send(
                 GraceOver(

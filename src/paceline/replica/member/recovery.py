@@ -1,4 +1,10 @@
-"""What a journal gave back, or cib.xml in its place: the state that a daemon begins with."""
+"""Recover the durable state with which a daemon starts, from its journal or else from cib.xml.
+
+The driver has read the files and verified their checksums (`identity.Stored`). This module replays
+the records. A damaged journal still yields the state before the damage. But it may lack changes
+that this node had confirmed, so the member reports the damage in its `Hello`, and does not count
+towards a majority of up-to-date journals (`log.views`).
+"""
 
 import msgspec
 from msgspec import Struct
@@ -13,30 +19,32 @@ from paceline.replica.log.journal_records import (
     decode_record,
 )
 
-LENT_BY_BOOTH = frozenset({"owner", "expires"})
-"""What boothd notes with each of its tickets."""
+BOOTH_ATTRIBUTES = frozenset({"owner", "expires"})
+"""The attributes by which a ticket of booth, the ticket manager, is recognized."""
 
 
 class Recovered(Struct, frozen=True, gc=False, kw_only=True):
-    """What a journal gave back: None where it held nothing usable.
-
-    `is_from_cib`: the journal held nothing, and cib.xml is taken for it.
-    `is_journal_stale`: it holds tickets that the state does not.
-    """
+    """The result of reading the journal."""
 
     state: DurableState | None
+    """None if nothing usable was found."""
     is_from_cib: bool = False
+    """The journal held no state, so `state` was made from cib.xml."""
     is_journal_stale: bool = False
+    """`state` has dropped ticket grants that the journal still holds, so it needs a checkpoint."""
     is_damaged: bool
+    """The journal may lack writes that it had confirmed. `detail` says why."""
     detail: str = ""
     superseded: tuple[bytes, ...] = ()
+    """The encoded states that lost in earlier merges, which the journal goes on keeping."""
 
 
 def recover(stored: Stored) -> Recovered:
-    """Return the state to begin with.
+    """Return the state with which the daemon starts.
 
-    A node that was away forgets which tickets were granted: another site may have them by now.
-    Members that stayed up give the grants back; if none did, booth or an administrator must.
+    Unless the journal is current (`disk`), all tickets lose their grants, because another site may
+    have received them while this node was down. Members that stayed up restore the grants with
+    their snapshot. If there are none, booth or an administrator must grant the tickets again.
     """
     found = _read_journal(stored)
     if found.state is None or stored.was_current:
@@ -47,13 +55,18 @@ def recover(stored: Stored) -> Recovered:
 
 
 def _without_grant(ticket: TicketStatus) -> TicketStatus:
-    if dict(ticket.attributes).keys() >= LENT_BY_BOOTH:
+    """Return the ticket revoked. One of booth's also loses the attributes of its lease."""
+    if dict(ticket.attributes).keys() >= BOOTH_ATTRIBUTES:
         return TicketStatus(ticket=ticket.ticket, is_standby=ticket.is_standby)
     return msgspec.structs.replace(ticket, is_granted=False)
 
 
 def _read_journal(stored: Stored) -> Recovered:
-    """Return the newest durable state that the journal holds, in its own order."""
+    """Replay the checkpoint and the records, up to the first one that cannot be decoded.
+
+    The journal also counts as damaged if its promised epoch is lower than the one noted in /run.
+    Then it was replaced by an older file during this boot.
+    """
     state: DurableState | None = None
     superseded: list[bytes] = []
     pieces = ([stored.checkpoint] if stored.checkpoint is not None else []) + list(stored.records)
@@ -95,9 +108,9 @@ def _read_journal(stored: Stored) -> Recovered:
 
 
 def _state_of(cib: CibCopy) -> DurableState | None:
-    """Return cib.xml as the durable state that it is the content of; None if its version is none.
+    """Return the durable state that cib.xml stands for, or None if its version is not valid.
 
-    It is an older copy like any other: what was written after it, and its tickets, are not in it.
+    Its lineage comes from its version, so any newer journal outranks it. It has no tickets.
     """
     lineage = read_version(cib.version)
     if lineage is None:

@@ -1,4 +1,9 @@
-"""Decide when this member writes its volatile state to /run (`log.volatile_state`)."""
+"""Decide when this member writes its volatile state to /run.
+
+The next daemon of the same boot starts from that file, so a restart needs no other member to tell
+it the node states and attributes. `log.volatile_state` defines the content. The write has the first
+turn of an event, so it comes before any `Hello` that the event causes.
+"""
 
 from paceline.model.identifiers import NodeId
 from paceline.replica.effects import KeepVolatile
@@ -9,14 +14,15 @@ from paceline.replica.member.inherited_failures import InheritedFailures
 from paceline.replica.member.outlet import Outlet, Timer
 
 RECORDS_DELAY_MS = 1000
-"""How long a change of activation records alone waits; thousands of them can come in a row.
+"""The delay of a write if only activation records have changed, as thousands can in a row.
 
-Losing it is safe: only a node that is in reach gains records, and that comes back as unheard.
+Losing that write is safe. Only a reachable node gains records, and the next daemon treats such a
+node as unheard: it starts nothing until that node has reported or is fenced.
 """
 
 
 class VolatileKeeper:
-    """Writes after every event that changed something, and before this member's next Hello."""
+    """Writes the volatile state after each event that has changed it."""
 
     def __init__(
         self, identity: Identity, log: Log, outlet: Outlet, failures: InheritedFailures
@@ -26,18 +32,19 @@ class VolatileKeeper:
         self._log = log
         self._outlet = outlet
         self._failures = failures
-        self._written, self._records_written = self._marks(), log.state.activations.changes
+        self._written, self._records_written = self._change_markers(), log.state.activations.changes
+        """The change markers, and the records' change counter, at the last write or at startup."""
         self._timer = Timer(name="volatile-state", owner=self._write)
 
     def keep(self) -> None:
-        """Write the state if it has changed."""
-        if self._marks() != self._written:
+        """Write the state now if it has changed, or soon if only activation records have."""
+        if self._change_markers() != self._written:
             self._write()
         elif self._log.state.activations.changes != self._records_written:
             self._outlet.set_timer_once(self._timer, RECORDS_DELAY_MS)
 
-    def _marks(self) -> tuple[object, ...]:
-        """Return what tells cheaply whether anything but the records has changed."""
+    def _change_markers(self) -> tuple[object, ...]:
+        """Return a cheap value that changes whenever the state does, apart from the records."""
         state = self._log.state
         tables = (
             state.nodes,
@@ -58,12 +65,13 @@ class VolatileKeeper:
         )
 
     def _joining(self) -> tuple[NodeId, ...]:
+        """Return the other nodes with which a view is forming. They no longer count as down."""
         members = self._log.hellos.members if self._log.view is None else ()
         return tuple(each.node_id for each in members if each.node_id != self._identity.node_id)
 
     def _write(self) -> None:
         state = self._log.state
-        self._written, self._records_written = self._marks(), state.activations.changes
+        self._written, self._records_written = self._change_markers(), state.activations.changes
         self._outlet.cancel_timer(self._timer)
         content = encode_volatile(
             state, self._identity.boot_id, self._joining(), self._failures.to_keep()
