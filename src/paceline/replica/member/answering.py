@@ -1,4 +1,12 @@
-"""Clients' requests on their way: sent into each view until applied, answered when safe."""
+"""Send the requests of this node's clients to the log, and answer them (DESIGN 5).
+
+A request is sent in each new view until the log has applied or refused it. `pending_requests` keeps
+the books, and draws the states. Most requests are answered as soon as they are applied.
+
+A change of the configuration or of a ticket takes effect at once too, but is *acknowledged* only
+when enough members have reported it on their disks (`log.durability`). If that is not possible, or
+takes too long, the client is told "not yet safe", and what is missing.
+"""
 
 from msgspec.structs import replace
 
@@ -50,11 +58,12 @@ from paceline.replica.requests import (
 )
 
 DURABLE_POLL_MS = 200
-"""How often a change that waits to become durable is checked, for what no entry announces."""
+"""How often a change with `wants_durable` is checked. Some things that end its wait, such as a
+fencing or a local write without quorum, send this component no notification."""
 
 
 class Answering:
-    """What this node's clients asked."""
+    """Takes each client request from its submission to its one reply."""
 
     def __init__(
         self, identity: Identity, log: Log, outlet: Outlet, settings: SettingsReader, disk: Disk
@@ -67,25 +76,29 @@ class Answering:
         self._disk = disk
         core = log.state.core.value
         self._safe_version = "" if core.lineage.forced else core.version
+        """The last version that is known to be on enough disks. Set by `durability_moved`. The
+        journal's version counts at first, unless it has forced changes."""
         self._pending = PendingRequests(identity.node)
-        self._inherited: dict[str, str] | None = None
-        """The remote nodes' addresses when this member first had quorum."""
+        self._first_addresses: dict[str, str] | None = None
+        """The remote nodes' addresses in this daemon's first view with quorum; None before that."""
         self._relay = FenceRelay(log, settings)
-        self._vouched: set[tuple[NodeId, tuple[MemberAddress, ...]]] = set()
-        self._deadline = Timer(name="requests", owner=self._give_up_overdue)
-        self._disks = Timer(name="disks", owner=self._answer_all)
-        self._durable = Timer(name="durable", owner=self._answer_all)
+        self._confirmed: set[tuple[NodeId, tuple[MemberAddress, ...]]] = set()
+        """The nodes for which `Vouched` was sent, each with the process group at that time, so that
+        it is sent once. Cleared when requests can be sent again."""
+        self._deadline_timer = Timer(name="requests", owner=self._give_up_overdue)
+        self._disks_timer = Timer(name="disks", owner=self._answer_all)
+        self._poll_timer = Timer(name="durable", owner=self._answer_all)
         self.withdrawals = Withdrawals(log)
-        self._withdrawn = Timer(name="withdrawn", owner=self._answer_all)
+        self._withdrawal_timer = Timer(name="withdrawn", owner=self._answer_all)
 
     @property
     def waiting(self) -> tuple[RequestId, ...]:
-        """The requests without an answer."""
+        """The ids of the unanswered requests."""
         return self._pending.waiting()
 
     @property
     def is_change_pending(self) -> bool:
-        """Say whether the configuration has a change that is not yet as safe as it can become."""
+        """Whether the configuration has a change that is not yet as safe as it can become."""
         core, view = self._log.state.core.value, self._log.view
         if core.version == self._safe_version:
             return False
@@ -95,56 +108,62 @@ class Answering:
         return not is_safe and not self._is_on_all_survivors(view, core.lineage)
 
     def submitted(self, event: Submitted) -> None:
-        """Take a request; asked again, it gets the answer that it had."""
+        """Accept a client's request. A retry of one that was applied gets the stored answer."""
         request_id = event.request_id
         if self._relay.is_handed_on(request_id):
             return
-        at_once = self._pending.ask(request_id, event.request, self._outlet.now_ms)
-        if at_once is not None:
-            self.reply(request_id, at_once)
+        refusal = self._pending.ask(request_id, event.request, self._outlet.now_ms)
+        if refusal is not None:
+            self.reply(request_id, refusal)
             return
         self._answer(request_id)
-        self._watch()
+        self._set_deadline_timer()
         self._outlet.want(Turn.REQUESTS)
 
     def reply(self, request_id: RequestId, answer: RequestAnswer) -> None:
-        """Answer a client."""
+        """Reply to a client under the id that it knows, also if the request was relayed."""
         self._outlet.emit(Reply(request_id=self._relay.end(request_id), answer=answer))
 
     def _give_up_overdue(self) -> None:
-        """Some waited too long for a view."""
+        """Answer the requests whose deadline has passed."""
         for request_id, answer in self._pending.overdue(self._outlet.now_ms):
             self.reply(request_id, answer)
-        self._watch()
+        self._set_deadline_timer()
 
-    def _watch(self) -> None:
+    def _set_deadline_timer(self) -> None:
         deadline_ms = self._pending.next_deadline_ms()
         if deadline_ms is not None:
-            self._outlet.set_timer_once(self._deadline, max(0, deadline_ms - self._outlet.now_ms))
+            self._outlet.set_timer_once(
+                self._deadline_timer, max(0, deadline_ms - self._outlet.now_ms)
+            )
 
     def send(self) -> None:
-        """Send what was not sent in this view."""
+        """Send each request that was not sent in this view, or refuse it. This is the turn.
+
+        While an absent node is awaited and there is no view with quorum, an administrator's
+        confirmation that it is off goes first.
+        """
         view = self._log.view
         if not self._pending.waiting():
             return
         if view is None:
-            self._vouch()
+            self._send_confirmations()
             return
-        if not view.is_quorate and self._vouch():
+        if not view.is_quorate and self._send_confirmations():
             return
-        self._vouched.clear()
+        self._confirmed.clear()
         settings = self._settings.read()
         policy = settings.no_quorum_policy
         state = self._log.state
         for request_id, request in self._pending.unsent(view.id, is_quorate=view.is_quorate):
             if request_id in state.answers:
-                continue  # It was applied before this view, and waits for disks or a device.
+                continue  # It was applied earlier, and waits for disks or a fence device.
             fencers = (
                 self._relay.begin(request_id, request.target)
                 if isinstance(request, FenceNode)
                 else ()
             )
-            made = self._find_refusal(view, request) or make_entry(
+            entry_or_refusal = self._find_refusal(view, request) or make_entry(
                 request_id,
                 request,
                 view=view.id,
@@ -158,33 +177,37 @@ class Answering:
                 fencers=fencers,
                 has_activations=has_activations(state),
             )
-            if isinstance(made, RequestAnswer):
+            if isinstance(entry_or_refusal, RequestAnswer):
                 self._pending.answered(request_id)
                 is_open = self._log.is_open
-                self.reply(request_id, refusal_of(request, made, is_open=is_open))
-            elif isinstance(made, Changed) and state.unedited.value is not None:
-                is_nodes_only = changes_only_nodes(state.configuration.value, made.configuration)
-                self._outlet.send(replace(made, is_nodes_only=is_nodes_only))
+                self.reply(request_id, refusal_of(request, entry_or_refusal, is_open=is_open))
+            elif isinstance(entry_or_refusal, Changed) and state.unedited.value is not None:
+                is_nodes_only = changes_only_nodes(
+                    state.configuration.value, entry_or_refusal.configuration
+                )
+                self._outlet.send(replace(entry_or_refusal, is_nodes_only=is_nodes_only))
             else:
-                self._outlet.send(made)
+                self._outlet.send(entry_or_refusal)
 
     def _find_refusal(self, view: View, request: Request) -> RequestAnswer | None:
-        """Return the refusal of a change of remote nodes that could make a resource run twice."""
+        """Return a refusal if a change of remote nodes could make a resource run twice."""
         state = self._log.state
         version = state.core.value.version
         if not isinstance(request, Configure) or request.is_forced or request.based_on != version:
             return None
         why = why_address_must_wait(view, state.configuration.value, request.configuration)
-        if not why and self._inherited and self._settings.read().is_fencing_on:
-            why = why_probe_must_come_first(state, self._inherited, request.configuration)
+        if not why and self._first_addresses and self._settings.read().is_fencing_on:
+            why = why_probe_must_come_first(state, self._first_addresses, request.configuration)
         return refused("node-absent", why, version) if why else None
 
-    def _vouch(self) -> bool:
-        """Where quorum needs a node's copy: say that a person vouches for its being off.
+    def _send_confirmations(self) -> bool:
+        """Send `Vouched` for each awaited node that an administrator confirms to be off.
 
-        The request itself waits for the view that comes of it. Return whether there is one.
+        An ordinary request needs a view, but here the view is waiting for that node. `Vouched`
+        needs none, and lets the view form. The request itself is sent afterwards. Return whether
+        there is such a request.
         """
-        hellos, is_asked = self._log.hellos, False
+        hellos, is_waiting = self._log.hellos, False
         for request_id in self._pending.waiting():
             request = self._pending.find(request_id)
             if not isinstance(request, ConfirmOff):
@@ -192,14 +215,14 @@ class Answering:
             target = hellos.find_node_id(request.target)
             if target is None or request.target not in self._log.awaited:
                 continue
-            is_asked = True
-            if (target, hellos.members) not in self._vouched:
-                self._vouched.add((target, hellos.members))
+            is_waiting = True
+            if (target, hellos.members) not in self._confirmed:
+                self._confirmed.add((target, hellos.members))
                 self._outlet.send(Vouched(target=target, members=hellos.members))
-        return is_asked
+        return is_waiting
 
     def refused(self, happening: Refused) -> None:
-        """An entry of ours was refused for good: so is its request."""
+        """Answer a request whose entry the log has refused within its view."""
         request_id: RequestId | None = getattr(happening.entry, "request_id", None)
         if not request_id or self._log.view is None:
             return
@@ -213,18 +236,18 @@ class Answering:
             self.reply(request_id, refusal_of(request, answer, is_open=is_open))
 
     def copies_awaited(self, _: CopiesAwaited) -> None:
-        """No view comes without a node's copy: a person may have said that it is off."""
+        """Check for a confirmation that is already waiting, now that absent nodes are awaited."""
         self._outlet.want(Turn.REQUESTS)
 
     def view_established(self, happening: ViewEstablished) -> None:
-        """Requests can be sent, and what was applied may be safe."""
-        if self._inherited is None and happening.view.is_quorate:
-            self._inherited = configured_addresses(self._log.state)
+        """Answer the requests that the new view's state has applied, and send the others."""
+        if self._first_addresses is None and happening.view.is_quorate:
+            self._first_addresses = configured_addresses(self._log.state)
         self._answer_all()
         self._outlet.want(Turn.REQUESTS)
 
     def durability_moved(self, _: DurabilityMoved) -> None:
-        """More disks have what some wait for."""
+        """Acknowledge the changes that a member's `Durable` has made safe."""
         core, view = self._log.state.core.value, self._log.view
         is_new = core.version != self._safe_version
         if is_new and view and view.is_quorate and self._missing(view, core.lineage).is_safe:
@@ -232,7 +255,7 @@ class Answering:
         self._answer_all()
 
     def request_applied(self, happening: RequestApplied) -> None:
-        """A request has its answer in the state."""
+        """Answer a request that the log has applied, unless it must wait for disks."""
         self._answer(happening.request_id)
 
     def _answer_all(self) -> None:
@@ -240,7 +263,11 @@ class Answering:
             self._answer(request_id)
 
     def _answer(self, request_id: RequestId) -> None:
-        """Answer a request if its answer stands: applied, and as safe as it can be now."""
+        """Reply to a request if it is this node's, was applied, and has nothing left to wait for.
+
+        A fencing waits for its result. If it has failed, another member may get a try
+        (`fencing.relay`).
+        """
         answered = self._log.state.answers.get(request_id)
         request = self._pending.find(request_id)
         if answered is None or answered.fence_ref or request is None:
@@ -263,59 +290,80 @@ class Answering:
     def _safe_answer(
         self, request_id: RequestId, answer: RequestAnswer, lineage: Lineage
     ) -> RequestAnswer | None:
+        """Return the answer for an applied change, or None if it should wait longer.
+
+        - On enough disks, it is acknowledged, once no successor of a stateless address can act on
+          the plan before it (`stateless.withdrawal`).
+        - An ordinary request waits only while a member of a view with quorum is still writing.
+        - A request with `wants_durable` also waits for absent nodes to return or be fenced, unless
+          waiting cannot make it any safer.
+
+        Each wait has a limit, after which the answer is "not yet safe".
+        """
         view = self._log.view
         if view is None:
             return None
         missing = self._missing(view, lineage)
         if view.is_quorate and missing.is_safe:
             if wait_ms := self.withdrawals.wait_ms(lineage, self._outlet.now_ms):
-                self._outlet.set_timer_once(self._withdrawn, wait_ms)
+                self._outlet.set_timer_once(self._withdrawal_timer, wait_ms)
             return None if wait_ms else answer
         waits_for = missing.in_words() if view.is_quorate else "quorum"
-        is_patient = wants_durable(self._pending.find(request_id))
-        if is_patient and self._is_on_all_survivors(view, lineage):
+        wants_to_wait = wants_durable(self._pending.find(request_id))
+        if wants_to_wait and self._is_on_all_survivors(view, lineage):
             return _not_yet_safe(answer, waits_for, code=SURVIVORS_ONLY)
-        # A partition that has stopped for lack of quorum answers at once: booth, which revokes
-        # tickets there, does nothing else while it waits.
-        may_improve = self._carries_on(view) if is_patient else view.is_quorate and missing.writing
+        # A partition that has stopped for lack of quorum answers at once. booth revokes tickets
+        # there, and is blocked while it waits.
+        may_improve = (
+            self._keeps_running(view) if wants_to_wait else view.is_quorate and missing.writing
+        )
         if may_improve and (
             wait_ms := self._pending.wait_for_disks(request_id, self._outlet.now_ms)
         ):
-            if is_patient:
-                self._outlet.set_timer_once(self._durable, min(wait_ms, DURABLE_POLL_MS))
+            if wants_to_wait:
+                self._outlet.set_timer_once(self._poll_timer, min(wait_ms, DURABLE_POLL_MS))
             else:
-                self._outlet.set_timer_once(self._disks, wait_ms)
+                self._outlet.set_timer_once(self._disks_timer, wait_ms)
             return None
         return _not_yet_safe(answer, waits_for)
 
     def _missing(self, view: View, lineage: Lineage) -> Missing:
+        """Return the disks and absent nodes that keep a change from being acknowledged.
+
+        Until the view is opened, the members that count are those that have stored its epoch.
+        """
         log = self._log
         durable = [
             node_id
-            for node_id, said in sorted(log.durable.items())
-            if said.lineage.epoch_id == view.id and said.lineage.number >= lineage.number
+            for node_id, report in sorted(log.durable.items())
+            if report.lineage.epoch_id == view.id and report.lineage.number >= lineage.number
         ]
         return log.missing(view, durable if log.is_open else log.promised())
 
-    def _carries_on(self, view: View) -> bool:
+    def _keeps_running(self, view: View) -> bool:
+        """Return whether this partition runs resources: it has quorum, or ignores its loss."""
         return view.is_quorate or self._settings.read().no_quorum_policy == "ignore"
 
     def _is_on_all_survivors(self, view: View, lineage: Lineage) -> bool:
-        """Say whether the members have a change on disk, and no absent node will be fenced.
+        """Return whether a change that is not safe cannot become safer by waiting.
 
-        Without quorum members do not report their disks, so only this node's disk is known.
+        That is so if this partition keeps running, all its members have the change on disk, and no
+        absent node will be fenced. Without quorum the members do not report their disks, so only
+        this node's disk is checked.
         """
         log = self._log
         rows = (log.state.nodes.get(NodeName(name)) for name in self._missing(view, lineage).absent)
         are_down = all(row and row.presence in (Presence.LEFT, Presence.OFF) for row in rows)
-        if not self._carries_on(view) or (self._settings.read().is_fencing_on and not are_down):
+        if not self._keeps_running(view) or (self._settings.read().is_fencing_on and not are_down):
             return False
         if not view.is_quorate:
             on_disk = self._disk.journal.on_disk
             return on_disk is not None and on_disk.lineage >= lineage
         disks = (log.durable.get(member.node_id) for member in view.proposal.members)
         has_absent = bool(log.missing(view, log.promised()).absent)
-        return has_absent and all(said is not None and said.lineage >= lineage for said in disks)
+        return has_absent and all(
+            report is not None and report.lineage >= lineage for report in disks
+        )
 
 
 def _not_yet_safe(

@@ -1,55 +1,69 @@
-"""Results on their way to everybody: while one batch is under way the next collects.
+"""Queue this member's operation results, and send them in batches.
 
-Expected results of probes wait for the last probe, or a short time; all others go at once.
+Each batch is one `Results` entry, and only one is in transit at a time. Results that arrive
+meanwhile are collected for the next, so the batches grow with the load, and keep their order. A
+result stays queued until its batch is delivered, because a change of view can drop the entry.
+
+The expected result of a probe is not urgent: it may wait for the node's other probes. Any other
+result is sent at once, together with all that are queued.
 """
 
 from paceline.replica.log.entries import Reported
 
 RESULTS_BATCH_MAX = 100
-"""Results in one entry."""
+"""The most results in one entry. It limits the entry's size, and the time to apply it."""
 
 
 class Batches:
-    """What is to be told of this node's operations, until everybody has it."""
+    """The results that have not been delivered yet."""
 
     def __init__(self) -> None:
-        """Begin with nothing to tell."""
+        """Begin with an empty queue."""
         self._reports: dict[int, tuple[Reported, bool]] = {}
-        self._sent: dict[int, tuple[int, ...]] = {}
-        self._numbers = 0
-        self._batches = 0
-        self._urgent = 0
+        """The queued results by serial number, each with whether it is urgent. Added by `add`, and
+        removed by `delivered`."""
+        self._in_transit: dict[int, tuple[int, ...]] = {}
+        """The serial numbers in the batch that was sent, by its number; at most one batch. Set by
+        `next_batch`, and cleared by `delivered` and `send_again`."""
+        self._last_report = 0
+        self._last_batch = 0
+        self._urgent_count = 0
+        """How many of the queued results are urgent."""
 
     def add(self, report: Reported, *, is_urgent: bool) -> None:
-        """Take a report; one that is urgent takes all others with it."""
-        self._numbers += 1
-        self._reports[self._numbers] = (report, is_urgent)
-        self._urgent += is_urgent
+        """Queue a result. An urgent one ends the wait of all that are queued."""
+        self._last_report += 1
+        self._reports[self._last_report] = (report, is_urgent)
+        self._urgent_count += is_urgent
 
     def next_batch(self, *, may_wait: bool) -> tuple[int, tuple[Reported, ...]] | None:
-        """Return (number, results) to send now; None: nothing to say, or a batch is under way."""
-        if self._sent or not self._reports or (may_wait and not self._urgent):
+        """Return the number and the results of the batch to send now, if there is one.
+
+        There is none while a batch is in transit or the queue is empty. With `may_wait`, there is
+        also none until a result is urgent.
+        """
+        if self._in_transit or not self._reports or (may_wait and not self._urgent_count):
             return None
         chosen = tuple(self._reports)[:RESULTS_BATCH_MAX]
-        self._batches += 1
-        self._sent[self._batches] = chosen
-        return self._batches, tuple(self._reports[number][0] for number in chosen)
+        self._last_batch += 1
+        self._in_transit[self._last_batch] = chosen
+        return self._last_batch, tuple(self._reports[number][0] for number in chosen)
 
     def delivered(self, number: int) -> None:
-        """A batch took effect everywhere."""
-        for report in self._sent.pop(number, ()):
+        """Remove the results of a batch that the log has applied, or has refused for good."""
+        for report in self._in_transit.pop(number, ()):
             _, is_urgent = self._reports.pop(report)
-            self._urgent -= is_urgent
+            self._urgent_count -= is_urgent
 
     def send_again(self) -> None:
-        """A new view: what was on its way may have been refused; it is said again."""
-        self._sent.clear()
+        """Forget the batch in transit, which a new view refuses. Its results go into the next."""
+        self._in_transit.clear()
 
     @property
     def are_waiting(self) -> bool:
-        """Say whether results wait for more of their kind."""
-        return bool(self._reports) and not self._sent
+        """Whether results are queued although no batch is in transit."""
+        return bool(self._reports) and not self._in_transit
 
     def __len__(self) -> int:
-        """Return how many results are not known to everybody."""
+        """Return how many results have not been delivered."""
         return len(self._reports)

@@ -1,7 +1,11 @@
-"""The root of the `<cib>` document: version attributes for clients, and what a new cluster needs.
+"""Edit the parts of the `<cib>` document that the daemon itself maintains.
 
-Order of truth is the lineage; admin_epoch, epoch and num_updates are counted here because other
-programs read them (facts: a replacement with lower counts is refused, as Pacemaker does).
+Those are the version counters and the origin of the last change on the root element, the `<node>`
+elements, and a few cluster properties.
+
+Paceline orders configurations by their lineage, and not by `admin_epoch`, `epoch` and
+`num_updates`. It keeps those counters because other programs read them. Like Pacemaker, it refuses
+a replacement whose counters are lower than the current ones.
 """
 
 from collections.abc import Iterable
@@ -15,22 +19,24 @@ from paceline.model.identifiers import NodeId, NodeName
 from paceline.model.status import ChangeOrigin
 
 FEATURE_SET = "3.20.0"
-"""The crm_feature_set that we speak: Pacemaker 3.0's."""
+"""The `crm_feature_set` that Paceline implements, which is that of Pacemaker 3.0."""
 SCHEMA = "pacemaker-3.9"
 EMPTY_CIB = (
     f'<cib crm_feature_set="{FEATURE_SET}" validate-with="{SCHEMA}" epoch="0" num_updates="0"'
     ' admin_epoch="0">'
     "<configuration><crm_config/><nodes/><resources/><constraints/></configuration></cib>"
 ).encode()
+"""The configuration of a node that has never stored one."""
 BOOTSTRAP_SET = "cib-bootstrap-options"
 BOOTSTRAP_USER, BOOTSTRAP_CLIENT = "hacluster", "crmd"
+"""The origin of the daemon's own changes. Pacemaker's controller uses the same names."""
 
 
 class EpochError(ValueError):
-    """A document that cannot replace the one that is there; `code` says why."""
+    """A document cannot replace the current one, because it is older or is not a CIB."""
 
     def __init__(self, code: str, message: str) -> None:
-        """Keep the stable word beside the sentence."""
+        """Keep `code`, the stable name of the reason, beside the message."""
         super().__init__(message)
         self.code = code
 
@@ -38,11 +44,13 @@ class EpochError(ValueError):
 def stamp(
     new: bytes, current: bytes, origin: ChangeOrigin, wall_ms: int, continues: int = 0
 ) -> bytes:
-    """Return the new document with its epoch counted on and the origin of the change written in.
+    """Return the new document with its epoch raised, its origin set, and its status removed.
 
-    `continues` is the epoch of the same command's previous change. `num_updates` says how many
-    epochs ago that was, for `config undo`: Pacemaker's schema allows no attribute of our own.
-    Raises EpochError where it is no CIB or has lower counts than the current one.
+    `continues` is the epoch of the same command's previous change, or 0. `num_updates` is set to
+    how many epochs ago that was, so that `config undo` can undo the command as a whole. Pacemaker's
+    schema allows no attribute of our own for that.
+
+    Raises EpochError if the document is not a CIB, or has lower counters than the current one.
     """
     root, old = _parse(new), _root_of(current)
     admin, epoch = _number(root, "admin_epoch"), _number(root, "epoch")
@@ -67,7 +75,7 @@ def stamp(
 
 
 def counted_from(document: bytes, other: bytes) -> bytes:
-    """Return a document with the counts of another, if those are higher than its own."""
+    """Return a document with the `admin_epoch` and `epoch` of another, if those are higher."""
     root, names = _parse(document), ("admin_epoch", "epoch")
     counts = max([_number(each, name) for name in names] for each in (root, _root_of(other)))
     for name, count in zip(names, counts, strict=True):
@@ -91,9 +99,10 @@ def bootstrap(
     cluster_name: str,
     version: str,
 ) -> bytes | None:
-    """Return the document with what a new cluster or a new release needs, None if it has it all.
+    """Return the document with what a new cluster or release needs; None if nothing is missing.
 
-    That is a `<node>` for each of Corosync's nodes and the cluster's own properties.
+    That is a `<node>` for each of Corosync's nodes, and the properties that the cluster sets
+    itself.
     """
     root = _parse(configuration)
     parent = _section(root)
@@ -111,7 +120,7 @@ def bootstrap(
 
 
 def has_nodes(configuration: bytes, names: Iterable[NodeName]) -> bool:
-    """Say whether each of these has its `<node>`; looked for in the text, after every change."""
+    """Return whether each node has its `<node>`. This runs often, so it only searches the text."""
     return all(f'uname="{name}"'.encode() in configuration for name in names)
 
 
@@ -126,7 +135,7 @@ def _parse(document: bytes) -> etree._Element:
 
 
 def _root_of(document: bytes) -> etree._Element:
-    """Return the root element alone, without reading what is in it."""
+    """Return the root element for its attributes, without parsing the whole document."""
     for _, element in etree.iterparse(BytesIO(document), events=("start",), resolve_entities=False):
         root: etree._Element = element
         return root
@@ -134,8 +143,8 @@ def _root_of(document: bytes) -> etree._Element:
 
 
 def _number(root: etree._Element, name: str) -> int:
-    word = root.get(name, "0")
-    return int(word) if word.isdecimal() else 0
+    text = root.get(name, "0")
+    return int(text) if text.isdecimal() else 0
 
 
 def _child(parent: etree._Element, tag: str) -> etree._Element:
@@ -148,6 +157,7 @@ def _section(root: etree._Element) -> etree._Element:
 
 
 def _add_nodes(section: etree._Element, nodes: tuple[tuple[NodeId, NodeName], ...]) -> bool:
+    """Add the missing `<node>` elements, and return whether there were any."""
     known = {node.get("uname"): node for node in section.findall("node")}
     missing = [(node_id, name) for node_id, name in nodes if name not in known]
     for node_id, name in missing:
@@ -158,6 +168,7 @@ def _add_nodes(section: etree._Element, nodes: tuple[tuple[NodeId, NodeName], ..
 
 
 def _set_option(section: etree._Element, name: str, value: str) -> bool:
+    """Set a cluster property unless the value is empty, and return whether it has changed."""
     if not value:
         return False
     for pair in section.iter("nvpair"):

@@ -1,4 +1,8 @@
-"""Record how long a part of a service has kept failing, for the pause before its next retry."""
+"""Record how long a resource of a service has kept failing on a node.
+
+The scheduler derives the pause before the next retry from this *streak* (`model.service.retries`).
+It is stored as a transient node attribute.
+"""
 
 from paceline.cib.options.service_meta import RESOURCES, SERVICE
 from paceline.model.identifiers import NodeName, RequestId
@@ -13,7 +17,10 @@ from paceline.replica.member.settings import SettingsReader
 def send_streak(
     report: Reported, me: NodeName, log: Log, outlet: Outlet, settings: SettingsReader
 ) -> None:
-    """Send the new streak if a part of a service has failed, ahead of that report."""
+    """If a report counts a failure of a service's resource, send the updated streak.
+
+    Call this before the report is queued, so that the plan for the failure sees the new streak.
+    """
     view = log.own_view(me)
     if view is None or report.failure is None or not report.rows:
         return
@@ -29,6 +36,7 @@ def send_streak(
 
 
 def _is_of_service(resource: str, document: bytes, settings: SettingsReader) -> bool:
+    """Return whether a primitive belongs to a service made by `paceline service add`."""
     whole = settings.whole() if SERVICE.encode() in document else None
     tops = whole.resources if whole else ()
     records = [(top.id, meta) for top in tops if (meta := own_meta(top)).get(SERVICE)]

@@ -1,11 +1,22 @@
-"""The clean way out (DESIGN 7): the plan moves everything away, then `Left`, then the end.
+"""Shut this member down cleanly, so that the others need not fence it (DESIGN 3, 7; ADR 14).
 
-staying --Shutdown--> asking (the node's `shutdown` attribute) --plan lets it go--> allowed
-allowed --nobody needs its vote (`needed_votes`), or it has waited too long--> free
-free --own operations ended--> journaled --> Left sent --delivered--> gone
-Left delivered, resources left under a watchdog or sbd --all answered--> gone (`left_running`)
-asking, free --shutdown-escalation over, or no view for too long--> gone, and said so
-any --fenced, and alive--> gone, and said so
+The member sets its `shutdown` attribute, and the scheduler stops or moves its resources. When the
+plan allows it to shut down, it sends `Left`. A member that disappears without a delivered `Left` is
+unclean.
+
+    staying    --a Shutdown request: set the attribute-------------------> announced
+    announced  --the plan reaches this node's shutdown action------------> allowed
+    allowed    --its vote is not needed, and its operations have ended---> journaling
+    journaling --the journal has the leave, or DISK_MS: send Left--------> sent
+    sent       --Left is delivered---------------------------------------> clean exit
+    sent       --the same, but it leaves resources under a watchdog or sbd--> awaiting answers
+    awaiting answers --all members have answered--> exit, clean only if no other node is unaware
+
+A new view repeats these steps from the announcement. `needed_votes` decides whether the vote is
+needed, and `left_running` which nodes are unaware. Only a clean exit disarms the watchdog and sbd.
+
+The daemon exits without a clean leave if `shutdown-escalation` expires, if there is no view to
+leave from, or if the log says that this node has been fenced.
 """
 
 from paceline.model.identifiers import NodeId, NodeName, RequestId
@@ -42,16 +53,16 @@ from paceline.replica.requests import Outcome, RequestAnswer
 from paceline.scheduler.state.nodes import remote_names
 
 NO_VIEW_MS = 30_000
-"""How long a node that wants to leave waits for a view in which it could."""
+"""How often a node that is shutting down checks for a view. If it has none then, it gives up."""
 DISK_MS = 2000
-"""How long it waits for its journal. Without that it leaves as nobody's witness."""
+"""How long it waits for its journal. After that it leaves without claiming to be a witness."""
 VOTE_MS_MAX = 25 * 60_000
 """The longest wait for other nodes, whatever `shutdown-escalation` says. After 30 minutes systemd
-kills the daemon, which leaves the watchdog armed."""
+kills the daemon, which would leave the watchdog armed."""
 
 
 class Leaving:
-    """Whether and how far this node is on its way out."""
+    """The state of this member's shutdown."""
 
     def __init__(
         self,
@@ -65,7 +76,7 @@ class Leaving:
         waits: NodeWaits,
         watchdog: OwnWatchdog,
     ) -> None:
-        """Begin staying."""
+        """Begin with no shutdown requested."""
         self._identity = identity
         self._log = log
         self._outlet = outlet
@@ -76,64 +87,85 @@ class Leaving:
         self._waits = waits
         self._watchdog = watchdog
         self._unmanaged_on: tuple[str, ...] = ()
+        """The nodes with active unmanaged resources. Set when a plan allows this node to leave."""
         self._answered: set[NodeId] | None = None
-        """Who has answered this node's leave in the current view; None before it is delivered."""
+        """The members that have answered this node's `Left`. It is None until that is delivered and
+        needs answers, and again after a new view."""
         self._is_known_to_have_left = disk.has_left_running(identity.boot_id)
+        """An earlier daemon of this boot left with resources running, and this one has not had
+        quorum since. The others then know as much as they did before, so the exit may be clean.
+        Cleared by a view with quorum."""
         self._is_leaving = False
-        self._let_go: set[NodeName] = set()
-        """The members whose shutdown the newest plan has reached."""
-        self._waited_for = ""
-        self._has_waited_enough = False
-        self._asked_in = ""
+        """Set by a request, or when a plan reaches this node's shutdown. Never cleared."""
+        self._allowed_to_leave: set[NodeName] = set()
+        """The members whose shutdown the newest plan has reached. Cleared when a plan begins."""
+        self._wait_reason = ""
+        """Why this member's vote is needed, or empty. Set by `_stays_for_others`, and cleared by
+        `_stop_waiting`."""
+        self._is_vote_wait_over = False
+        """Set by `_stop_waiting`, and never cleared."""
+        self._announced_in = ""
+        """The last view in which this member sent its `shutdown` attribute."""
         self._prepared_in = ""
+        """The last view in which it wrote its leave to the journal."""
         self._left_in = ""
+        """The last view in which it sent `Left`."""
         self._witness_of: tuple[NodeName, ...] = ()
-        self._disk_wait = Timer(name="shutdown-journal", owner=lambda: outlet.want(Turn.LEAVE))
-        self._escalation = Timer(name="shutdown", owner=self._escalate)
-        self._vote_wait = Timer(name="shutdown-vote", owner=self._stop_waiting)
-        self._no_view = Timer(name="shutdown-without-view", owner=self._look_for_view)
+        """The nodes whose records were journaled with the leave. Set with `_prepared_in`."""
+        self._disk_timer = Timer(name="shutdown-journal", owner=lambda: outlet.want(Turn.LEAVE))
+        self._escalation_timer = Timer(name="shutdown", owner=self._escalate)
+        self._vote_timer = Timer(name="shutdown-vote", owner=self._stop_waiting)
+        self._no_view_timer = Timer(name="shutdown-without-view", owner=self._leave_if_no_view)
         self.is_over = False
+        """Set when the daemon is told to exit. The replica handles no event after that."""
 
     def shutdown_requested(self, event: Submitted) -> None:
-        """Somebody wants this node to leave."""
+        """Begin the shutdown and its timeouts. The client gets its answer at once."""
         self._is_leaving = True
-        self._outlet.set_timer(self._escalation, self._settings.read().shutdown_escalation_ms)
+        self._outlet.set_timer(self._escalation_timer, self._settings.read().shutdown_escalation_ms)
         self._limit_vote_wait()
-        self._outlet.set_timer(self._no_view, NO_VIEW_MS)
+        self._outlet.set_timer(self._no_view_timer, NO_VIEW_MS)
         version = self._log.state.core.value.version
         answer = RequestAnswer(outcome=Outcome.ACKNOWLEDGED, version=version)
         self._outlet.emit(Reply(request_id=event.request_id, answer=answer))
         self._outlet.want(Turn.LEAVE)
 
     def shutdown_reached(self, happening: ShutdownReached) -> None:
-        """The plan lets a node go."""
-        self._let_go.add(happening.node)
+        """Record that the plan allows a node, this one or another, to shut down."""
+        self._allowed_to_leave.add(happening.node)
         if happening.node == self._identity.node:
             self._is_leaving = True
             self._unmanaged_on = happening.unmanaged_on
             self._outlet.want(Turn.LEAVE)
 
     def plan_began(self, _: PlanBegan) -> None:
-        """Another plan: what the one before allowed may not hold any more."""
-        self._let_go.clear()
+        """Forget which nodes may leave, because the new plan may have more work for them."""
+        self._allowed_to_leave.clear()
 
     def view_established(self, happening: ViewEstablished) -> None:
-        """Ask and tell the members of the new view."""
+        """Repeat a shutdown in progress in the new view, whose members may not know of it."""
         self._answered = None
         self._is_known_to_have_left &= not happening.view.is_quorate
         self._outlet.want(Turn.LEAVE)
 
     def advance(self) -> None:
-        """Ask in this view, or say goodbye, where that was not done yet."""
+        """Take the next step of the shutdown, if there is one. This is the component's turn.
+
+        While it waits for a condition that no happening announces, it requests its turn again.
+        """
         view = self._log.view
         if not self._is_leaving or view is None:
             return
         if self._answered is not None:
             self._leave_when_answered(view, self._answered)
             return
-        self._ask(view)
+        self._announce_shutdown(view)
         me = self._identity
-        if me.node not in self._let_go or self._left_in == view.id or self._waits.is_daemon_awaited:
+        if (
+            me.node not in self._allowed_to_leave
+            or self._left_in == view.id
+            or self._waits.is_daemon_awaited
+        ):
             return
         if self._stays_for_others() or not self._execution.is_quiet:
             self._outlet.want(Turn.LEAVE)
@@ -141,9 +173,9 @@ class Leaving:
         if self._prepared_in != view.id:
             self._prepared_in, self._witness_of = view.id, self._find_witnessed(view)
             self._disk.prepare_to_leave(self._witness_of)
-            self._outlet.set_timer(self._disk_wait, DISK_MS)
+            self._outlet.set_timer(self._disk_timer, DISK_MS)
         is_writing = self._disk.journal.is_writing
-        if is_writing and self._outlet.has_timer(self._disk_wait):
+        if is_writing and self._outlet.has_timer(self._disk_timer):
             self._outlet.want(Turn.LEAVE)
             return
         self._left_in = view.id
@@ -159,19 +191,25 @@ class Leaving:
         )
 
     def _stays_for_others(self) -> bool:
-        """Say whether other members still need this one's vote, and log what for."""
-        need = ""
-        if not self._has_waited_enough:
-            need = find_need_for_vote(self._log, self._let_go, ignores_lost=self._ignores_lost())
-        if need and need != self._waited_for:
+        """Return whether other members still need this one's vote, and log each new reason."""
+        reason = ""
+        if not self._is_vote_wait_over:
+            reason = find_need_for_vote(
+                self._log, self._allowed_to_leave, ignores_lost=self._ignores_lost()
+            )
+        if reason and reason != self._wait_reason:
             self._limit_vote_wait()
-            text = f"this node stays in the cluster to keep its quorum: {need}"
+            text = f"this node stays in the cluster to keep its quorum: {reason}"
             self._outlet.note("notice", "shutdown-waits", text)
-        self._waited_for = need
-        return bool(need)
+        self._wait_reason = reason
+        return bool(reason)
 
     def _ignores_lost(self) -> bool:
-        """Say whether this member may leave before a lost node is fenced."""
+        """Return whether this member may leave before a lost node is fenced.
+
+        It may if all resources are stateless. So may the last node of a pair, which fences its
+        partner at its next start, if it has a stateless service or its attempt to fence has failed.
+        """
         configuration, settings, state = (
             self._settings.whole(),
             self._settings.read(),
@@ -180,39 +218,41 @@ class Leaving:
         if configuration is None:
             return False
         is_one_of_two = is_pair(state, self._log.view, settings)
-        is_repeated = settings.has_startup_fencing
+        is_fenced_at_startup = settings.has_startup_fencing
         if may_leave_unfenced(
-            configuration, is_pair=is_one_of_two, has_startup_fencing=is_repeated
+            configuration, is_pair=is_one_of_two, has_startup_fencing=is_fenced_at_startup
         ):
             return True
         others = (row.name for row in state.nodes.values() if row.name != self._identity.node)
-        return (is_one_of_two and is_repeated) and all(
+        return (is_one_of_two and is_fenced_at_startup) and all(
             may_give_up_fencing(configuration, state.fencing.value, name) for name in others
         )
 
     def _limit_vote_wait(self) -> None:
         wait_ms = min(self._settings.read().shutdown_escalation_ms, VOTE_MS_MAX)
-        self._outlet.set_timer_once(self._vote_wait, wait_ms)
+        self._outlet.set_timer_once(self._vote_timer, wait_ms)
 
     def _stop_waiting(self) -> None:
-        """Give up on the other nodes. This one has stopped everything, so it leaves cleanly."""
-        self._has_waited_enough = True
-        if self._waited_for:
-            text = f"this node stops waiting and leaves, although {self._waited_for}"
-            self._waited_for = ""
+        """Stop waiting for other nodes. This one has stopped everything, so it leaves cleanly."""
+        self._is_vote_wait_over = True
+        if self._wait_reason:
+            text = f"this node stops waiting and leaves, although {self._wait_reason}"
+            self._wait_reason = ""
             self._outlet.note("error", "shutdown-wait-over", text)
-            self._outlet.set_timer(self._escalation, NO_VIEW_MS)
+            self._outlet.set_timer(self._escalation_timer, NO_VIEW_MS)
             self._outlet.want(Turn.LEAVE)
 
     def _find_witnessed(self, view: View) -> tuple[NodeName, ...]:
-        """Return the members and remote nodes that may keep resources after this one has gone.
+        """Return the members and remote nodes that may later leave with resources running.
 
-        If this one leaves any itself, the whole cluster may be stopping that way.
+        This member journals their records, so that it knows of them if it returns first. They are
+        the nodes with unmanaged resources. In maintenance mode, or if this node leaves resources
+        running itself, they are all nodes with records: the whole cluster may be stopping that way.
         """
         state, me = self._log.state, self._identity.node
         is_for_all = self._settings.read().is_in_maintenance or activations_on(state, me)
         active = {record.node for records in state.activations.values() for record in records}
-        # A guest is no such node: its container is a member's resource.
+        # Guest nodes are left out, because their machines are resources of a member.
         configuration = self._settings.whole() if len(state.remotes) else None
         kinds = remote_names(configuration) if configuration is not None else ()
         remotes = (NodeName(name) for name, kind in kinds if kind == "remote")
@@ -222,10 +262,11 @@ class Leaving:
             if node != me and node in active and (is_for_all or node in self._unmanaged_on)
         )
 
-    def _ask(self, view: View) -> None:
-        if self._asked_in == view.id:
+    def _announce_shutdown(self, view: View) -> None:
+        """Set this node's `shutdown` attribute, once in each view."""
+        if self._announced_in == view.id:
             return
-        self._asked_in = view.id
+        self._announced_in = view.id
         value = str(self._outlet.wall_ms // 1000)
         self._outlet.send(
             AttributesSet(
@@ -237,12 +278,16 @@ class Leaving:
         )
 
     def view_opened(self, happening: ViewOpened) -> None:
-        """Changes count in this view, and this copy is one of its own: if this node stays in it."""
+        """Mark the journal as current, unless this node has already journaled its leave there."""
         if self._prepared_in != happening.view.id:
             self._disk.mark_current()
 
     def node_left(self, happening: NodeLeft) -> None:
-        """A leave was delivered: answer another member's, and end with our own."""
+        """Handle a delivered `Left`.
+
+        Another member that leaves resources running gets an answer. After its own `Left` this
+        daemon exits, or first awaits such answers if it leaves resources under a watchdog or sbd.
+        """
         state, view = self._log.state, self._log.view
         row, is_running = state.nodes.get(happening.node), activations_on(state, happening.node)
         self._outlet.want(Turn.LEAVE)
@@ -255,13 +300,17 @@ class Leaving:
             self.leave("left the cluster", is_clean=True)
 
     def pong_heard(self, happening: PongHeard) -> None:
-        """A member may have answered this node's leave."""
+        """Count an answer to this node's `Left`, which is a `Pong` with the nonce 0."""
         if self._answered is not None and not happening.nonce:
             self._answered.add(happening.sender.node_id)
             self._outlet.want(Turn.LEAVE)
 
     def _leave_when_answered(self, view: View, answered: set[NodeId]) -> None:
-        """End, and stop watchdog and sbd only if the others know what is left running."""
+        """Exit once all members have answered.
+
+        The watchdog and sbd are disarmed only if no other node could start a second copy of what is
+        left running. Otherwise they reset this node.
+        """
         state, me = self._log.state, self._identity.node
         if find_unanswered(state, view, answered):
             return
@@ -278,11 +327,15 @@ class Leaving:
         self.leave("left with resources running, which some nodes do not know")
 
     def node_changed(self, happening: NodeChanged) -> None:
-        """This node was fenced, and is alive: the others start elsewhere what still runs here.
+        """Exit if the log says that this node was fenced, although it is still running.
 
-        Where it was shut out of a disk or a network, what runs here must not be let in again: a
-        person or a boot ends that first. Else its device switched another machine: a daemon that
-        begins anew sees what runs twice.
+        The others are about to start what still runs here. There are two possible causes:
+
+        - Its fence device cuts off storage or the network. Rejoining would unfence the node with
+          its resources still running, so the daemon stays down until an administrator or a reboot
+          has ended them.
+        - The device has switched off another machine. The daemon is restarted, and its probes find
+          what is running twice.
         """
         if (happening.node, happening.after) != (self._identity.node, Presence.OFF):
             return
@@ -302,25 +355,26 @@ class Leaving:
         self.leave("this node was fenced but is still running", exit_status=status)
 
     def _escalate(self) -> None:
-        """It takes too long: say so, and leave."""
-        if self._waited_for:
+        """Handle `shutdown-escalation`: stop waiting for others, or else exit uncleanly."""
+        if self._wait_reason:
             self._stop_waiting()
             return
         self._outlet.note("error", "shutdown-escalated", "the resources did not stop in time")
         self.leave("shutdown-escalation has expired")
 
-    def _look_for_view(self) -> None:
-        """Where there is still no view, there will be none to leave from."""
+    def _leave_if_no_view(self) -> None:
+        """Exit uncleanly if there is no view in which to send `Left`; else check again later."""
         if self._log.view is not None:
-            self._outlet.set_timer(self._no_view, NO_VIEW_MS)
+            self._outlet.set_timer(self._no_view_timer, NO_VIEW_MS)
             return
         text = "stopping without a clean shutdown: the nodes have not agreed on a membership"
         self._outlet.note("error", "shutdown-without-view", text)
         self.leave("no agreed membership")
 
     def leave(self, why: str, *, exit_status: int = 0, is_clean: bool = False) -> None:
-        """End the daemon; with `is_clean` its watchdog and sbd may stop too."""
+        """End the daemon. Only with `is_clean` may its watchdog and sbd be disarmed."""
         self.is_over = True
-        # It may stay down for long, or distrust its state: the next daemon starts cold.
+        # The node may stay down for long, or its state may be wrong. So the next daemon must not
+        # start from the volatile state.
         self._outlet.emit(KeepVolatile(content=b""))
         self._outlet.emit(Leave(exit_status=exit_status, is_clean=is_clean, why=why))

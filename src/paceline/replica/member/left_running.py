@@ -1,12 +1,13 @@
-"""Whether a member that leaves with resources running may stop its watchdog and sbd.
+"""Decide whether a member that leaves with resources running may disarm its watchdog and sbd.
 
-The others take a node for off when its watchdog has had its time, or when `fence_sbd` has written
-its message. Neither happens to a node that has stopped them. So it may stop them only if every
-partition that could gain quorum without it knows of its records. Otherwise they stay armed, and
-reset it (docs/internals/adr/0014).
+The others count a node as off when its watchdog's timeout has passed, or when `fence_sbd` has
+written its message. Neither stops a node that has disarmed them, so the others would start a second
+copy of its resources. A member may therefore disarm them only if every partition that could gain
+quorum without it knows its activation records. Otherwise they stay armed, and reset the node (ADR
+14).
 
-A member knows if it has answered the leave, or is a *witness*: it left earlier, and its journal
-keeps the records of this one.
+Another node knows the records if it has answered this member's `Left`. It also does if it is a
+*witness*: it left earlier, and kept this member's records in its journal.
 """
 
 from collections.abc import Collection
@@ -20,14 +21,17 @@ from paceline.replica.member.settings import SettingsReader
 
 
 def uses_sbd(settings: SettingsReader) -> bool:
-    """Say whether a fence device relies on a service on its target."""
+    """Return whether a fence device relies on a service on its target, as `fence_sbd` does."""
     configuration = settings.whole()
     devices = read_devices(configuration) if configuration is not None else ()
     return any(each.agent_type in SELF_FENCING_AGENTS for each in devices)
 
 
 def find_unanswered(state: State, view: View, answered: Collection[NodeId]) -> list[NodeName]:
-    """Return the members of the view that have yet to answer a leave, and can."""
+    """Return the members whose answer to this node's `Left` is still to come.
+
+    Members that have left too do not answer, and neither does any below feature level 5.
+    """
     present = {row.node_id for row in state.nodes.values() if row.presence is Presence.PRESENT}
     return [
         hello.node
@@ -41,7 +45,7 @@ def find_unanswered(state: State, view: View, answered: Collection[NodeId]) -> l
 def find_unaware(
     state: State, view: View, me: NodeName, answered: Collection[NodeId], *, has_sbd: bool
 ) -> list[NodeName]:
-    """Return the nodes that could take this one for off without knowing what it left running."""
+    """Return the nodes that could count this one as off without knowing what it left running."""
     votes = dict(votes_of(view.proposal.hellos))
     unaware = [
         row
@@ -51,18 +55,19 @@ def find_unaware(
         and row.node_id not in answered
         and not _is_witness(state, row, me)
     ]
-    # These may be running on, with a copy as new as any.
+    # A node of the electorate may still be running in another partition, with a current journal.
     if current := [row.name for row in unaware if row.node_id in state.core.value.electorate]:
         return current
-    # The rest can only start cold. Then they do not count a watchdog, but they do count sbd.
+    # The rest can only start cold. They then rely on no watchdog of an unseen node, but on sbd.
     is_unsafe = has_sbd and _may_gain_quorum(state, unaware, view)
     return [row.name for row in unaware] if is_unsafe else []
 
 
 def _is_witness(state: State, row: NodeRow, node: NodeName) -> bool:
-    """Say whether a node has journaled another's records, or its own leave.
+    """Return whether the node of `row` has journaled the records of `node`.
 
-    An older release does not tell, and is relied on as it was then.
+    If both are the same, return whether it has journaled its own leave. An older release reports
+    neither, and is trusted as it was in that release.
     """
     if row.presence is Presence.PRESENT:
         return state.core.value.level < WITH_ANSWERED_LEAVES
@@ -71,12 +76,13 @@ def _is_witness(state: State, row: NodeRow, node: NodeName) -> bool:
 
 
 def _may_gain_quorum(state: State, rows: list[NodeRow], view: View) -> bool:
-    """Say whether these nodes could go on by themselves, without an administrator's word."""
+    """Return whether these nodes could gain quorum by themselves, without an administrator."""
     votes, hello = dict(votes_of(view.proposal.hellos)), view.proposal.hellos[0]
     total = sum(votes.values())
     if 2 * sum(votes[row.node_id] for row in rows) > total:
         return True
-    # Fewer need a quorum device, and a node that left cleanly does not start alone with sbd.
+    # Half of the votes or fewer need a tie-breaker or a quorum device. With sbd, a node that
+    # journaled its leave does not start that way (`Disk.may_start_alone`), so it does not count.
     held = sum(votes[row.node_id] for row in rows if not _is_witness(state, row, row.name))
     if not held or hello.is_two_node:
         return False

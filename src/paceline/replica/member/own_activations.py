@@ -1,8 +1,16 @@
-"""A member's part in the activation records: address each copy as it was started, report proofs.
+"""Apply the activation records to this member's operations, and derive proofs from the results.
 
-The member keeps its own node's records at every feature level and sends them with its Hello, so
-they survive a restart of the daemon, a partition and an upgrade. For the remote nodes that it
-holds, it uses the replicated table.
+An activation record says that a resource may be active on a node, and with which agent and
+parameters (`replica.activations`). This module uses the records twice for each operation:
+
+- Before it runs, a stop, demotion or probe gets the recorded definition. The configuration may have
+  changed since the start, and only the old parameters find the running copy.
+- After it has run, the result may prove that the copy has stopped or changed its role. That proof
+  is sent with the result, and changes the replicated records.
+
+The member keeps its own node's records at every feature level, and sends them in its `Hello`. So
+they survive a restart of the daemon, a partition and an upgrade. For the remote nodes whose lease
+it holds, it uses the replicated table.
 """
 
 from msgspec.structs import replace
@@ -35,12 +43,13 @@ from paceline.replica.remote.messages import is_interrupted
 from paceline.scheduler.state.digests import digest_of
 
 RC_ERROR, RC_NOT_RUNNING = 1, 7
-_COMPLETE = {"stop": (), "demote": (), "promote": (8, 191)}
-"""The exit statuses of a probe by which an operation has reached its goal; else any running one."""
+_RC_WHEN_COMPLETE = {"stop": (), "demote": (), "promote": (8, 191)}
+"""By interrupted operation, the exit statuses of a probe that show that it reached its goal. No
+probe shows that for a stop or demotion. For other operations, any running status does."""
 
 
 class OwnActivations:
-    """The records of this node, and the proofs that its operations give."""
+    """This node's activation records, and the rules that connect them to its operations."""
 
     def __init__(self, node: NodeName, state: State, stored: tuple[Activation, ...]) -> None:
         """Begin with the records that earlier daemons of this boot left on the node."""
@@ -49,8 +58,10 @@ class OwnActivations:
         self._own = NodeActivations(
             tuple(replace(each, node=node) for each in stored), is_stored=False
         )
+        """Updated by `begin` before an operation runs, and by `end` or `forget` afterwards."""
         self._redefined: set[tuple[NodeName, str]] = set()
-        """Resources that were checked while an old copy ran on after their definition changed."""
+        """The (node, resource) pairs that were monitored or probed while their record had an older
+        definition. Added by `begin`, and removed by `_ends_old_copy`."""
 
     def all(self) -> tuple[Activation, ...]:
         """Return this node's records."""
@@ -61,11 +72,15 @@ class OwnActivations:
         return self._own.of_agents(ADDRESS_PARAMETERS)
 
     def has(self, action: PlannedAction) -> bool:
-        """Say whether this node has a record of an action's resource."""
+        """Return whether this node has a record of an action's resource."""
         return self._own.find(action) is not None
 
     def begin(self, flight: Flight) -> tuple[PlannedAction, bool]:
-        """Return the action as it has to run, and whether its node had no record for it."""
+        """Record an operation that is about to run.
+
+        Return its action with the definition that it must use, and whether the node had no record
+        of the resource before.
+        """
         known, wanted = self._find(flight.action), record_of(flight.action)
         if flight.action.task == "monitor" and known and wanted and not is_same_copy(known, wanted):
             self._redefined.add((wanted.node, wanted.resource))
@@ -80,29 +95,40 @@ class OwnActivations:
     def end(
         self, action: PlannedAction, result: HistoryEntry, *, is_first: bool
     ) -> tuple[Activation, ...]:
-        """Apply a result, and return the records that the other members have to change."""
+        """Apply a result to this node's records, and return the proofs for the replicated ones.
+
+        A proof that would change nothing is left out. `is_first` is what `begin` returned.
+        """
         is_own = action.node == self._node
-        is_first &= action.task != "stop"  # Only the executor writes a record before a stop.
+        is_first &= action.task != "stop"  # Only the executor adds a record for a stop.
         before = self._own.find(action) if is_own else None
         proof = proven_by(action, result.outcome, result.rc, self._find(action), is_first=is_first)
         if is_own:
             self._own.end(action, result.outcome, result.rc, is_first=is_first)
         if proof is None or not has_activations(self._state):
             return ()
-        shared = find_activation(self._state, action.node, action.resource)
+        replicated = find_activation(self._state, action.node, action.resource)
         if proof.role is ActiveRole.STOPPED:
-            is_news = before is not None or shared is not None
+            has_changed_record = before is not None or replicated is not None
         else:
-            is_news = shared is None or not proof == before == _as_own(shared)
-        return (*((proof,) if is_news else ()), *_ended_at_source(action, result))
+            has_changed_record = replicated is None or not proof == before == _without_log_fields(
+                replicated
+            )
+        return (*((proof,) if has_changed_record else ()), *_ended_at_source(action, result))
 
     def find_second_probe(
         self, planned: PlannedAction, ran: PlannedAction, result: HistoryEntry
     ) -> PlannedAction | None:
-        """Return a probe with the new definition, if the resource may have been restarted with it.
+        """Return a probe with the new definition, if the resource may be running with that one.
 
-        That is so if the agent fails with the recorded definition, as after the application was
-        moved by hand. Or if it finds an unmanaged resource with the same identifying parameters.
+        The question arises only if the operation ran with a recorded definition (`ran`) that is not
+        the configured one (`planned`). An administrator may have restarted the resource by hand
+        with the new one. There are two signs of that:
+
+        - A probe, stop or demotion fails as if the old parameters were wrong, as after the
+          application was moved to another folder.
+        - A probe finds an unmanaged resource running, and the parameters that identify it are the
+          same in both definitions.
         """
         if ran == planned:
             return None
@@ -110,26 +136,28 @@ class OwnActivations:
         if known is None or wanted is None:
             return None
         if wanted.agent == known.agent and not wanted.parameters:
-            return None  # So looks a deleted resource, which has no new definition.
-        if _is_refused(result):
-            # A plain error of a stop may be just that, so another service must not hide it.
+            return None  # A deleted resource has no new definition.
+        if _may_be_rejected(result):
+            # A generic error may be a real failure to stop. Finding a different service
+            # running must not hide that.
             is_same = _service_of(known).identifying == _service_of(wanted).identifying
             may_end = is_same or is_rejected(result.outcome, result.rc)
-            is_wanted = is_probe(ran) or (ran.task in ("stop", "demote") and may_end)
+            needs_probe = is_probe(ran) or (ran.task in ("stop", "demote") and may_end)
         else:
             is_running = UNMANAGED in planned.facts and is_found(result.outcome, result.rc)
-            is_wanted = is_running and not is_redefined(_service_of(known), _service_of(wanted))
-        return _probe_of(planned, wanted.parameters or ()) if is_wanted else None
+            needs_probe = is_running and not is_redefined(_service_of(known), _service_of(wanted))
+        return _probe_of(planned, wanted.parameters or ()) if needs_probe else None
 
     def adapt_for_older_members(self, action: PlannedAction, result: HistoryEntry) -> HistoryEntry:
-        """Return a probe's result as a failure, if older members must learn of an interruption.
+        """Turn a probe's result into a failure, if older members must learn of an interruption.
 
-        Their records cannot say it, and they stop a resource whose probe has failed.
+        Below feature level 5 the replicated records cannot say that an operation was interrupted. A
+        failed probe has the same effect: the scheduler stops the resource.
         """
         known = self._find(action) if is_probe(action) else None
         if known is None or not known.interrupted or has_strict_proofs(self._state):
             return result
-        is_complete = result.rc in _COMPLETE.get(known.interrupted, (0, 8, 190, 191))
+        is_complete = result.rc in _RC_WHEN_COMPLETE.get(known.interrupted, (0, 8, 190, 191))
         if is_complete or result.outcome is not OperationOutcome.DONE:
             return result
         return replace(result, rc=RC_ERROR, exit_reason=f"its {known.interrupted} was interrupted")
@@ -137,12 +165,21 @@ class OwnActivations:
     def amend(
         self, report: Reported, planned: PlannedAction, ran: PlannedAction, result: HistoryEntry
     ) -> Reported:
-        """Return the report of a result with what its record adds. Call this after `end`."""
+        """Return a result's report, adjusted for what the records know. Call this after `end`.
+
+        - If the result leaves the resource's state unknown, its history is removed, so that it is
+          probed again. That is so after the end of an old copy (`_ends_old_copy`), and after an
+          operation that was cut short by the end of a remote node's daemon.
+        - A probe with the new definition replaces the resource's whole history.
+        - A probe of a resource with an interrupted operation requests a new plan.
+        - A stop that failed because of its definition is marked as unverified, and counts no
+          failure. So the node is not fenced for it.
+        """
         history = self._state.history_of(ran.node)
         known = self._find(ran)
-        is_excused = is_interrupted(result) and is_cut_short(ran, result.outcome)
+        is_interrupted_remotely = is_interrupted(result) and is_cut_short(ran, result.outcome)
         needs_probe = self._ends_old_copy(ran, result) or (
-            is_excused and has_strict_proofs(self._state)
+            is_interrupted_remotely and has_strict_proofs(self._state)
         )
         if needs_probe or ran.ignores_record:
             forgets = tuple(key for key, _ in history.items() if key[0] == ran.resource)
@@ -153,15 +190,15 @@ class OwnActivations:
         if known is not None and ran.task == "stop":
             last = history.get((ran.resource, f"{ran.resource}_last_0"))
             if _is_unverified(result, last, has_changed=ran != planned):
-                # Nothing but our record says that it runs, or how it was started.
+                # Only the record says that the resource is running, or how it was started.
                 rows = tuple(replace(row, is_unverified=True) for row in report.rows)
                 return replace(report, rows=rows, failure=None)
         return report
 
     def _ends_old_copy(self, action: PlannedAction, result: HistoryEntry) -> bool:
-        """Say whether the result ends an old copy beside which a new one may be running.
+        """Return whether the result ends an old copy, beside which a new one may be running.
 
-        While a resource is left alone after a change of its definition, an administrator may start
+        While a resource is unmanaged after a change of its definition, an administrator may start
         it by hand with the new one. The end of the old copy says nothing about that.
         """
         place = (action.node, action.resource)
@@ -180,26 +217,35 @@ class OwnActivations:
         return True
 
     def _find(self, action: PlannedAction) -> Activation | None:
+        """Return the record of an action's resource: this node's own, else the replicated one."""
         own = self._own.find(action) if action.node == self._node else None
         return own or find_activation(self._state, action.node, action.resource)
 
 
-def _is_refused(result: HistoryEntry) -> bool:
-    """Say whether the agent may have failed for its parameters. Many say 1 for a missing folder."""
+def _may_be_rejected(result: HistoryEntry) -> bool:
+    """Return whether the agent may have failed because of its parameters.
+
+    A generic error counts too, because many agents return 1 for a missing folder.
+    """
     is_error = result.outcome is OperationOutcome.DONE and result.rc == RC_ERROR
     return is_error or is_rejected(result.outcome, result.rc)
 
 
 def _is_unverified(stop: HistoryEntry, last: HistoryEntry | None, *, has_changed: bool) -> bool:
-    """Say whether a stop failed for its definition, and not because the service would not stop."""
+    """Return whether a stop failed because of its definition, and not because it could not stop.
+
+    `last` is the resource's previous one-time operation. `has_changed` says that the stop ran with
+    another definition than the configured one.
+    """
     probe = last if last is not None and last.task == "monitor" else None
     if is_rejected(stop.outcome, stop.rc):
         return has_changed or (probe is not None and is_rejected(probe.outcome, probe.rc))
-    return has_changed and _is_refused(stop) and probe is not None and _is_refused(probe)
+    return has_changed and _may_be_rejected(stop) and probe is not None and _may_be_rejected(probe)
 
 
-def _as_own(shared: Activation) -> Activation:
-    return replace(shared, boot_id="", fingerprint=None, machine=None, beside=())
+def _without_log_fields(replicated: Activation) -> Activation:
+    """Return a replicated record without the fields that the log adds, to compare it."""
+    return replace(replicated, boot_id="", fingerprint=None, machine=None, beside=())
 
 
 def _service_of(record: Activation) -> Service:
@@ -223,7 +269,10 @@ def _probe_of(action: PlannedAction, parameters: tuple[tuple[str, str], ...]) ->
 
 
 def _ended_at_source(action: PlannedAction, result: HistoryEntry) -> tuple[Activation, ...]:
-    """A migration that arrived has moved the copy: the stop at its source only cleans up."""
+    """Return the proof that a successful live migration has ended the copy at its source.
+
+    The stop that follows there only cleans up.
+    """
     moved = record_of(action, ActiveRole.STOPPED)
     is_done = result.outcome is OperationOutcome.DONE and result.rc == 0
     if moved is None or action.task != "migrate_from" or not is_done:

@@ -1,8 +1,15 @@
-"""Local clients' requests: made entries of, sent again in a new view, answered once (DESIGN 5).
+"""Track the requests of this node's clients until they are answered, and turn them into entries.
 
-asked --view--> sent --applied--> applied --safe, or known not to be--> answered
-applied --disks take too long--> answered (not yet safe; asked again, acknowledged once it is)
-sent --another view--> sent again;   asked --no view in time--> answered (refused or unknown)
+    submitted --there is a view: send the entry--> sent --the log applies it--> applied
+    sent      --a new view with quorum: send it again--> sent
+    sent      --the log refuses it--> answered "refused"
+    applied   --enough disks have it, or it needs none--> answered "acknowledged"
+    applied   --the disks take too long, or too few are present--> answered "not yet safe"
+    submitted --`REQUEST_WAIT_MS`--> answered "refused"; once it was sent, "unknown"
+
+Every request has an id, under which the log remembers its answer. So sending it again never applies
+it twice, and a client that got "not yet safe" or "unknown" can ask again with the same id (DESIGN
+5). `answering` drives these steps.
 """
 
 from msgspec import Struct
@@ -41,6 +48,7 @@ from paceline.replica.requests import (
 )
 
 REQUESTS_MAX = 1000
+"""The most requests that may wait at once. It limits memory while there is no view."""
 REFUSALS = {
     "version-moved": "someone else changed the configuration first: read it again",
     "no-quorum": "this node has no quorum, so the request is refused and nothing was changed; "
@@ -63,14 +71,14 @@ REFUSALS = {
     "no-executor": "no cluster node can perform the request",
     "internal": "internal error; see /var/log/paceline/paceline.log",
 }
-"""What the codes of refused entries mean."""
+"""The explanation that a client gets for each code of a refusal."""
 REQUEST_WAIT_MS = 60_000
-"""How long a request waits for a view before it is given up."""
+"""How long a request may go unanswered before it is given up, usually for lack of a view."""
 DISKS_WAIT_MS = 4000
-"""How long an applied change waits for members' disks before it is answered as not yet safe.
+"""How long an applied change waits for the members' disks, before it is answered "not yet safe".
 
-Longer than a disk takes that is merely busy, and than it takes to detect with a token of 1 s that
-a member is lost; a disk that is full takes as long as it takes.
+That is longer than a busy disk needs, and longer than it takes to detect a lost member with a token
+timeout of 1 s. A full disk may never catch up, so the wait needs a limit.
 """
 DURABLE_WAIT_MS = 30_000
 """How long a change that `wants_durable` waits for disks and for the fencing of absent nodes.
@@ -79,103 +87,109 @@ It is how long Pacemaker's cibadmin waits for an answer, and well below `REQUEST
 """
 
 
-class Asked(Struct, kw_only=True):
-    """One request that has no answer yet. `sent_in` is the view it was sent in last."""
+class PendingRequest(Struct, kw_only=True):
+    """A request that has not been answered yet."""
 
     request: Request
     until_ms: int
+    """When it is given up. Set when it is first submitted."""
     sent_in: str = ""
+    """The view in which it was last sent. Set by `unsent`, like `was_sent`."""
     was_sent: bool = False
     disks_until_ms: int | None = None
-    """Until when an applied change waits for members' disks; None before it was applied."""
+    """The end of the wait for the members' disks. Set by the first `wait_for_disks`."""
 
     @property
     def has_deadline(self) -> bool:
-        """Say whether it can wait too long. A fencing under way lasts as long as its devices."""
+        """Whether `until_ms` applies. A fencing that was sent may take as long as its devices."""
         return not (self.was_sent and isinstance(self.request, FenceNode))
 
 
 class PendingRequests:
-    """The requests of this node's clients."""
+    """The unanswered requests of this node's clients."""
 
     def __init__(self, node: NodeName) -> None:
         """Begin without requests."""
         self._node = node
-        self._asked: dict[RequestId, Asked] = {}
+        self._requests: dict[RequestId, PendingRequest] = {}
+        """Oldest first. Added by `ask`, and removed by `answered` and `overdue`."""
 
     def ask(self, request_id: RequestId, request: Request, now_ms: int) -> RequestAnswer | None:
-        """Take a request; an answer at once means that it cannot be taken.
+        """Add a request. Return None, or a refusal if too many are waiting.
 
-        Asked again, the newer words count: they may tell that others were asked meanwhile.
+        A repeated id keeps its deadline, but its request is replaced. The new one may say that the
+        client has meanwhile tried other nodes (`Configure.is_repeated`).
         """
-        asked = self._asked.get(request_id)
-        if asked is not None:
-            asked.request = request
+        pending = self._requests.get(request_id)
+        if pending is not None:
+            pending.request = request
             return None
-        if len(self._asked) >= REQUESTS_MAX:
+        if len(self._requests) >= REQUESTS_MAX:
             busy = refused("busy", f"too many requests: {REQUESTS_MAX} are already waiting")
             return refusal_of(request, busy, is_open=False)
-        self._asked[request_id] = Asked(request=request, until_ms=now_ms + REQUEST_WAIT_MS)
+        self._requests[request_id] = PendingRequest(
+            request=request, until_ms=now_ms + REQUEST_WAIT_MS
+        )
         return None
 
     def waiting(self) -> tuple[RequestId, ...]:
-        """Return the requests without an answer, oldest first."""
-        return tuple(self._asked)
+        """Return the ids of the unanswered requests, oldest first."""
+        return tuple(self._requests)
 
     def unsent(self, view: str, *, is_quorate: bool) -> tuple[tuple[RequestId, Request], ...]:
-        """Return what was not sent in this view, and note that it is.
+        """Return the requests to send in this view, and mark them as sent.
 
-        What was sent in an earlier view may have been applied there. Only a quorate view knows;
-        in another it waits, as a refusal there could be untrue.
+        A request that was sent in an earlier view waits for a view with quorum. It may have been
+        applied in another partition, so a refusal by this one could be wrong.
         """
         found: list[tuple[RequestId, Request]] = []
-        for request_id, asked in self._asked.items():
-            if asked.sent_in != view and (is_quorate or not asked.was_sent):
-                asked.sent_in, asked.was_sent = view, True
-                found.append((request_id, asked.request))
+        for request_id, pending in self._requests.items():
+            if pending.sent_in != view and (is_quorate or not pending.was_sent):
+                pending.sent_in, pending.was_sent = view, True
+                found.append((request_id, pending.request))
         return tuple(found)
 
     def answered(self, request_id: RequestId) -> bool:
-        """Forget a request that has its answer; False where nobody here asked it."""
-        return self._asked.pop(request_id, None) is not None
+        """Remove a request that is being answered. Return False if it was not waiting here."""
+        return self._requests.pop(request_id, None) is not None
 
     def find(self, request_id: RequestId) -> Request | None:
-        """Return a request without an answer."""
-        asked = self._asked.get(request_id)
-        return asked.request if asked is not None else None
+        """Return the request with this id, if it is unanswered."""
+        pending = self._requests.get(request_id)
+        return pending.request if pending is not None else None
 
     def wait_for_disks(self, request_id: RequestId, now_ms: int) -> int:
-        """Note that a request was applied; return how long it waits for disks from now on."""
-        asked = self._asked[request_id]
-        if asked.disks_until_ms is None:
-            asked.disks_until_ms = now_ms + (
-                DURABLE_WAIT_MS if wants_durable(asked.request) else DISKS_WAIT_MS
+        """Return how much longer an applied change waits for disks. The first call starts that."""
+        pending = self._requests[request_id]
+        if pending.disks_until_ms is None:
+            pending.disks_until_ms = now_ms + (
+                DURABLE_WAIT_MS if wants_durable(pending.request) else DISKS_WAIT_MS
             )
-        return max(0, asked.disks_until_ms - now_ms)
+        return max(0, pending.disks_until_ms - now_ms)
 
     def overdue(self, now_ms: int) -> tuple[tuple[RequestId, RequestAnswer], ...]:
-        """Return the answers of what waited too long for a view."""
+        """Remove the requests whose deadline has passed, and return their answers."""
         found: list[tuple[RequestId, RequestAnswer]] = []
-        for request_id, asked in list(self._asked.items()):
-            if asked.until_ms > now_ms or not asked.has_deadline:
+        for request_id, pending in list(self._requests.items()):
+            if pending.until_ms > now_ms or not pending.has_deadline:
                 continue
-            del self._asked[request_id]
-            if asked.was_sent:
+            del self._requests[request_id]
+            if pending.was_sent:
                 answer = unknown("the request was sent and may still take effect")
             else:
                 no_view = refused("no-view", "the nodes have not agreed on a membership yet")
-                answer = refusal_of(asked.request, no_view, is_open=False)
+                answer = refusal_of(pending.request, no_view, is_open=False)
             found.append((request_id, answer))
         return tuple(found)
 
     def next_deadline_ms(self) -> int | None:
-        """Return when the oldest request has waited too long."""
-        waiting = (asked.until_ms for asked in self._asked.values() if asked.has_deadline)
+        """Return the earliest deadline of a request, or None if there is none."""
+        waiting = (pending.until_ms for pending in self._requests.values() if pending.has_deadline)
         return min(waiting, default=None)
 
 
 def wants_durable(request: Request | None) -> bool:
-    """Say whether the client waits until its change is durable."""
+    """Return whether the client asked to wait until its change is durable."""
     return isinstance(request, Configure | SetTicket) and request.wants_durable
 
 
@@ -185,15 +199,16 @@ def refused(code: str, detail: str = "", version: str = "") -> RequestAnswer:
 
 
 def unknown(detail: str) -> RequestAnswer:
-    """Return the answer of somebody who cannot know what became of a request."""
+    """Return the answer for a request that may or may not have taken effect."""
     detail = f"{detail}; retry with the same id"
     return RequestAnswer(outcome=Outcome.UNKNOWN, code="no-answer", detail=detail)
 
 
 def refusal_of(request: Request | None, refusal: RequestAnswer, *, is_open: bool) -> RequestAnswer:
-    """Return how a refusal is told: as unknown, where the request may have been applied elsewhere.
+    """Return the refusal, or "unknown" if another partition may have applied the request.
 
-    Only an opened view knows of all that counts.
+    That can be so if the client has submitted it before. Only an opened view is sure to know all
+    acknowledged changes.
     """
     if isinstance(request, Configure) and request.is_repeated and not is_open:
         return unknown(
@@ -217,7 +232,11 @@ def make_entry(
     fencers: tuple[NodeName, ...] = (),
     has_activations: bool = True,
 ) -> RequestEntry | RequestAnswer:
-    """Return the entry that a request becomes in this view, or why it cannot become one."""
+    """Return the entry for a request in this view, or a refusal if it is certain to fail.
+
+    The log reads neither the configuration nor a clock. So the entry carries the time, and the
+    cluster properties that decide how it is applied.
+    """
     match request:
         case Configure():
             if not (is_quorate or request.is_forced or is_quorum_ignored):
@@ -275,7 +294,7 @@ def make_entry(
                 ticket=request.ticket,
                 values=request.values,
                 is_removed=request.is_removed,
-                # What runs on without quorum must still stop when its ticket goes.
+                # Resources that keep running without quorum must stop if a ticket is revoked.
                 is_forced=is_quorum_ignored or ("granted", "false") in request.values,
                 time_ms=wall_ms,
             )
@@ -323,5 +342,5 @@ def make_entry(
                 is_allowed_without_quorum=is_quorum_ignored,
             )
         case Shutdown():
-            check(False, "a shutdown is no entry: it is answered where it is asked")
+            check(False, "a shutdown request is handled by Leaving, and never becomes an entry")
             return refused("shutdown")

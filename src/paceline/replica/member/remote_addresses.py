@@ -1,4 +1,11 @@
-"""The addresses of remote nodes: a copy there is found again only through the same address."""
+"""Guard the addresses of remote nodes, because a resource there is found only at the same address.
+
+If a remote node's name comes to point to another machine, no probe finds what still runs on the old
+one, and the resource could start a second time. Two things prevent that:
+
+- `RemoteAddresses` tells `disk` for which remote nodes the journal must keep activation records.
+- The `why_...` functions tell `answering` when to refuse a change of the remote nodes.
+"""
 
 from collections.abc import Mapping
 
@@ -13,29 +20,32 @@ from paceline.replica.log.views import View, configured_nodes, votes_of
 
 
 class RemoteAddresses:
-    """Reads the connections' addresses once for each configuration, and only if there are any."""
+    """Compares the configured addresses of remote nodes with those where they were last reached."""
 
     def __init__(self, state: State) -> None:
         """Begin with nothing read."""
         self._state = state
-        self._of = b""
+        self._document = b""
         self._addresses: dict[str, str] = {}
+        """The configured addresses in `_document`. Parsed again when the configuration has changed,
+        but only if a remote node has been reached."""
 
     def find_readdressed(self) -> set[NodeName]:
         """Return the nodes that were last reached at another address than the configured one."""
         return {name for name, (old, new) in self._reached().items() if old != new}
 
     def find_reached(self) -> set[NodeName]:
-        """Return the remote nodes that were reached. Guest nodes end with their hosts."""
+        """Return the remote nodes that were reached, without guest nodes, which end with a host."""
         return set(self._reached())
 
     def _reached(self) -> dict[NodeName, tuple[str, str]]:
+        """Return the last used and the configured address of each remote node that was reached."""
         reached = {
             name: row.machine.address for name, row in self._state.remotes.items() if row.machine
         }
         document = self._state.configuration.value
-        if reached and self._of is not document:
-            self._of, self._addresses = document, _read_addresses(document)
+        if reached and self._document is not document:
+            self._document, self._addresses = document, _read_addresses(document)
         known = self._addresses
         return {name: (old, known[name]) for name, old in reached.items() if name in known}
 
@@ -43,15 +53,16 @@ class RemoteAddresses:
 def why_address_must_wait(view: View, running: bytes, submitted: bytes) -> str:
     """Return why a change may not add, remove or readdress a remote node now; empty if it may.
 
-    An absent node may start alone (ADR 0010). Each side would then use a machine that the other
-    neither probes nor fences.
+    It may not while the absent nodes could gain quorum with the quorum device, and start with the
+    old configuration (ADR 10). Each side would then use a machine that the other neither probes nor
+    fences.
     """
     proposal = view.proposal
-    witness = proposal.hellos[0]
+    lowest = proposal.hellos[0]
     present = {hello.node_id for hello in proposal.hellos}
     absent = {node: votes for node, votes in votes_of(proposal.hellos) if node not in present}
-    votes = sum(absent.values()) + witness.device_votes
-    if not (view.is_quorate and absent and witness.device_votes) or votes < witness.quorum_votes:
+    votes = sum(absent.values()) + lowest.device_votes
+    if not (view.is_quorate and absent and lowest.device_votes) or votes < lowest.quorum_votes:
         return ""
     changed = _read_addresses(running).items() ^ _read_addresses(submitted).items()
     if not changed:
@@ -67,15 +78,19 @@ def why_address_must_wait(view: View, running: bytes, submitted: bytes) -> str:
 
 
 def configured_addresses(state: State) -> dict[str, str]:
-    """Return all remote nodes' addresses. One that was disabled in maintenance has not stopped."""
+    """Return the addresses of all remote nodes.
+
+    Disabled ones are included, because one that was disabled in maintenance has not stopped.
+    """
     return _read_addresses(state.configuration.value)
 
 
 def why_probe_must_come_first(state: State, inherited: Mapping[str, str], submitted: bytes) -> str:
     """Return why a change may not remove or readdress a remote node yet; empty if it may.
 
-    What runs on a remote node is not stored. After all members have restarted, only a probe at its
-    `inherited` address finds it.
+    The journal does not usually say what runs on a remote node. After all members have restarted,
+    only a probe at its old address finds out. `inherited` has the addresses from when this member
+    first had quorum.
     """
     seen = {name for name, row in state.remotes.items() if row.reach is not Reach.UNSEEN}
     unseen = {

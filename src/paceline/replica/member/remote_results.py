@@ -1,4 +1,10 @@
-"""What is believed of a remote node's results: how its own operations ended, and no more."""
+"""Validate the results that a remote node sends, before they enter the replicated state.
+
+A remote node is trusted less than a member. It may say how an operation on it has ended, and
+nothing more. The resource, task and agent of a result are taken from the member's own request, and
+texts and numbers are limited. Of the last operations that the node reports to a new lease holder
+(`Deed`), those that no member can have requested are ignored.
+"""
 
 from msgspec.structs import replace
 
@@ -14,36 +20,41 @@ from paceline.replica.member.results import report_result
 from paceline.replica.remote.messages import CONNECTION_AGENT, Deed, plain_result
 
 TEXT_CHARACTERS_MAX = 4096
+"""The limit for each text of a result, which every member stores and may display."""
 NUMBER_MAX = 2**44
-"""Of call ids and milliseconds: a time in the 26th century, which can still be shown."""
-NO_ENDS = (OperationOutcome.PENDING, OperationOutcome.CANCELLED)
+"""The limit for call ids and milliseconds. As a time it is in the 26th century, and can be shown.
+"""
+NOT_FINAL = (OperationOutcome.PENDING, OperationOutcome.CANCELLED)
+"""The outcomes that a remote node may not report as an operation's end. They count as unknown."""
 
 
 def sanitize_result(operation: Operation, result: OperationResult) -> OperationResult:
-    """Return a result that names what was ordered, whatever the node named, within limits."""
-    said = result.entry
-    outcome = OperationOutcome.UNKNOWN if said.outcome in NO_ENDS else said.outcome
-    ordered = plain_result(operation, outcome, said.rc, wall_ms=_number(said.last_run_ms))
+    """Return the result for the operation that was requested, with the node's values limited."""
+    received = result.entry
+    outcome = OperationOutcome.UNKNOWN if received.outcome in NOT_FINAL else received.outcome
+    expected = plain_result(operation, outcome, received.rc, wall_ms=_number(received.last_run_ms))
     entry = replace(
-        ordered.entry,
-        exit_reason=_text(said.exit_reason),
-        evidence=tuple(one_line(each[:LINE_CHARACTERS_MAX]) for each in said.evidence[:LINES_MAX]),
-        last_rc_change_ms=_number(said.last_rc_change_ms),
-        exec_ms=_number(said.exec_ms),
-        queue_ms=_number(said.queue_ms),
-        restart_digest=_text(said.restart_digest),
-        restart_parameters=_text(said.restart_parameters),
+        expected.entry,
+        exit_reason=_text(received.exit_reason),
+        evidence=tuple(
+            one_line(each[:LINE_CHARACTERS_MAX]) for each in received.evidence[:LINES_MAX]
+        ),
+        last_rc_change_ms=_number(received.last_rc_change_ms),
+        exec_ms=_number(received.exec_ms),
+        queue_ms=_number(received.queue_ms),
+        restart_digest=_text(received.restart_digest),
+        restart_parameters=_text(received.restart_parameters),
     )
-    return replace(ordered, entry=entry)
+    return replace(expected, entry=entry)
 
 
 def is_plausible(deed: Deed) -> bool:
-    """Say whether a member can have ordered this on a remote node."""
+    """Return whether a member can have requested this operation on a remote node."""
     action, agent = deed.action, deed.action.agent
     if agent is None or agent == CONNECTION_AGENT or agent.agent_class == "stonith":
         return False
     if action.task == RELEASE_TASK:
-        return False  # It only made the node forget, and is no part of the history.
+        return False  # It only deleted a record on the node, and is not part of the history.
     is_migration = bool(action.migrate_source or action.migrate_target)
     if is_migration and is_chosen_by_path(agent.agent_class, agent.provider, agent.agent_type):
         return False  # The other end of the migration would run a program that this node chose.
@@ -51,7 +62,7 @@ def is_plausible(deed: Deed) -> bool:
 
 
 def report_deed(node: NodeName, deed: Deed, *, is_start_failure_fatal: bool) -> Recalled:
-    """Return a deed as its member would have told it."""
+    """Return the rows and the fail count that the operation's holder would have reported."""
     action = replace(deed.action, node=node)
     operation = Operation(
         operation_id=deed.result.operation_id,

@@ -1,7 +1,11 @@
-"""What an operation's result becomes: history rows and fail counts, by Pacemaker's habits.
+"""Turn the result of an operation into its report: history rows and a change of the fail count.
 
-The member that ran the operation decides this and sends it, so that the log needs no meaning of
-its own (DESIGN 2).
+The member that ran the operation computes the report and sends it, so the log only has to store
+rows and never interprets an exit status (DESIGN 2). The rows follow Pacemaker's conventions, which
+the scheduler and the status tools expect (`log.history_rows`).
+
+A report with `is_expected=False` makes the log request a new plan, and the actions that depend on
+this one are not released.
 """
 
 from collections.abc import Iterable
@@ -17,20 +21,25 @@ from paceline.replica.log.history_rows import entry_id_of, is_probe, operation_k
 RC_OK, RC_ERROR, RC_NOT_RUNNING, RC_PROMOTED = 0, 1, 7, 8
 RC_DEGRADED, RC_DEGRADED_PROMOTED = 190, 191
 _SAME_AS = {RC_DEGRADED: RC_OK, RC_DEGRADED_PROMOTED: RC_PROMOTED}
-"""A degraded service runs: the agent only says that it is not at its best."""
+"""A degraded resource is running, so these exit statuses count as the healthy ones."""
 RC_ANY = -1
+"""The `target_rc` of an action for which every exit status is expected."""
 RELOAD = "reload-agent"
 
 
 def is_expected(action: PlannedAction, outcome: OperationOutcome, rc: int) -> bool:
-    """Say whether the result is what the plan counted on."""
+    """Return whether the agent gave the exit status that the plan expects."""
     if outcome is not OperationOutcome.DONE:
         return False
     return action.target_rc == RC_ANY or _SAME_AS.get(rc, rc) == action.target_rc
 
 
 def is_failure(action: PlannedAction, outcome: OperationOutcome, rc: int) -> bool:
-    """Say whether it failed; a probe that finds the resource active did not."""
+    """Return whether a result is a failure.
+
+    Every unexpected result is, except that of a notification, or of a probe that finds the resource
+    active.
+    """
     if is_expected(action, outcome, rc) or action.task == "notify":
         return False
     found = outcome is OperationOutcome.DONE and _SAME_AS.get(rc, rc) in (RC_OK, RC_PROMOTED)
@@ -46,11 +55,12 @@ def report_result(
     recurring: tuple[str, ...],
     standing: HistoryEntry | None = None,
 ) -> Reported:
-    """Return what to tell the others of a result.
+    """Return the report of an operation's result.
 
-    `is_settling` is false for a later run of a recurring operation. `recurring` are the entry ids
-    of the resource's recurring rows on the node, which a stop makes void. `standing` is the row of
-    its last one-time operation there: after a reload it stands, with the new parameters.
+    `is_settling` says that this result completes the action. It is False for the later results of a
+    recurring operation. `recurring` are the ids of the resource's monitor rows on the node, which a
+    successful stop removes. `standing` is the row of the resource's last one-time operation there,
+    which a reload updates instead of replacing it.
     """
     action = flight.action
     ref = flight.ref if is_settling else ""
@@ -65,38 +75,39 @@ def report_result(
     if action.task == RELOAD and expected:
         row = _reloaded(row, standing)
     is_stop = action.task == "stop" and expected
-    # A later run is reported only if its result has changed, which no plan has counted on.
-    is_news = action.interval_ms > 0 and not is_settling
+    # A later run is reported only if its result has changed, so it always needs a new plan.
+    is_changed_result = action.interval_ms > 0 and not is_settling
     return Reported(
         node=action.node,
         ref=ref,
         rows=_rows(action, row, has_failed=has_failed, is_first_run=is_settling),
         forgets=tuple((action.resource, entry_id) for entry_id in recurring) if is_stop else (),
-        failure=_count(action, entry, is_start_failure_fatal) if has_failed else None,
-        is_expected=(expected and not is_news) or action.task == "notify",
+        failure=_fail_count(action, entry, is_start_failure_fatal) if has_failed else None,
+        is_expected=(expected and not is_changed_result) or action.task == "notify",
     )
 
 
 def report_cancelled(flight: Flight) -> Reported:
-    """Return the result of ending a recurring operation: its row goes."""
+    """Return the report of a cancelled recurring operation, which removes its row."""
     action = flight.action
     entry_id = operation_key(action.resource, action.cancels or "monitor", action.interval_ms)
     return Reported(node=action.node, ref=flight.ref, forgets=((action.resource, entry_id),))
 
 
 def report_dropped(flight: Flight) -> Reported:
-    """Return the result of an action that was not begun."""
+    """Return the report of an action whose agent never ran. It requests a new plan."""
     return Reported(node=flight.action.node, ref=flight.ref, is_expected=False, was_begun=False)
 
 
 def report_takeover(
     report: Reported, result: HistoryEntry, holder: str, known: Iterable[tuple[str, str]]
 ) -> tuple[Reported, str]:
-    """Return the report of a successor's start, and a message if it has failed.
+    """Return the report of a successor's start, and a message for the log if it has failed.
 
-    A failure only forgets the address's rows among the node's `known` ones, so it is probed again.
-    It must not ban the node: an IPv6 address fails if a paused holder returns during its duplicate
-    address detection. A fault of the node shows again in the start of a plan.
+    A failure is not recorded. It only removes the address's rows from `known`, the keys of the
+    node's history, so that the address is probed again. It must not ban the node: an IPv6 address
+    also fails if a paused holder returns during duplicate address detection. If the node is really
+    at fault, the start of the next plan fails too, and that one counts.
     """
     if result.outcome is OperationOutcome.DONE and result.rc == RC_OK:
         rows = tuple(msgspec.structs.replace(row, taken_from=holder) for row in report.rows)
@@ -110,7 +121,7 @@ def report_takeover(
 
 
 def failure_without_agent(operation: Operation, why: str, wall_ms: int) -> OperationResult:
-    """Return the failure of an operation that this member has refused to give to its agent."""
+    """Return a failed result for an operation that this member has refused to run."""
     action = operation.action
     agent = action.agent or Agent(agent_class="", agent_type="")
     entry = HistoryEntry(
@@ -130,6 +141,7 @@ def failure_without_agent(operation: Operation, why: str, wall_ms: int) -> Opera
 
 
 def _row(flight: Flight, entry: HistoryEntry, standing: HistoryEntry | None) -> HistoryEntry:
+    """Return the history row of a result, completed with what the planned action says."""
     action = flight.action
     begun_call_id = standing.begun_call_id if standing is not None else 0
     return msgspec.structs.replace(
@@ -150,7 +162,7 @@ def _row(flight: Flight, entry: HistoryEntry, standing: HistoryEntry | None) -> 
 
 
 def _reloaded(row: HistoryEntry, standing: HistoryEntry | None) -> HistoryEntry:
-    """Return the row of what runs on, as if it had been started with the new parameters."""
+    """Return the row after a reload: as if the resource had started with the new parameters."""
     if standing is None:
         return msgspec.structs.replace(row, task="start")
     return msgspec.structs.replace(
@@ -164,7 +176,10 @@ def _reloaded(row: HistoryEntry, standing: HistoryEntry | None) -> HistoryEntry:
 def _rows(
     action: PlannedAction, row: HistoryEntry, *, has_failed: bool, is_first_run: bool
 ) -> tuple[HistoryEntry, ...]:
-    """Return the rows of a result. A monitor has its own row while it runs, whatever it finds."""
+    """Return the rows that a result puts into the history; a failure's row comes first.
+
+    A running monitor must have its own row, so one whose first run fails gets both.
+    """
     if action.task == "notify":
         return ()
     if not has_failed:
@@ -176,13 +191,13 @@ def _rows(
     )
     if not action.interval_ms:
         return (failure, row)
-    return (failure, _as_begun(row)) if is_first_run else (failure,)
+    return (failure, _before_failure(row)) if is_first_run else (failure,)
 
 
-def _as_begun(row: HistoryEntry) -> HistoryEntry:
-    """Return the row of a monitor from just before its failure, with the result that it expects.
+def _before_failure(row: HistoryEntry) -> HistoryEntry:
+    """Return a monitor's own row: with the expected result, and dated just before its failure.
 
-    Only the failure's row may hold a failure: a cleanup or `failure-timeout` removes no other.
+    Only the failure's row may hold a failure, as a cleanup or `failure-timeout` removes no other.
     """
     return msgspec.structs.replace(
         row,
@@ -194,10 +209,11 @@ def _as_begun(row: HistoryEntry) -> HistoryEntry:
     )
 
 
-def _count(action: PlannedAction, entry: HistoryEntry, is_fatal: bool) -> FailureCount | None:
-    """Return the fail count that a failure calls for; probes count none, nor do migrations.
+def _fail_count(action: PlannedAction, entry: HistoryEntry, is_fatal: bool) -> FailureCount | None:
+    """Return how a failure changes the fail count; None for a probe or a migration.
 
-    A resource that cannot arrive alive is started there instead: the node is good for it.
+    A failed migration is no reason to avoid the target: the resource is started there instead. A
+    failed stop sets the count to INFINITY, and so does a failed start if `is_fatal`.
     """
     if is_probe(action) or action.task in ("migrate_to", "migrate_from"):
         return None
