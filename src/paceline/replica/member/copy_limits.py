@@ -1,7 +1,13 @@
-"""Read from a configuration what the interlock allows, and which records are leftovers.
+"""Read from the configuration the limits that the interlock enforces, and find the leftovers.
 
-This reader is independent of the scheduler's and evaluates no rules. Where a value depends on a
-rule it takes the most permissive one, because the interlock must never block a correct plan.
+The interlock (`log.interlock`) refuses a start or promotion beyond the allowed number of copies.
+The log does not read the configuration, so the coordinator computes the limits here, and sends them
+with each plan. They include the *leftovers*: activation records whose resource was deleted, renamed
+or redefined, or whose machine was replaced.
+
+This reader shares no logic with the scheduler, so that a bug there cannot also disable the check.
+It evaluates no rules. Where a value depends on one, it takes the most permissive value, because the
+interlock must never block a correct plan.
 """
 
 from collections import deque
@@ -34,27 +40,31 @@ Layers = Sequence[tuple[AttributeSet, ...]]
 """Meta attributes in order of precedence: a resource's own, its parents', the defaults."""
 
 _MARKS = (b"<clone", b"<master", b"<bundle", b"requires", STATELESS.encode())
-"""A configuration without any of these allows one copy of everything."""
+"""A configuration that contains none of these allows one copy of everything, and is not parsed."""
 _PLAIN_RESOURCES = (
     "configuration/resources/*[self::primitive or self::group]"
     "[not(descendant-or-self::*[@template or @requires or @name='requires'"
     f" or @name='{STATELESS}'])]"
 )
+"""Selects the resources that have the default limits. `read_limits` drops them before parsing."""
 _WITHOUT_FENCING = ("quorum", "nothing")
+"""The values of `requires` with which a resource is recovered without waiting for fencing."""
 REMEMBERED_MAX = 4
-"""How many configurations are kept. An edit may come before any plan has seen two resources run
-side by side, or while a member runs an older release."""
+"""How many versions of the configuration are kept for `side_by_side`. One is not enough: an edit
+may come before any plan has seen two resources run together, or while a member runs an older
+release."""
 
 
 class LimitsReader:
-    """Gives each plan its limits, and reads each configuration only once."""
+    """Computes the limits for each plan, and parses each configuration at most once."""
 
     def __init__(self) -> None:
         """Begin without a configuration."""
         self._recent: deque[_Configuration] = deque(maxlen=REMEMBERED_MAX)
+        """The last versions of the configuration, newest first. Added by `see`."""
 
     def see(self, document: bytes) -> None:
-        """Remember the present configuration, without reading it yet."""
+        """Remember the current configuration, without parsing it yet."""
         if not self._recent or document is not self._recent[0].document:
             self._recent.appendleft(_Configuration(document))
 
@@ -65,7 +75,10 @@ class LimitsReader:
         *,
         with_neighbours: bool = False,
     ) -> Limits:
-        """Return the limits of a configuration, with its leftovers among the records."""
+        """Return the limits of a configuration, with the leftovers among these records.
+
+        `with_neighbours` adds the resources that are newly known to be active side by side.
+        """
         self.see(document)
         known = self._recent[0].definitions
         active = [record for of_resource in records for record in of_resource]
@@ -80,11 +93,12 @@ class LimitsReader:
         return replace(self._recent[0].limits, leftovers=leftovers, side_by_side=news)
 
     def _are_configured(self, one: Activation, other: Activation) -> bool:
+        """Return whether one recent configuration has defined both copies as they are running."""
         return any(each.defines(one) and each.defines(other) for each in self._recent)
 
 
 class _Configuration:
-    """One version of the configuration, which is read when it is first needed."""
+    """One version of the configuration, which is parsed when it is first needed."""
 
     def __init__(self, document: bytes) -> None:
         self.document = document
@@ -98,10 +112,11 @@ class _Configuration:
         return _read_definitions(self.document)
 
     def defines(self, record: Activation) -> bool:
-        """Say whether the record is of a resource as this version defines it.
+        """Return whether this version defines the record's resource as it is running.
 
-        Where that depends on a template or a rule, the scheduler has judged it by starting it. That
-        is no proof for a clone, which it also starts beside the copy that it replaces.
+        If the definition depends on a template or a rule, it cannot be compared here. Then the
+        scheduler's decision to start the resource is accepted as proof. That does not hold for a
+        clone, which the scheduler may also start beside the copy that it replaces.
         """
         known = self.definitions
         if known is None or not known.accounts_for(record):
@@ -110,16 +125,21 @@ class _Configuration:
 
 
 class _Definitions:
-    """The primitives of a configuration, as far as they can be read without evaluating it."""
+    """The primitives of a configuration, as far as they can be read without evaluating rules."""
 
     def __init__(self, root: Element) -> None:
         self._bundles = tuple(f"{each.get('id')}-" for each in root.iter("bundle"))
         self._primitives = {each.get("id"): _definition_of(each) for each in root.iter("primitive")}
 
     def is_plain(self, record: Activation) -> bool:
+        """Return whether the record's resource has a definition that needs no evaluation."""
         return self._primitives.get(base_name(record.resource)) is not None
 
     def accounts_for(self, record: Activation) -> bool:
+        """Return whether the record is no leftover: its resource exists and was not redefined.
+
+        The implicit resources of a bundle count, and so does a definition that cannot be compared.
+        """
         name = base_name(record.resource)
         if name not in self._primitives:
             return name.startswith(self._bundles)
@@ -155,7 +175,11 @@ def _definition_of(primitive: Element) -> tuple[Agent, tuple[tuple[str, str], ..
 
 
 def read_limits(document: bytes) -> Limits:
-    """Return the limits of a configuration; one copy of everything if it is not a CIB."""
+    """Return how many copies of each resource may be active and promoted, without leftovers.
+
+    The limits also say which resources need no fencing, and which are stateless. A document that is
+    not a CIB allows one copy of everything.
+    """
     if not any(mark in document for mark in _MARKS):
         return Limits()
     try:
@@ -203,15 +227,16 @@ def read_limits(document: bytes) -> Limits:
 
 
 def without_lifetimes(configuration: Configuration) -> Configuration:
-    """Leave out the constraints with a lifetime, which may not be in force."""
-    passing = dict(configuration.lifetimes)
-    lasting = tuple(each for each in configuration.constraints if each.id not in passing)
+    """Return the configuration without constraints that have a lifetime and may not apply."""
+    lifetimes = dict(configuration.lifetimes)
+    lasting = tuple(each for each in configuration.constraints if each.id not in lifetimes)
     return replace(configuration, constraints=lasting)
 
 
 def _allowances(
     resource: Primitive | Group, outer: Layers, copies: int | None, promoted: int
 ) -> Iterable[tuple[str, Allowance]]:
+    """Yield the allowance of a primitive, or of each member of a group."""
     layers = [resource.meta, *outer]
     if isinstance(resource, Group):
         for member in resource.members:
@@ -222,12 +247,13 @@ def _allowances(
 
 
 def _needs_fencing(layers: Layers) -> bool:
+    """Return False if `requires` can have a value that does without fencing."""
     values = _possible_values(layers, ["requires"])
     return not any(value.lower() in _WITHOUT_FENCING for value in values)
 
 
 def _highest(layers: Layers, names: list[str], default: int | None) -> int | None:
-    """Return the highest count that the option can have. A default of None means no limit."""
+    """Return the highest count that an option can have. None, also as default, means no limit."""
     counts = [number_or(value, -1) for value in _possible_values(layers, names)]
     if min(counts) >= 0:
         return max(counts)

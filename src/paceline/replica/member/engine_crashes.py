@@ -1,6 +1,8 @@
-"""Decide what a daemon does after its Corosync has crashed. `model.corosync.restarts` says why.
+"""Decide whether and when a daemon restarts its Corosync after a crash.
 
-This is no part of the replica. The daemon and the simulator both drive it with Corosync's events.
+`model.corosync.restarts` has the rules and their reasons; this module keeps the state that they
+need. It is not a component of the replica. The daemon (`daemon.engine_restart`) and the simulator
+each drive it with Corosync's events.
 """
 
 from paceline.cib.parse.document import read_configuration
@@ -13,17 +15,21 @@ from paceline.replica.member.stateless.pair import PARTNER_WAIT_MS
 
 
 class EngineCrashes:
-    """What one daemon remembers of its Corosync."""
+    """What one daemon remembers of its Corosync across crashes."""
 
     def __init__(self) -> None:
-        """Know nothing of Corosync yet."""
+        """Begin with no crash and no event."""
         self._restarts = Restarts()
+        """The current series of restarts. `note_start` counts, and `plan_start` ends an old series.
+        """
         self._is_lost = self._is_alone = self._is_quorate = False
+        """Set by `hear`. A crash clears `_is_quorate`, but `_is_alone` keeps the last ring's."""
         self._quorum_ends_ms: int | None = None
-        """Until when a last node gets back the quorum that it had."""
+        """Until when this node may get its quorum back. Set if it was alone and had quorum at a
+        crash, and cleared when another node joins the ring."""
 
     def hear(self, event: Event, now_ms: int) -> None:
-        """Take one of Corosync's events."""
+        """Update the state with one of Corosync's events."""
         match event:
             case EngineLost():
                 if self._is_alone and self._is_quorate:
@@ -39,7 +45,10 @@ class EngineCrashes:
                 self._is_quorate = event.is_quorate
 
     def find_obstacle(self, conf: Section, node_id: int, document: bytes, wall_ms: int) -> str:
-        """Return why Corosync has to stay down, or "". Raises InvalidRequestError."""
+        """Return why Corosync has to stay down; an empty text if it may be restarted.
+
+        `document` is the CIB. Raises InvalidRequestError if it cannot be read.
+        """
         settings = read_settings(document, wall_ms)
         can_harm = settings.is_fencing_on or find_needing_fencing(read_configuration(document))
         return why_no_restart(
@@ -50,19 +59,20 @@ class EngineCrashes:
         )
 
     def plan_start(self, now_ms: int) -> int:
-        """Return the pause before the next start."""
+        """Return the pause before the next restart, which grows within a series of crashes."""
         self._restarts = self._restarts.at(now_ms)
         return self._restarts.pause_ms
 
     def note_start(self, now_ms: int) -> None:
-        """Count a start."""
+        """Count a restart."""
         self._restarts = Restarts(self._restarts.starts + 1, now_ms)
 
     def is_owed_quorum(self, now_ms: int) -> bool:
-        """Say whether this was the last node, and its new Corosync has forgotten its quorum.
+        """Return whether this node had quorum alone, and its restarted Corosync has forgotten that.
 
-        Meanwhile another node can have gained quorum only from an administrator. So ask this only
-        after `wait_for_links_ms`.
+        The caller may then cancel `wait_for_all`. Another node can have gained quorum meanwhile
+        only through an administrator. To find such a node first, call this only after
+        `wait_for_links_ms`.
         """
         is_recent = self._quorum_ends_ms is not None and now_ms < self._quorum_ends_ms
         return is_recent and not self._is_lost and not self._is_quorate

@@ -1,7 +1,11 @@
-"""What changed in this member's state since it was last looked at: for who keeps the past.
+"""Report the changes of this member's state to the recorder behind `paceline history`.
 
-Looking changes nothing that decides, and costs as much as has changed, not as much as there is.
-What is large comes in portions; a `Glance` ends what belongs to one moment.
+After each event the recorder calls `Witness.look`, which yields what has changed since the last
+call, as *sights*. Large changes come in portions, so that the daemon's loop can run between them. A
+`Glance` ends the sights of one moment. `history.builder` rebuilds the state from them.
+
+Looking affects no decision, and its cost depends on the size of the change, not of the state. This
+witness is unrelated to the witness of a leave (`left_running`) and to a quorum device.
 """
 
 from collections.abc import Callable, Iterator
@@ -20,59 +24,64 @@ from paceline.replica.member.status import RowsOf
 from paceline.replica.steps import in_portions
 
 PORTION = 200
-"""Rows, flights or actions of one sight: less than a millisecond to gather, or to encode."""
+"""The most rows, flights or actions in one sight: less than a millisecond to gather or encode."""
 Records = tuple[tuple[str, tuple[Activation, ...]], ...]
-"""Activation records without their parameters, by configured resource; none where they ended."""
+"""Activation records without their parameters, by configured resource; empty if all have ended."""
 
 
 class RowsSeen(Struct, frozen=True, gc=False, kw_only=True, tag="RowsSeen"):
-    """Rows of a node's history by (resource, entry id); None for one that is gone."""
+    """The changed rows of a node's history by (resource, entry id); None for a removed one."""
 
     node: NodeName
     rows: tuple[tuple[tuple[str, str], HistoryEntry | None], ...]
 
 
 class FlightsSeen(Struct, frozen=True, gc=False, kw_only=True, tag="FlightsSeen"):
-    """Actions in flight by their names; None for one that is no more."""
+    """The changed in-flight actions by their `ref`; None for one that is no longer in flight."""
 
     flights: tuple[tuple[str, Flight | None], ...]
 
 
 class ActionsSeen(Struct, frozen=True, gc=False, kw_only=True, tag="ActionsSeen"):
-    """Actions of a plan that began."""
+    """A portion of the actions of a new plan."""
 
     actions: tuple[PlannedAction, ...]
 
 
 class Outline(Struct, frozen=True, gc=False, kw_only=True):
-    """A status without its time and its histories, and the nodes whose histories belong in it."""
+    """A status without its time and operation histories, and the nodes whose history it shows."""
 
     status: ClusterStatus
     with_history: tuple[NodeName, ...]
 
 
 class Glance(Struct, frozen=True, gc=False, kw_only=True, tag="Glance"):
-    """The rest of a moment. `outline` and `configuration` are None where they are as before.
+    """The last sight of a moment, with everything that is not sent in portions.
 
-    `wanted` says why a plan is, if one is. Where one began, `based_position` is that of its input.
-    `answering` are the parts of stateless services that answer from elsewhere, if that changed.
+    An optional field is None if its value has not changed since the last glance.
     """
 
     time_ms: int
     position: int
     view: str
     wanted: str
+    """Why a new plan is needed; empty if none is."""
     is_at_rest: bool
+    """There is a view, no plan is needed or running, and nothing is in flight."""
     outline: Outline | None = None
     configuration: bytes | None = None
     based_position: int | None = None
+    """If a plan has begun, the position of its input."""
     records: Records = ()
+    """The activation records that have changed."""
     cleanup: HistoryCleared | None = None
+    """The last cleanup or refresh that was applied."""
     answering: tuple[str, ...] | None = None
+    """The resources of stateless services for whose address another host answers."""
 
     @property
     def has_news(self) -> bool:
-        """Whether it tells more than the time and how the member stands."""
+        """Whether it reports more than the time, the position, the view and the planning state."""
         told = (self.outline, self.configuration, self.based_position, self.cleanup, self.answering)
         return bool(self.records) or any(each is not None for each in told)
 
@@ -81,7 +90,7 @@ Sight = RowsSeen | FlightsSeen | ActionsSeen | Glance
 
 
 class Witness:
-    """Looks at a member between events. The first look tells everything."""
+    """Observes a member between events. The first look reports the whole state."""
 
     def __init__(
         self,
@@ -90,32 +99,50 @@ class Witness:
         has_quorum: Callable[[], bool],
         is_at_rest: Callable[[], bool],
     ) -> None:
-        """Begin with nothing seen; an earlier witness of this member must look no more."""
+        """Begin with nothing reported.
+
+        An earlier witness of this member must not be used again, because each table tracks its
+        changes for only one reader.
+        """
         self._log = log
         self._read_status = read_status
         self._has_quorum, self._is_at_rest = has_quorum, is_at_rest
-        self._seen: object = None
+        self._change_markers: object = None
+        """Cheap values from the last look. While they are equal, nothing else has changed."""
         self._outline: Outline | None = None
+        """The last outline that was reported; None before the first look."""
         self._configuration = b""
         self._plan = ("", 0)
-        self._standing = ("", "", False)
-        self._told_ms = 0
+        """The view and number of the last plan that was reported."""
+        self._last_summary = ("", "", False)
+        """`view`, `wanted` and `is_at_rest` of the last glance."""
+        self._last_glance_ms = 0
+        """After `SIGN_MS` a glance is sent even without a change, to show that the daemon was up.
+        """
         self._cleanup = log.last_cleanup
         self._answering: tuple[str, ...] = ()
 
     def look(self, wall_ms: int, answering: tuple[str, ...] = ()) -> Iterator[Sight]:
-        """Yield what has changed, if anything. No event may be handled before the last of it."""
+        """Yield what has changed, if anything. No event may be handled before the last sight."""
         log, is_at_rest = self._log, self._is_at_rest()
         core, view = log.state.core.value, log.view.id if log.view is not None else ""
-        is_sign_due = abs(wall_ms - self._told_ms) >= SIGN_MS
-        # Every entry of a view moves the core; most events are no entries.
-        seen, self._seen = self._seen, (core, view, log.awaited, self._has_quorum(), is_at_rest)
+        is_heartbeat_due = abs(wall_ms - self._last_glance_ms) >= SIGN_MS
+        # Every entry in a view changes the core, and most events are not entries.
+        markers, self._change_markers = (
+            self._change_markers,
+            (core, view, log.awaited, self._has_quorum(), is_at_rest),
+        )
         new_answers = None if answering == self._answering else answering
         self._answering = answering
-        if seen == self._seen and view and not is_sign_due and new_answers is None:
+        if (
+            markers == self._change_markers
+            and view
+            and not is_heartbeat_due
+            and new_answers is None
+        ):
             return
         has_changed = False
-        for sight in self._tables():
+        for sight in self._table_changes():
             has_changed = True
             yield sight
         run, based = log.plans.run, None
@@ -133,10 +160,10 @@ class Witness:
             or cleanup
             or records
             or (based, outline, configuration, new_answers) != (None, None, None, None)
-            or (view, wanted, is_at_rest) != self._standing
-            or is_sign_due
+            or (view, wanted, is_at_rest) != self._last_summary
+            or is_heartbeat_due
         ):
-            self._standing, self._told_ms = (view, wanted, is_at_rest), wall_ms
+            self._last_summary, self._last_glance_ms = (view, wanted, is_at_rest), wall_ms
             yield Glance(
                 time_ms=wall_ms,
                 position=core.position,
@@ -151,7 +178,8 @@ class Witness:
                 answering=new_answers,
             )
 
-    def _tables(self) -> Iterator[Sight]:
+    def _table_changes(self) -> Iterator[Sight]:
+        """Yield the changed history rows and in-flight actions, in portions."""
         state, is_first = self._log.state, self._outline is None
         for node, table in tuple(state.history.items()):
             for keys in in_portions(table.take_touched(is_first=is_first), PORTION):
@@ -168,14 +196,18 @@ class Witness:
         )
 
     def _find_new_outline(self) -> Outline | None:
-        asked: list[NodeName] = []
+        """Return the outline if it has changed since the last look."""
+        with_history: list[NodeName] = []
 
         def note_node(node: NodeName) -> tuple[HistoryEntry, ...]:
-            asked.append(node)
+            with_history.append(node)
             return ()
 
         status = replace(self._read_status(note_node), now_ms=0)
-        before, self._outline = self._outline, Outline(status=status, with_history=tuple(asked))
+        before, self._outline = (
+            self._outline,
+            Outline(status=status, with_history=tuple(with_history)),
+        )
         return None if self._outline == before else self._outline
 
     def _find_new_configuration(self) -> bytes | None:

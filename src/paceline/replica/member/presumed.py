@@ -1,10 +1,13 @@
-"""The status for people, load balancers and checks: what has not been probed yet is not an outage.
+"""Fill the gaps in the displayed status, so that a resource that awaits its probe is no outage.
 
-After a daemon's restart or a refresh, a node has no history until its probes have answered. The
-scheduler must not guess, and waits for them. Everybody else is told what the activation records
-say, which is what ran a moment ago. A connection to a remote node has no record, and is presumed
-only during a planned restart of its holder (`planned_restarts`). Nothing is presumed on a node
-that waits for unfencing: it has no access to its disks, and its probes may wait for a long time.
+After a daemon's restart or a refresh, a node has no operation history until its probes have
+answered. The scheduler must not guess, and waits for them. But administrators, load balancers and
+health checks would see the resources as stopped. So their status gets *presumed* rows, made from
+the activation records, which say what was running a moment ago.
+
+A connection to a remote node has no record, and is presumed only during a planned restart of its
+holder (`planned_restarts`). Nothing is presumed on a node that waits for unfencing: it has no
+access to its disks, and its probes may wait for a long time.
 """
 
 from collections.abc import Callable, Container, Sequence
@@ -23,7 +26,7 @@ from paceline.scheduler.options import options_at
 
 
 def as_connected(status: ClusterStatus, holds: Sequence[Hold]) -> ClusterStatus:
-    """Return the status as if these connections to remote nodes had not ended."""
+    """Return the status with the remote nodes of these leases shown as still connected."""
     remotes = {hold.node for hold in holds}
     nodes = (replace(x, reach=Reach.HELD) if x.name in remotes else x for x in status.nodes)
     return replace(status, nodes=tuple(nodes)) if remotes else status
@@ -35,10 +38,11 @@ def with_presumed_rows(
     read_configuration: Callable[[], Configuration | None],
     failed: Container[tuple[NodeName, str]] = (),
 ) -> ClusterStatus:
-    """Return the status with rows for what waits for its probe, and for these connections.
+    """Return the status with presumed rows for unprobed resources, and for these leases.
 
-    `read_configuration` can be slow, so it is called only if something waits for its probe.
-    `failed` are the copies, by node and resource, that did not serve when their history ended.
+    `read_configuration` can be slow, so it is called only if a resource awaits its probe. `failed`
+    are the (node, resource) pairs that were not working when their history was cleared
+    (`log.cleared_failures`). They are not presumed to be running.
     """
     nodes = []
     for node in (_with_connections(each, holds) for each in status.nodes):
@@ -49,6 +53,7 @@ def with_presumed_rows(
 
 
 def _with_connections(node: NodeStatus, holds: Sequence[Hold]) -> NodeStatus:
+    """Return the node with the connection of each lease shown as running only on its holder."""
     if not holds:
         return node
     names = {str(hold.node) for hold in holds}
@@ -59,6 +64,7 @@ def _with_connections(node: NodeStatus, holds: Sequence[Hold]) -> NodeStatus:
 
 
 def _presumed_rows(node: NodeStatus) -> tuple[HistoryEntry, ...]:
+    """Return a row for each settled record that has no history, if the node is online."""
     if not node.activations or not (node.is_online or node.reach is Reach.HELD):
         return ()
     known = {row.resource for row in node.history}
@@ -76,10 +82,12 @@ def _waits_for_unfencing(
 
 
 def _is_settled(record: Activation) -> bool:
+    """Return whether the record's state is clear: no interrupted operation, and no migration."""
     return not (record.interrupted or record.migrates_from)
 
 
 def _as_found(record: Activation) -> HistoryEntry:
+    """Return the row of a probe that has found the resource in its recorded role."""
     rc = RC_PROMOTED if record.role is ActiveRole.PROMOTED else RC_OK
     return HistoryEntry(
         entry_id=f"{record.resource}_last_0",

@@ -1,8 +1,14 @@
-"""Detect plans that repeat an operation without progress, and name the cause.
+"""Detect plans that keep repeating an operation without progress, and name the likely cause.
 
-Every member watches the same entries, so all of them report the same. Nothing here is replicated
-or changes a decision. Counting begins again whenever the cluster comes to rest or its members
-change, and for one resource whenever it gets an operation that it did not have since then.
+Such a loop, for example from an agent that changes an attribute in every run, is otherwise hard to
+see: each single plan looks fine. So this module counts how often each operation is released, and
+what requested the new plans meanwhile.
+
+All counts are reset when the cluster becomes idle or the view changes. A resource's counts are also
+reset when it gets an operation that it has not had since then, because that is progress.
+
+Every member sees the same entries, so all report the same. Nothing here is replicated, or changes a
+decision.
 """
 
 from collections import deque
@@ -24,51 +30,56 @@ from paceline.replica.log.log import Log
 from paceline.replica.member.outlet import Outlet
 
 RUNS_MAX = 6
-"""An operation that is begun so often without progress is reported."""
+"""An operation is reported when it has been released this often without progress."""
 PLANS_FORGOTTEN_AFTER = 10
-"""A report ends when so many plans in a row did not repeat the operation."""
+"""A report is withdrawn when this many plans in a row have not repeated the operation."""
 REPORTS_MAX = 20
 CAUSES_MAX = 100
+"""These two limit the size of the status, and the memory."""
 PLANS_KEPT = 20
-"""For each cause, the last plans that it interrupted."""
+"""For each cause, how many of the last plans that it interrupted are remembered."""
 
 _COUNTED_APART = ("attributes of ", " did not end as planned")
-"""Reasons for a plan that are counted where they happen, because more is known there."""
+"""Reasons for a plan that `plan_began` ignores. `attribute_changed` and `resource_reported` count
+them, because those know the details."""
 
 _Operation = tuple[str, str, str, int]
 """Task, notification, node and interval."""
 
 
 class ProgressWatch:
-    """Counts the operations of each resource since the cluster was last at rest."""
+    """Counts the operations of each resource since the cluster was last idle."""
 
     def __init__(self, log: Log, outlet: Outlet) -> None:
-        """Begin at rest."""
+        """Begin with no counts. `_forget` returns to that state."""
         self._log = log
         self._outlet = outlet
         self._runs: dict[str, dict[_Operation, int]] = {}
+        """By resource, how often each operation was released. Counted by `flight_began`."""
         self._first_plans: dict[str, int] = {}
-        """By resource, the plan since which its operations are counted."""
+        """By resource, the plan in which it last made progress."""
         self._causes: dict[str, deque[int]] = {}
+        """By cause, the numbers of the plans that it interrupted. Added by `_count_cause`."""
         self._reported: dict[str, tuple[Repetition, int]] = {}
-        """By resource, with the number of the last plan that repeated an operation of it."""
+        """By resource, its report and the last plan that repeated an operation. Removed when the
+        resource makes progress, or after `PLANS_FORGOTTEN_AFTER`."""
 
     @property
     def repetitions(self) -> tuple[Repetition, ...]:
-        """What is being repeated now, at most one operation of each resource."""
+        """The operations that are being repeated, at most one for each resource."""
         return tuple(repetition for repetition, _ in self._reported.values())
 
     def view_changed(self, _: ViewClosed | ViewEstablished) -> None:
-        """Other members need other plans."""
+        """Reset the counts, because a new view is a good reason to repeat operations."""
         self._forget()
 
     def plan_ended(self, _: PlanEnded) -> None:
-        """The cluster is at rest if the plan is over and no other is wanted."""
+        """Reset the counts if no other plan is needed, because the cluster is then idle."""
         if not self._log.plans.is_wanted:
             self._forget()
 
     def plan_began(self, happening: PlanBegan) -> None:
-        """Count why the plan was made, and end the reports that no longer hold."""
+        """Count the reason for a new plan, and withdraw the reports that no longer apply."""
         core = self._log.state.core.value
         change = core.last_change
         if core.wanted_why == "the configuration changed" and change.client:
@@ -82,11 +93,11 @@ class ProgressWatch:
         }
 
     def attribute_changed(self, happening: AttributeChanged) -> None:
-        """Count a change that interrupts the plan."""
+        """Count a change of an attribute as a cause."""
         self._count_cause(f"the attribute {happening.name} of {happening.node} changed")
 
     def resource_reported(self, happening: ResourceReported) -> None:
-        """Count a result that the plan did not expect."""
+        """Count an unexpected result as a cause."""
         row = happening.row
         if row.outcome is OperationOutcome.DONE:
             is_unexpected = row.rc != row.target_rc
@@ -97,10 +108,10 @@ class ProgressWatch:
             self._count_cause(f"the {what} failed")
 
     def flight_began(self, happening: FlightBegan) -> None:
-        """Count an operation, and report it once if it keeps coming back."""
+        """Count a released operation, and report it once when it reaches `RUNS_MAX`."""
         action = happening.flight.action
         if action.kind is not ActionKind.RESOURCE:
-            return  # A fencing that fails again and again has its own reports.
+            return  # Repeated failures of fencing are reported elsewhere.
         name = base_name(action.resource)
         operation = (action.task, action.notify, action.node, action.interval_ms)
         runs = self._runs.setdefault(name, {})
@@ -134,7 +145,11 @@ class ProgressWatch:
                 plans.append(plan)
 
     def _find_cause(self, resource: str) -> str:
-        """Return what came with at least half of the repetitions; its own failure comes first."""
+        """Return the most frequent cause that came with at least `RUNS_MAX / 2` of the plans.
+
+        A failure of the resource itself is preferred. The text is empty if no cause is that
+        frequent.
+        """
         first = self._first_plans[resource]
         counts = {cause: sum(at >= first for at in plans) for cause, plans in self._causes.items()}
         frequent = [cause for cause, count in counts.items() if count >= RUNS_MAX // 2]

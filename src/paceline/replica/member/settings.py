@@ -1,7 +1,8 @@
-"""The few cluster properties that the replica itself must know; all else is opaque to it.
+"""Read the few cluster properties that the replica needs. It ignores most of the configuration.
 
-A date rule can change them, so they depend on this member's clock. A member may use them to decide
-what it does and what it sends, but the effect of a delivered entry (`replica.log`) never may.
+A date rule can change a property, so the values depend on this member's clock, and two members may
+disagree. A member may therefore use them to decide what it does and sends. But the effect of a
+delivered entry (`replica.log`) must never depend on them, or the members' states would diverge.
 """
 
 from collections.abc import Callable
@@ -20,13 +21,13 @@ from paceline.scheduler.options import options_at
 
 
 class Settings(Struct, frozen=True, gc=False, kw_only=True):
-    """The values of cluster properties."""
+    """The values of the cluster properties at one moment."""
 
     is_fencing_on: bool
     has_startup_fencing: bool
     start_failure_is_fatal: bool
     node_action_limit: int
-    """How many actions may run on a node at once; 0: as many as its executor finds good."""
+    """How many actions may run on a node at once; 0 leaves that to its executor."""
     no_quorum_policy: str
     """stop, freeze, ignore, demote or fence; `suicide` reads as `fence`."""
     fence_action: str
@@ -44,15 +45,16 @@ class Settings(Struct, frozen=True, gc=False, kw_only=True):
     fence_timeout_ms: int
     priority_fencing_delay_ms: int
     watchdog_timeout_ms: int
-    """After this time a lost node's watchdog has reset it; 0: nobody counts on watchdogs."""
+    """After this time a lost node's watchdog has reset it; 0 if watchdog fencing is off."""
     format: int
-    """The newest format that a person allowed to be written (`docs/guide/upgrading.md`)."""
+    """The newest format that an administrator has allowed to be written (docs/guide/upgrading.md).
+    """
 
 
 def read_settings(configuration: bytes, now_ms: int = 0) -> Settings:
-    """Return the settings of a configuration at a time; what cannot be read is the default.
+    """Return the settings of a configuration at a time. Unreadable ones get their defaults.
 
-    `now_ms` is the wall clock, for date rules. It makes no difference to `format`.
+    `now_ms` is the wall clock, for date rules. It does not affect `format`.
     """
     return _settings_at(_read_sets(configuration), now_ms)
 
@@ -90,26 +92,30 @@ def _settings_at(sets: tuple[AttributeSet, ...], now_ms: int) -> Settings:
 
 
 class SettingsReader:
-    """Reads the configuration again only when it is another, and all of it only when asked to."""
+    """Caches what is parsed from the current configuration, for all components of a member."""
 
     def __init__(self, state: State, wall_ms: Callable[[], int]) -> None:
         """Begin with nothing read; `wall_ms` gives the time of the current event."""
         self._state = state
         self._wall_ms = wall_ms
-        self._of = b""
+        self._document = b""
+        """The configuration from which `read` last parsed `_sets`, compared by identity."""
         self._sets: tuple[AttributeSet, ...] = ()
         self._has_rules = False
+        """Whether the properties have rules, so that `read` must evaluate them for each new time.
+        """
         self._read_at_ms = 0
         self._settings = _settings_at((), 0)
-        self._whole_of = b""
+        self._whole_document = b""
+        """The configuration from which `whole` last parsed `_whole`."""
         self._whole: Configuration | None = None
 
     def read(self) -> Settings:
-        """Return the settings in force now, by the same time as the status that is planned with."""
+        """Return the settings at the time of the current event, which the scheduler also uses."""
         document = self._state.configuration.value
-        is_new = self._of is not document
+        is_new = self._document is not document
         if is_new:
-            self._of, self._sets = document, _read_sets(document)
+            self._document, self._sets = document, _read_sets(document)
             self._has_rules = any(each.rule is not None for each in self._sets)
         if is_new or self._has_rules:
             now_ms = self._wall_ms()
@@ -118,14 +124,15 @@ class SettingsReader:
         return self._settings
 
     def whole(self) -> Configuration | None:
-        """Return the configuration as values, None where it is no CIB.
+        """Return the whole parsed configuration, or None if it is not a valid CIB.
 
-        Tens of milliseconds with thousands of resources: where a fencing begins, or a view with
-        something left behind, not at each change.
+        With thousands of resources, the first call after a change blocks the loop for tens of
+        milliseconds. So call this only on rare occasions such as a fencing, and not after every
+        change.
         """
         document = self._state.configuration.value
-        if self._whole_of is not document:
-            self._whole_of = document
+        if self._whole_document is not document:
+            self._whole_document = document
             try:
                 self._whole = read_configuration(document)
             except InvalidRequestError:

@@ -1,16 +1,19 @@
-"""Find the resources that are active side by side, although they look like the same service.
+"""Find resources that are active side by side, and so are different services despite their looks.
 
-Without a parameter that is known to identify it, a service cannot be told from another one with
-the same agent. So a leftover would hold back all its neighbours, and not just its successor. But if
-two resources have records at the same time, and one configuration defined both as they run, then
-the administrator has asked for both and the interlock has allowed both. Editing, renaming or
-deleting one of them changes nothing about the copy that it leaves behind. So the other may run
-beside that copy as it did before.
+The interlock holds back a start if a leftover record may be the same service. But unless a
+parameter is known to identify it, a service cannot be told from others with the same agent. So the
+leftover of one deleted resource would block all its *neighbours*, and not just its replacement.
 
-The evidence is kept in each record (`Activation.beside`), because the other record is gone just
-when it is needed: after a stop, or with its node. It names the other resource's id, agent and all
-parameters. So it says nothing of a new or renamed resource, or of one that was edited since. A
-successor never gains it, since no configuration defines it together with what it replaces.
+There is other evidence, though. Suppose that two resources have records at the same time, and one
+configuration defined both as they are running. Then the administrator has asked for both, and the
+interlock has allowed both. Editing, renaming or deleting one of them does not change the copy that
+it leaves behind. So the other may run beside that copy, as it did before.
+
+Each record keeps this evidence itself (`Activation.beside`), because the neighbour's record is gone
+just when it is needed: after the neighbour has stopped, or has lost its node. The evidence is a
+signature of the neighbour's id, agent and all parameters. So it does not cover a new or renamed
+resource, or one that was edited since. A replacement never gains it, because no configuration
+defines it together with the resource that it replaces.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -22,20 +25,23 @@ from paceline.model.activation import Activation, ActiveRole
 from paceline.model.service_identity import may_be_same, signature_of
 
 GROUP_MAX = 32
-"""Among more resources with one agent, only leftovers are compared with the others."""
+"""In a larger group of similar resources, only the leftovers are compared with the others."""
 PAIRS_MAX = 5000
-"""How many pairs are compared for one plan. This runs in the daemon's loop."""
+"""How many pairs are compared for one plan at most, because this runs in the daemon's loop."""
 SIGNATURES_MAX = 256
-"""How many a record keeps. Those of resources that are no longer active are dropped first."""
+"""How many signatures a record keeps. Those of inactive resources are dropped first."""
 
 AreConfigured = Callable[[Activation, Activation], bool]
-"""Says whether one configuration has defined two copies as they run."""
+"""Returns whether one configuration has defined two copies as they are running."""
 
 
 def find_new_neighbours(
     records: Sequence[Activation], leftovers: Sequence[Activation], are_configured: AreConfigured
 ) -> tuple[Activation, ...]:
-    """Return the records that lack a neighbour in `beside`, with it added."""
+    """Return the records that have a new neighbour, with its signature added to `beside`.
+
+    The coordinator sends them with its plan, and the log stores the signatures.
+    """
     found: dict[Activation, list[int]] = {}
     for record, other in islice(_pairs(records, leftovers), PAIRS_MAX):
         if may_be_same(record.service, other.service) and are_configured(record, other):
@@ -54,7 +60,7 @@ def find_new_neighbours(
 def _pairs(
     records: Sequence[Activation], leftovers: Sequence[Activation]
 ) -> Iterator[tuple[Activation, Activation]]:
-    """Yield each record with those of other resources that share a trait; leftovers first."""
+    """Yield the pairs of records of different resources that share a trait; leftovers first."""
     usable = [each for each in records if each.fingerprint is not None and not each.is_stranded]
     groups: dict[object, list[Activation]] = {}
     for record in usable:

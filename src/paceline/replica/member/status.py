@@ -1,4 +1,11 @@
-"""What the state says as a `ClusterStatus`: for the scheduler, for displays, for files."""
+"""Build the `ClusterStatus` from the replicated state, for the scheduler and for display.
+
+This is where the log's view of a node (`log.tables.Presence`) becomes what the scheduler acts on:
+online, unclean, pending or in maintenance. `_member_status` has those rules. The status for display
+gets further additions from `presumed` and `planned_restarts`.
+
+Activation records appear without their parameters, which can contain passwords.
+"""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
@@ -39,9 +46,11 @@ from paceline.replica.member.settings import Settings
 from paceline.replica.member.stateless.pair import is_pair
 
 FLIGHTS_SHOWN_MAX = 10
+"""How many in-flight actions `status --internals` lists."""
 
 T = TypeVar("T")
 RowsOf = Callable[[NodeName], tuple[HistoryEntry, ...]]
+"""Returns the operation history that a status is to show for a node."""
 
 
 def read_status(
@@ -59,22 +68,25 @@ def read_status(
     now_ms: int,
     rows_of: RowsOf | None = None,
 ) -> ClusterStatus:
-    """Return the whole status at this position.
+    """Return the status at the current position.
 
-    `rows_of` gives other histories than the state, for an outline that is taken after every entry.
-    That has the activation records only of nodes that are out of reach: those of the others change
-    with every start and stop, and are sent as changes.
+    With `rows_of`, the result is an *outline*, which is cheap enough to take after every entry
+    (`history_feed`). It gets its operation histories from that function. It has activation records
+    only for unreachable nodes; the others change with every start and stop, and are sent
+    separately.
+
+    With fencing off, a lost node counts as empty, so its records are left out.
     """
     core = state.core.value
     is_outline = rows_of is not None
     rows_of = rows_of or partial(_rows, state, pending=_pending_rows(state))
-    barred = [
+    being_fenced = [
         flight.action.node
         for flight in state.flights.values()
         if flight.action.kind is ActionKind.FENCE and flight.action.task in OFF_TASKS
     ]
     members = [
-        _member(state, row, settings, rows_of, is_barred=row.name in barred)
+        _member_status(state, row, settings, rows_of, is_being_fenced=row.name in being_fenced)
         for row in state.nodes.values()
     ]
     members = [replace(x, is_restarting=True) if x.name in restarting else x for x in members]
@@ -136,6 +148,7 @@ def read_status(
 
 
 def _databases(state: State, node: NodeStatus) -> Iterator[DatabaseReport]:
+    """Yield the reports that database agents have stored in a node's attributes."""
     for name, value in (*(state.private_attributes.get(node.name) or ()), *node.attributes):
         if name.startswith(REPORT_PREFIX):
             with suppress(ValueError):
@@ -145,7 +158,10 @@ def _databases(state: State, node: NodeStatus) -> Iterator[DatabaseReport]:
 def _published(
     state: State, node: NodeStatus, read: Callable[[Iterable[tuple[str, str]]], list[T]]
 ) -> list[T]:
-    """Return what a member's API service has found, unless nothing there keeps it up to date."""
+    """Return what a member's API service has published in attributes, decoded by `read`.
+
+    Return nothing if the node no longer keeps those results up to date.
+    """
     # They are public attributes while a member of an earlier release is present.
     attributes = (*(state.private_attributes.get(node.name) or ()), *node.attributes)
     results = read(attributes) if node.is_online and not node.is_unresponsive else []
@@ -153,7 +169,7 @@ def _published(
 
 
 def with_private_attributes(status: ClusterStatus, state: State) -> ClusterStatus:
-    """Return the status with each node's private attributes among its others."""
+    """Return the status with each node's private attributes merged into its public ones."""
     nodes = (
         replace(node, attributes=tuple(sorted((dict(private) | dict(node.attributes)).items())))
         if (private := state.private_attributes.get(node.name))
@@ -164,10 +180,11 @@ def with_private_attributes(status: ClusterStatus, state: State) -> ClusterStatu
 
 
 class SharedReports(NamedTuple):
-    """The members' reports on their hosts, undecoded, and the present members' incarnations.
+    """The health reports that the present members have shared, not yet decoded.
 
-    `public` are the nodes whose report was stored as an ordinary attribute. `attributes` has
-    the ordinary attributes of each present member.
+    `can_share` says that there is a view, and that all members know private attributes. `texts` are
+    the reports by node. `public` are the nodes whose report was stored as a public attribute.
+    `attributes` has the public attributes of each present member.
     """
 
     can_share: bool
@@ -201,7 +218,10 @@ def read_shared_reports(state: State, view: View | None) -> SharedReports:
 def _with_records(
     state: State, nodes: list[NodeStatus], shown: set[NodeName]
 ) -> tuple[NodeStatus, ...]:
-    """Add the activation records of the nodes in `shown`, and all shutdown locks."""
+    """Add to the nodes their stranded records, their shutdown locks, and their other records.
+
+    Only the nodes in `shown` get the other records, and a lost node gets no locks.
+    """
     records: dict[NodeName, list[Activation]] = {}
     stranded: dict[NodeName, list[Activation]] = {}
     for of_resource in state.activations.values():
@@ -227,58 +247,68 @@ def _with_records(
     )
 
 
-def _member(
+def _member_status(
     state: State,
     row: NodeRow,
     settings: Settings,
     rows_of: RowsOf,
     *,
-    is_barred: bool,
+    is_being_fenced: bool,
 ) -> NodeStatus:
-    """Return a member node as the scheduler is to see it.
+    """Return a cluster node as the scheduler must see it.
 
-    A missing daemon's node is shown online and in maintenance: what runs there is left as it is.
-    With fencing on it is unclean after the grace time; without, it stays so and blocked. A node not
-    seen since the cold start, or since it was lost, may run anything, also where its Corosync
-    lives. With fencing on a lost one is unclean, and one that was never seen is pending while its
-    Corosync lives. With fencing off both are kept like a missing one while their Corosync lives.
-    Either way nothing starts before the daemon has reported.
+    A node whose daemon cannot report may be running anything. It is either *left as is*, which
+    means online and in maintenance, so that nothing there is touched or recovered elsewhere. Or it
+    is unclean, so that it is fenced first:
+
+        the node                                fencing on        fencing off
+        daemon missing, in its grace time       left as is        left as is
+        daemon failed, after its grace time     unclean           left as is
+        lost, and its Corosync is back          unclean           left as is
+        lost                                    unclean           down
+        never seen, but its Corosync runs       pending           left as is
+        never seen                              unclean           down
+
+    A node that was never seen is unclean only with `startup-fencing`. Any node is unclean while it
+    is being fenced. If a node is left as is and is *unheard*, its resources are unknown, and the
+    scheduler starts nothing that could be running there until its daemon has reported.
     """
     presence = row.presence
     is_fencing_on = settings.is_fencing_on
     is_unheard = is_unheard_since_restart(row) or (
         row.is_ring_member and presence in (Presence.UNSEEN, Presence.LOST)
     )
-    is_kept = presence is Presence.MISSING or (
+    is_left_as_is = presence is Presence.MISSING or (
         (is_unheard or presence is Presence.FAILED) and not is_fencing_on
     )
-    is_gone = not is_kept and presence in (Presence.LOST, Presence.FAILED)
-    is_late = presence is Presence.UNSEEN and row.is_ring_member
-    is_unseen = presence is Presence.UNSEEN and not is_late and settings.has_startup_fencing
-    is_online = presence is Presence.PRESENT or is_kept
+    is_gone = not is_left_as_is and presence in (Presence.LOST, Presence.FAILED)
+    is_pending = presence is Presence.UNSEEN and row.is_ring_member
+    is_unseen = presence is Presence.UNSEEN and not is_pending and settings.has_startup_fencing
+    is_online = presence is Presence.PRESENT or is_left_as_is
     return NodeStatus(
         name=row.name,
         node_id=row.node_id,
         is_member=row.is_ring_member,
         is_online=is_online,
         is_expected=is_online or (is_gone and is_fencing_on),
-        is_unclean=is_barred or ((is_gone or is_unseen) and is_fencing_on),
-        is_seen=is_kept or is_late or presence is not Presence.UNSEEN,
+        is_unclean=is_being_fenced or ((is_gone or is_unseen) and is_fencing_on),
+        is_seen=is_left_as_is or is_pending or presence is not Presence.UNSEEN,
         is_lost=is_gone,
-        is_unheard=is_late or (is_kept and is_unheard),
+        is_unheard=is_pending or (is_left_as_is and is_unheard),
         is_fenced=row.is_fenced,
-        in_maintenance=is_kept,
+        in_maintenance=is_left_as_is,
         member_since_ms=row.ring_since_ms,
         online_since_ms=row.since_ms if presence is Presence.PRESENT else 0,
         boot_id=row.boot_id,
         incarnation=row.incarnation,
         attributes=state.attributes.get(row.name) or (),
-        # What ran there when it was lost says nothing of what it began alone.
-        history=() if is_kept and is_unheard else rows_of(row.name),
+        # An unheard node's old history says nothing about what it has started since.
+        history=() if is_left_as_is and is_unheard else rows_of(row.name),
     )
 
 
 def _pending_rows(state: State) -> dict[NodeName, dict[tuple[str, str], HistoryEntry]]:
+    """Return, by node, the history rows that show the operations in flight."""
     found: dict[NodeName, dict[tuple[str, str], HistoryEntry]] = {}
     for flight in state.flights.values():
         row = pending_row(flight)
@@ -292,6 +322,7 @@ def _rows(
     node: NodeName,
     pending: dict[NodeName, dict[tuple[str, str], HistoryEntry]],
 ) -> tuple[HistoryEntry, ...]:
+    """Return a node's history, in which an operation in flight replaces its last result."""
     table = state.history_of(node)
     extra = pending.get(node)
     if not extra:
@@ -302,7 +333,7 @@ def _rows(
 
 
 def read_internals(state: State, view: View | None, run: PlanRun | None) -> dict[str, str]:
-    """Return the replicated half of what people may want to see of the inside."""
+    """Return the view, the epochs and the plan, for `status --internals`."""
     core = state.core.value
     lineage = core.lineage
     forced = f" +{lineage.forced} forced" if lineage.forced else ""
