@@ -14,7 +14,7 @@ from paceline.daemon.stored_attributes import with_stored
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.replica.events import Departure, JournalWritten, NodesConfigured
 from paceline.replica.identity import CibCopy
-from paceline.replica.member.journal import RETRY_MS
+from paceline.replica.member.journal import CHECKPOINT_RECORDS, RETRY_MS
 from paceline.replica.member.pending_requests import DISKS_WAIT_MS, REQUEST_WAIT_MS
 from paceline.replica.requests import Configure, ConfirmOff, Outcome, Shutdown
 
@@ -740,3 +740,16 @@ def test_change_does_not_wait_for_a_node_that_was_removed_after_it_left() -> Non
     bus.settle()
     bus.tick(DISKS_WAIT_MS)
     assert bus["worker2"].replies[asked].detail == "the disk of worker1"
+
+
+def restart_daemon(bus: Bus, name: str) -> None:
+    bus.crash(name, why=Departure.PROCESS_DOWN)
+    bus.start(name)
+    bus.settle()
+
+
+def test_journal_stays_short_although_each_daemon_writes_only_a_few_records() -> None:
+    bus = started(Bus("worker1"), "worker1")
+    for _ in range(CHECKPOINT_RECORDS):
+        restart_daemon(bus, "worker1")
+        assert len(bus["worker1"].records) <= CHECKPOINT_RECORDS

@@ -76,7 +76,9 @@ class Disk:
         """The activation records that each write includes: those of members, and those of remote
         nodes. Replaced by the result of `_find_left_running` when they may have changed."""
         has_journal = recovered.state is not None and not recovered.is_from_cib
-        self.journal = JournalKeeper(is_empty=not has_journal, superseded=recovered.superseded)
+        self.journal = JournalKeeper(
+            is_empty=not has_journal, superseded=recovered.superseded, records=stored.records
+        )
         if recovered.is_journal_stale:
             self.journal.force_checkpoint()
         self._standing = KeepStanding(

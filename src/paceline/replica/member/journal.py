@@ -24,9 +24,9 @@ from paceline.replica.log.journal_records import (
 RETRY_MS = 1000
 """The pause after a failed write, before the whole state is written again."""
 CHECKPOINT_RECORDS = 64
-"""After this many records, a daemon's next write is a checkpoint."""
+"""A write that would leave more records than this after the checkpoint makes a new checkpoint."""
 CHECKPOINT_BYTES = 4 * 1024 * 1024
-"""The same after this many bytes, so that reading the journal takes well under a second."""
+"""The same limit for their size, so that reading the journal takes well under a second."""
 SUPERSEDED_MAX = 4
 """How many superseded states, the newest ones, a checkpoint keeps."""
 
@@ -34,17 +34,22 @@ SUPERSEDED_MAX = 4
 class JournalKeeper:
     """Builds the `WriteJournal` effects, and remembers the newest state that is on disk."""
 
-    def __init__(self, *, is_empty: bool, superseded: tuple[bytes, ...] = ()) -> None:
-        """Begin with the journal's superseded states. An empty journal needs a checkpoint."""
+    def __init__(
+        self, *, is_empty: bool, superseded: tuple[bytes, ...] = (), records: tuple[bytes, ...] = ()
+    ) -> None:
+        """Begin with the journal's superseded states, and all records after its checkpoint.
+
+        An empty journal needs a checkpoint first.
+        """
         self._superseded = list(superseded)
         """The encoded superseded states, oldest first. A checkpoint drops the oldest."""
         self._sequence = 0
         """The number of the last write."""
         self._unconfirmed: dict[int, DurableState] = {}
         """The state of each write by its number, until `written` confirms it or a later one."""
-        self._record_count = 0
-        """The records that this daemon has written since the last checkpoint."""
-        self._byte_count = 0
+        self._record_count = len(records)
+        """The records since the last checkpoint, including those of earlier daemons."""
+        self._byte_count = sum(len(each) for each in records)
         """The size of those records."""
         self._needs_checkpoint = is_empty
         """Set by `force_checkpoint`, and cleared by the next write."""
