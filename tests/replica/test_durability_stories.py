@@ -753,3 +753,15 @@ def test_journal_stays_short_although_each_daemon_writes_only_a_few_records() ->
     for _ in range(CHECKPOINT_RECORDS):
         restart_daemon(bus, "worker1")
         assert len(bus["worker1"].records) <= CHECKPOINT_RECORDS
+
+
+def test_change_acknowledged_after_an_undecodable_record_survives_the_next_restart() -> None:
+    bus = started(Bus("worker1"), "worker1")
+    bus["worker1"].records += (b"not a record",)
+    restart_daemon(bus, "worker1")
+    assert "journal-damaged" in bus["worker1"].codes()
+    asked = ask(bus, "worker1", "after the damage")
+    bus.settle()
+    assert bus["worker1"].replies[asked].outcome is Outcome.ACKNOWLEDGED
+    restart_daemon(bus, "worker1")
+    assert b"after the damage" in bus.replica("worker1").configuration

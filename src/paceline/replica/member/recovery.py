@@ -31,7 +31,8 @@ class Recovered(Struct, frozen=True, gc=False, kw_only=True):
     is_from_cib: bool = False
     """The journal held no state, so `state` was made from cib.xml."""
     is_journal_stale: bool = False
-    """`state` has dropped ticket grants that the journal still holds, so it needs a checkpoint."""
+    """The next write must be a checkpoint. The journal holds ticket grants that `state` has
+    dropped, or a record that cannot be decoded and would hide everything appended after it."""
     is_damaged: bool
     """The journal may lack writes that it had confirmed. `detail` says why."""
     detail: str = ""
@@ -51,7 +52,8 @@ def recover(stored: Stored) -> Recovered:
         return found
     tickets = tuple(map(_without_grant, found.state.tickets))
     state = msgspec.structs.replace(found.state, tickets=tickets)
-    return msgspec.structs.replace(found, state=state, is_journal_stale=state != found.state)
+    is_stale = found.is_journal_stale or state != found.state
+    return msgspec.structs.replace(found, state=state, is_journal_stale=is_stale)
 
 
 def _without_grant(ticket: TicketStatus) -> TicketStatus:
@@ -74,7 +76,13 @@ def _read_journal(stored: Stored) -> Recovered:
         try:
             record = decode_record(piece)
         except ValueError as problem:
-            return Recovered(state=state, is_damaged=True, detail=f"record {number}: {problem}")
+            return Recovered(
+                state=state,
+                is_journal_stale=True,
+                is_damaged=True,
+                detail=f"record {number}: {problem}",
+                superseded=tuple(superseded),
+            )
         match record:
             case DurableState():
                 state = record
