@@ -73,7 +73,7 @@ def test_node_with_a_quorum_device_serves_alone_after_a_power_cut():
         wait_until(lambda: "worker1" in one.shell(where).out, lambda: status(lab))
         assert "worker2 was fenced" in run(one, f"cat {LOG}")
         assert "may have a newer configuration" in run(one, "pcs status")
-        assert "pcs quorum unblock" in one.shell(create("B")).err
+        assert "stonith confirm" in one.shell(create("B")).err
         run(one, "pcs quorum unblock --force")
         run(one, create("B"))
         assert "may have a newer configuration" not in run(one, "pcs status")

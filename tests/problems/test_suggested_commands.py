@@ -31,4 +31,4 @@ def test_node_that_cannot_be_fenced_is_quoted() -> None:
     cluster = replace(cluster, status=replace(cluster.status, fencing=(failed, failed)))
     (advice,) = (each.advice for each in obstacles(cluster) if isinstance(each, Report))
     assert not re.search(r":  .* gx;id", advice)
-    assert "pcs stonith confirm 'gx;id'" in advice
+    assert "stonith confirm 'gx;id'" in advice

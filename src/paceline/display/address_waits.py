@@ -1,7 +1,5 @@
 """Why a stateless address stays away while a node is out of contact, and what ends that."""
 
-from msgspec.structs import replace
-
 from paceline.display.diagnosis.fencing import confirm_remedy
 from paceline.display.problems import HELD
 from paceline.display.status.view import StatusView
@@ -35,7 +33,4 @@ def confirmations(view: StatusView, wait: AddressWait) -> tuple[Remedy, ...]:
     """Return the commands that end the wait of an address that does not answer."""
     if wait.is_answered or will_fence(view):
         return ()
-    found = tuple(confirm_remedy(name) for name in wait.holders)
-    if view.is_quorate:
-        return found
-    return tuple(replace(x, command=f"pcs quorum unblock && {x.command}") for x in found)
+    return (confirm_remedy(*wait.holders),)

@@ -200,6 +200,10 @@ WATCHDOG = "watchdog"
 """The device of a fencing that the target's own watchdog did."""
 
 
+ADMINISTRATOR = "a human"
+"""The executor of a confirmation, as Pacemaker's tools print it."""
+
+
 class FencingRecord(Struct, frozen=True, gc=False, kw_only=True):
     """One fencing that was wanted: `device` is what did it.
 
@@ -225,6 +229,11 @@ class FencingRecord(Struct, frozen=True, gc=False, kw_only=True):
     def is_cancelled(self) -> bool:
         """Whether it ended without a command to any device: it neither worked nor failed."""
         return self.state == "cancelled"
+
+    @property
+    def is_confirmation(self) -> bool:
+        """Say whether an administrator has confirmed that the target is off."""
+        return self.executor == ADMINISTRATOR
 
     @property
     def is_real(self) -> bool:

@@ -4,11 +4,14 @@ from collections.abc import Iterator
 from difflib import get_close_matches
 from shlex import join
 
+from msgspec.structs import replace
+
 from paceline.cib.edit.property_values import is_valid
 from paceline.cib.options.cluster_options import CLUSTER_OPTIONS, Kind
 from paceline.cib.options.known_option import Effect
 from paceline.cib.parse.option_names import HOLD
 from paceline.display.dates import due_text
+from paceline.display.diagnosis.fencing import confirm_remedy
 from paceline.display.problems import names_are, names_text
 from paceline.display.status.activations import record_groups, record_text
 from paceline.display.status.view import places, primitives
@@ -17,12 +20,9 @@ from paceline.model.identifiers import base_name
 from paceline.model.secrecy.remote_key_attribute import NO_REMOTE_KEY
 from paceline.model.status import EngineOutage
 from paceline.model.values.booleans import is_true
-from paceline.problems.fencing import needs_confirmation
+from paceline.problems.confirmed_off import is_last_confirmed
 from paceline.problems.known import Known
 from paceline.problems.services import services
-
-SPLIT_BRAIN = "If the missing nodes are still running, this causes a split brain and corrupts data"
-_GO_ON = "If you are sure that they are powered off, continue without them"
 
 
 def quorum_problems(known: Known) -> Iterator[Problem]:
@@ -55,9 +55,7 @@ def quorum_problems(known: Known) -> Iterator[Problem]:
             " Resources run by this node's copy, and changes are refused meanwhile.",
             remedies=_end_the_wait(view.awaited),
             # The confirmation ends this wait too.
-            caused_by=tuple(
-                problem_id("node-lost", x) for x in view.awaited if needs_confirmation(known, x)
-            ),
+            caused_by=tuple(problem_id("node-lost", each) for each in view.awaited),
         )
     elif names:
         yield Problem(
@@ -125,9 +123,8 @@ def _corosync_down(known: Known, outage: EngineOutage) -> Problem:
 def _end_the_wait(awaited: tuple[str, ...]) -> tuple[Remedy, ...]:
     return (
         Remedy(text="Start it", command=join(("pcs", "cluster", "start", *awaited))),
-        Remedy(
-            text="If that node is permanently down, continue without it",
-            command="pcs quorum unblock",
+        replace(
+            confirm_remedy(*awaited),
             warning="Changes that only that node has seen would be lost",
         ),
     )
@@ -148,19 +145,15 @@ def _no_quorum(known: Known) -> Problem:
     members = [each for each in known.view.nodes if each.kind == "member"]
     missing = [each.name for each in members if not each.is_online]
     present = corosync.present_votes or len(members) - len(missing)
-    command = f"pcs quorum expected-votes {present}"
     if corosync.waits_for_all and corosync.present_votes >= corosync.needed_votes:
         cause = "There is no quorum until all nodes have been seen once (wait_for_all)."
-        command = "pcs quorum unblock"
     elif known.view.awaited and known.view.without_quorum:
         cause = "There is no quorum until the Paceline daemons of both nodes have met."
-        command = "pcs quorum unblock"
     elif known.view.awaited:
         cause = (
             f"This node has the votes, but {names_text(known.view.awaited)} may have gone on"
             " without it, and may have a newer configuration or newer data."
         )
-        command = " && ".join(join(("pcs", "stonith", "confirm", x)) for x in known.view.awaited)
     elif corosync.present_votes < corosync.needed_votes:
         cause = (
             f"There is no quorum: this partition has {present} of the {corosync.needed_votes} votes"
@@ -173,12 +166,14 @@ def _no_quorum(known: Known) -> Problem:
             " Only stateless services start, and changes are refused. They use this node's"
             f" configuration and files, which may be older than those of {names_text(missing)}."
         )
+    # The confirmation has ended with this node's restart, and they are probably still off.
+    was_confirmed = all(is_last_confirmed(known, each) for each in missing)
     remedies = (
         Remedy(
             text="Power on the missing nodes or repair their network, then start them",
             command=join(("pcs", "cluster", "start", *missing)),
         ),
-        Remedy(text=_GO_ON, command=command, warning=SPLIT_BRAIN),
+        confirm_remedy(*missing, is_first=was_confirmed),
     )
     return Problem(
         code="no-quorum",

@@ -18,6 +18,7 @@ from paceline.problems import (
     resources,
 )
 from paceline.problems.beginnings import with_beginning
+from paceline.problems.confirmed_off import without_confirmed_off
 from paceline.problems.incidents import group_by_cause
 from paceline.problems.known import Check, Known
 from paceline.problems.maintenance import with_maintenance
@@ -54,6 +55,7 @@ CHECKS: tuple[Check, ...] = (
 def find_problems(known: Known) -> tuple[Problem, ...]:
     """Return one problem for each root cause, the worst first, with its consequences inside."""
     found = [with_beginning(known, problem) for check in CHECKS for problem in check(known)]
+    found = without_confirmed_off(known, found)
     # The checks name causes. If they know none, the forecast still decides whether all is well.
     found = with_maintenance(known, found) or list(readiness.failover_problems(known))
     return group_by_cause(found, known.acknowledgements, known.now_ms)

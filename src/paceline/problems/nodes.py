@@ -9,6 +9,7 @@ from paceline.cib.features.fence_tests import is_fencing_a_test
 from paceline.cib.options.node_attributes import PATCH_PROGRESS
 from paceline.cib.parse.option_names import HOLD
 from paceline.display.diagnosis.fencing import confirm_remedy, diagnose_fencing
+from paceline.display.problems import names_text
 from paceline.display.reasons.causes import cause_text
 from paceline.history.changes import find_change_of_device
 from paceline.model.health.problem import Problem, Remedy, Severity, node, problem_id
@@ -17,6 +18,7 @@ from paceline.model.state import NodeState
 from paceline.model.stateless import is_all_stateless
 from paceline.model.status import FencingRecord
 from paceline.model.values.scores import MINUS_INFINITY
+from paceline.problems.confirmed_off import is_confirmed_off
 from paceline.problems.fencing import cannot_be_fenced, needs_confirmation
 from paceline.problems.known import Known
 from paceline.problems.stateless import exception_text
@@ -216,7 +218,9 @@ def _absent(known: Known, state: NodeState) -> Problem:
     # A running cluster also marks a remote node as fenced whose connection was closed in order.
     was_closed = state.kind == "remote" and known.is_live and _last_fencing(known, name) is None
     nodes = known.snapshot.status.nodes
-    if not was_closed and any(each.name == name and each.is_fenced for each in nodes):
+    if is_member and is_confirmed_off(known, name):
+        found = _confirmed_off(known, state)
+    elif not was_closed and any(each.name == name and each.is_fenced for each in nodes):
         found = _fenced(known, state, start)
     elif name in view.lost and not view.is_fencing_enabled and not _is_stateless(known):
         cause = (
@@ -244,6 +248,22 @@ def _absent(known: Known, state: NodeState) -> Problem:
 
 def _is_stateless(known: Known) -> bool:
     return known.sees_configuration and is_all_stateless(known.snapshot.configuration)
+
+
+def _confirmed_off(known: Known, state: NodeState) -> Problem:
+    name, last = state.name, _last_fencing(known, state.name)
+    others = [each.name for each in known.view.nodes if each.is_online and each.kind == "member"]
+    cause = f"The cluster goes on with {names_text(others)}."
+    if len(others) == 1:
+        cause = (
+            f"Everything runs on {others[0]}, without a standby. If {others[0]} restarts before"
+            f" {name} is back, you have to confirm again."
+        )
+    back = Remedy(
+        text=f"When {name} is repaired, power it on, and start the cluster there if needed"
+    )
+    found = _about(state, "node-fenced", "is off, as you confirmed", Severity.WARNING, cause, back)
+    return replace(found, since_ms=last.completed_ms if last else 0)
 
 
 def _fenced(known: Known, state: NodeState, start: Remedy) -> Problem:

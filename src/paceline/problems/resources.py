@@ -273,6 +273,7 @@ def _doing(part: Part) -> str:
             leaving = (x for x in sources if not (part.state.is_stateless and x == target))
             return f"{doing} on {', '.join(leaving)}"
     doing = "being promoted" if tasks == {"promote"} else "starting"
+    doing = "waiting to start" if part.awaited_node else doing
     doing = doing if tasks else part.state.pending_task.lower()
     return f"{doing} on {target or ', '.join(sources)}"
 

@@ -284,6 +284,13 @@ class SimulatedEngine:
             corosync.voter.must_wait = False
             self._judge_quorum(corosync)
 
+    def expect(self, node_id: NodeId, votes: int) -> None:
+        """Set the expected votes of a node's ring, as `pcs quorum expected-votes` does."""
+        ring = self.nodes[node_id].ring
+        for member in sorted(ring.members) if ring else ():
+            self.nodes[member].voter.expect(votes)
+            self._judge_quorum(self.nodes[member])
+
     # What a daemon does.
 
     def connect(self, node_id: NodeId, pid: int, listener: EngineListener) -> MemberAddress | None:

@@ -19,7 +19,7 @@ class Voter:
     ) -> None:
         """Know the node list; nothing is quorate yet."""
         self._always_waits = waits_for_all
-        self._present = 0
+        self._present = self._expected = 0
         self.configure(node_ids, device_votes)
         self.must_wait = self._waits
         self.is_quorate = False
@@ -36,10 +36,16 @@ class Voter:
         if self._present == len(node_ids):
             self.must_wait = False
 
+    def expect(self, votes: int) -> None:
+        """Expect so many votes, until a node joins that expects more."""
+        self._expected = votes
+
     def meet(self, ring_id: RingId, present: Iterable["Voter"]) -> None:
         """Take in a new membership; `present` are the voters in it, this one too."""
         voters = list(present)
         self.ring_id = ring_id
+        if len(voters) > self._present:
+            self._expected = 0
         self._present = len(voters)
         if self._present == len(self._node_ids) or any(
             voter.is_quorate and not voter.must_wait for voter in voters if voter is not self
@@ -50,13 +56,14 @@ class Voter:
         """Decide anew and return the callback; who loses quorum waits for all again."""
         was_quorate = self.is_quorate
         votes = self._present + (self._device_votes if has_device else 0)
-        self.is_quorate = votes >= self._quorum and not self.must_wait and not self.is_vetoed
+        quorum = self._expected // 2 + 1 if self._expected else self._quorum
+        self.is_quorate = votes >= quorum and not self.must_wait and not self.is_vetoed
         if was_quorate and not self.is_quorate and not self.is_vetoed:
             self.must_wait = self._waits
         return QuorumChanged(
             ring_id=self.ring_id,
             is_quorate=self.is_quorate,
-            quorum_votes=self._quorum,
+            quorum_votes=quorum,
             votes=tuple((node_id, 1) for node_id in self._node_ids),
             device_votes=self._device_votes,
             is_two_node=self._is_two_node,

@@ -1,15 +1,20 @@
-"""Going on without nodes that are off: asked first, and no more vouched for than is needed."""
+"""Going on without nodes that are off: the user is asked first."""
 
 from collections.abc import Mapping
 from dataclasses import replace
 
 import pytest
 from tests.commands.nodes_in_memory import MemoryNetwork, ask, ports_of
+from tests.commands.quorum.seen_nodes import LoneCib
 
 from paceline.commands.quorum.votes import set_expected_votes, unblock
 from paceline.commands.request.contract import Ports
-from paceline.model.errors import InvalidRequestError, UnreachableError
+from paceline.model.errors import InvalidRequestError
 from paceline.ports.daemon import Daemon
+from paceline.ports.node_calls import FileName
+
+NODES = "".join(f"node {{\nname: worker{n}\nnodeid: {n}\n}}\n" for n in (1, 2, 3))
+CONF = f"nodelist {{\n{NODES}}}\n"
 
 
 class World(Daemon):
@@ -55,8 +60,11 @@ def world() -> World:
 def ports(world: World) -> Ports:
     """Return the ports of that node."""
     network = MemoryNetwork()
-    network.add("worker1")
-    known = {"daemon": world, "open_engine_tools": lambda: world}
+    network.add("worker1", "worker2", "worker3")
+    network.silent.update(("worker2", "worker3"))
+    network.nodes["worker1"].files[FileName.COROSYNC_CONF] = CONF.encode()
+    cib = LoneCib(is_quorate=False, awaited=("worker3",))
+    known = {"daemon": world, "open_engine_tools": lambda: world, "cib": cib}
     return replace(ports_of(network, "worker1"), **known)
 
 
@@ -68,15 +76,15 @@ def test_person_is_asked_about_every_node_that_is_not_seen(ports: Ports, world: 
     assert "'worker2', 'worker3' must be powered off" in "".join(asked.shown)
 
 
-def test_only_whose_copy_is_waited_for_counts_as_off(ports: Ports, world: World) -> None:
+def test_all_missing_nodes_count_as_off(ports: Ports, world: World) -> None:
     unblock(ask("quorum unblock", answers=["yes"]).request, ports)
-    assert world.done == ["cancel", "wait", "worker3 is off"]
+    assert world.done == ["cancel", "worker2 is off", "worker3 is off"]
     world.done.clear()
     world.is_waiting = False
     unblock(ask("quorum unblock", force="").request, ports)
-    assert world.done == ["worker3 is off"]
+    assert world.done == ["worker2 is off", "worker3 is off"]
     world.refusal = "not now"
-    with pytest.raises(UnreachableError, match="still waiting for 'worker3': not now"):
+    with pytest.raises(InvalidRequestError, match="'worker2': not now"):
         unblock(ask("quorum unblock", yes="").request, ports)
 
 

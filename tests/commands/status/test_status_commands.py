@@ -164,15 +164,15 @@ class WaitingNode(LostNode):
 def test_status_says_how_to_go_on_when_quorum_waits_for_nodes_that_were_never_seen() -> None:
     text = WaitingNode(CIB.decode()).ok("status")
     assert "WARNINGS:\nThere is no quorum until all nodes have been seen once" in text
-    assert "pcs quorum unblock" in text
+    assert "stonith confirm" in text
 
 
-def test_status_advises_fewer_votes_where_unblock_gives_no_quorum(
+def test_status_advises_the_same_confirmation_where_votes_are_lacking(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(WaitingEngine, "needed", 2)
     text = WaitingNode(CIB.decode()).ok("status")
-    assert "pcs quorum expected-votes 1" in text and "unblock" not in text
+    assert "1 of the 2 votes" in text and "stonith confirm" in text
 
 
 @pytest.mark.parametrize("style", ["", "classic"])

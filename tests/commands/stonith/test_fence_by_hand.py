@@ -6,6 +6,7 @@ from dataclasses import replace
 import msgspec
 import pytest
 from tests.commands.nodes_in_memory import MemoryNetwork, ask, ports_of
+from tests.commands.quorum.seen_nodes import LoneCib
 
 from paceline.commands.request.contract import Ports, UsageError
 from paceline.commands.stonith.fence import confirm, fence, forget_history
@@ -39,7 +40,9 @@ def ports(daemon: Daemon) -> Ports:
     """Return the ports of a node with this daemon."""
     network = MemoryNetwork()
     network.add("worker1", "worker2")
-    return replace(ports_of(network, "worker1"), daemon=daemon)  # type: ignore[arg-type]  # all it asks
+    network.silent.add("worker2")
+    cib = LoneCib(is_quorate=True)
+    return replace(ports_of(network, "worker1"), daemon=daemon, cib=cib)  # type: ignore[arg-type]  # all it asks
 
 
 def test_node_is_rebooted_or_switched_off(ports: Ports, daemon: Daemon) -> None:
@@ -58,11 +61,11 @@ def test_node_counts_as_off_only_when_a_person_says_yes(
     asked = ask("stonith confirm", "worker2", answers=[answer])
     if answer.strip().lower() in ("y", "yes"):
         assert confirm(asked.request, ports).text == "Node: worker2 confirmed fenced"
-        assert [one["do"] for one in daemon.asked] == ["state", "confirm-off"]
+        assert [one["do"] for one in daemon.asked] == ["confirm-off"]
     else:
         with pytest.raises(InvalidRequestError, match="canceled"):
             confirm(asked.request, ports)
-        assert [one["do"] for one in daemon.asked] == ["state"]
+        assert daemon.asked == []
     assert "data corruption" in "".join(asked.shown)
 
 
@@ -73,16 +76,15 @@ def test_script_that_has_made_sure_is_warned_and_not_asked(
     asked = ask("stonith confirm", "worker2", **{option: ""})
     confirm(asked.request, ports)
     assert [one.code for one in asked.request.findings.reports] == ["confirm-is-final"]
-    assert daemon.asked[1:] == [
-        {"do": "confirm-off", "node": "worker2", "user": asked.request.user}
-    ]
+    assert daemon.asked == [{"do": "confirm-off", "node": "worker2", "user": asked.request.user}]
 
 
 def test_one_node_is_fenced_at_a_time(ports: Ports, daemon: Daemon) -> None:
     for names in ((), ("worker1", "worker2")):
-        for command in (fence, confirm):
-            with pytest.raises(UsageError, match="must specify one"):
-                command(ask("stonith fence", *names).request, ports)
+        with pytest.raises(UsageError, match="must specify one"):
+            fence(ask("stonith fence", *names).request, ports)
+    with pytest.raises(UsageError, match="must specify one"):
+        confirm(ask("stonith confirm").request, ports)
     with pytest.raises(UsageError):
         forget_history(ask("stonith history cleanup", "worker1", "worker2").request, ports)
     assert daemon.asked == []

@@ -62,7 +62,7 @@ def test_changes_are_refused_until_the_node_with_the_newer_ones_is_back(alone):
         end = alone.run(f"pcs resource create Mine {SERVICE}")
         assert end.status == 1
         assert "waiting for node2" in end.err
-        assert "pcs quorum unblock" in end.err
+        assert "stonith confirm" in end.err
         alone.machine("node1").kill_daemon()
         alone.wait(30)
     before = alone.events("R")
@@ -78,7 +78,7 @@ def test_changes_after_a_confirmation_win_and_the_others_are_set_aside(alone):
     end = alone.run(
         Line(argv=("pcs", "stonith", "confirm", "node2", "--force"), vouches_off="node2")
     )
-    assert "changes that only node2 has are set aside" in end.err
+    assert "that only node2 had seen are set aside" in end.err
     end = alone.run(f"pcs resource create Mine {SERVICE}")
     assert (end.status, end.err.count("not yet safe")) == (0, 0)
     plug_in(alone, "node2")

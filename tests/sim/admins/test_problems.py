@@ -281,7 +281,7 @@ def test_lost_majority_is_one_incident_whose_last_resort_is_the_real_cure(cluste
     screen = first_screen(cluster)
     (incident,) = look(cluster)["concerns"]
     assert "DOWN or out of reach" in screen and incident["id"] == "no-quorum"
-    assert screen.index("split brain") < screen.index("paceline quorum expected-votes 1")
+    assert screen.index("corrupt data") < screen.index("paceline stonith confirm node2 node3")
 
 
 def test_remote_node_that_was_disconnected_is_not_called_fenced():

@@ -1,20 +1,22 @@
 """`quorum expected-votes|unblock`: the votes of the running cluster; no file is changed."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from paceline.commands.peers.members import awaited_nodes
+from paceline.commands.quorum.absent_nodes import (
+    check_not_running,
+    confirm_off,
+    missing_nodes,
+    wait_for_quorum,
+)
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.model.errors import UnreachableError, refusal
+from paceline.commands.request.snapshots import status_of
+from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.model.values.numbers import clamped_int
-from paceline.ports.daemon import TIMEOUT_MS
 
 VOTES_MAX = 65_535
-QUORUM_MS_MAX = 3000
-"""How long a cluster that waits for nobody any more may take to agree that it has quorum."""
-
-
 OFF_FOR_GOOD = (
     "  if the missing nodes are permanently down, lower the expected votes:  pcs quorum "
     "expected-votes 1"
@@ -35,8 +37,7 @@ def set_expected_votes(request: Request, ports: Ports) -> Outcome:
 def unblock(request: Request, ports: Ports) -> Outcome:
     """`quorum unblock`: wait no longer for nodes that have not been seen since the start.
 
-    Corosync waits for them to be seen once; the daemons here may then still wait for their copies
-    of the configuration, and go on where a person vouches that those nodes are off.
+    The user confirms that they are off, so they are not fenced either, unless they answer.
     """
     if request.arguments:
         raise UsageError
@@ -47,29 +48,17 @@ def unblock(request: Request, ports: Ports) -> Outcome:
         if ports.daemon.state("status").status.get("is_quorate") is not True:
             why += f"\n{OFF_FOR_GOOD}"
         raise refusal("not-waiting", why)
-    missing = _missing_nodes(ports)
+    missing = missing_nodes(ports)
+    alive = check_not_running(request, ports, missing)
     if missing and not (request.is_forced or request.has("yes")):
         _confirm(request, missing)
     if is_waiting:
         tools.cancel_waiting_for_all()
-        ports.daemon.wait("quorate", timeout_ms=QUORUM_MS_MAX, slack_ms=TIMEOUT_MS)
-    for node in awaited_nodes(ports):
-        answer = ports.daemon.confirm_off(node)
-        if not answer.is_ok:
-            raise UnreachableError(f"the cluster is still waiting for '{node}': {answer.message}")
+        wait_for_quorum(ports)
+    status = status_of(ports.cib.read(), ports.now_ms())
+    if status.is_quorate or status.awaited:
+        confirm_off(request, ports, [x for x in missing if x not in alive or x in status.awaited])
     return Outcome(text="Waiting for nodes canceled")
-
-
-def _missing_nodes(ports: Ports) -> list[str]:
-    """Return the nodes that this one does not see."""
-    nodes = ports.daemon.state("status").status.get("nodes", ())
-    seen = {
-        str(node.get("name")): bool(node.get("is_online"))
-        for node in (nodes if isinstance(nodes, Sequence) else ())
-        if isinstance(node, Mapping)
-    }
-    seen |= dict.fromkeys(awaited_nodes(ports), False)
-    return sorted(name for name, is_online in seen.items() if not is_online)
 
 
 def _confirm(request: Request, missing: Sequence[str]) -> None:

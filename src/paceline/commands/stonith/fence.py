@@ -1,7 +1,13 @@
 """`stonith fence`, `stonith confirm`, `stonith history`: fencing by hand, and what was fenced."""
 
 from paceline.commands.peers.dry_run import show_deeds
-from paceline.commands.peers.members import awaited_nodes
+from paceline.commands.peers.members import cluster_names
+from paceline.commands.quorum.absent_nodes import (
+    check_not_running,
+    confirm_off,
+    missing_nodes,
+    regain_quorum,
+)
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import (
     Alias,
@@ -13,22 +19,19 @@ from paceline.commands.request.contract import (
     UsageError,
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.commands.request.snapshots import cluster_of, status_of
 from paceline.commands.request.waiting import saying_obstacles
 from paceline.commands.status.status import read_view
+from paceline.display.losses import possible_losses
 from paceline.display.reasons.fencing import record_line
 from paceline.display.status.records import fencing_record
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
-from paceline.model.values.node_name import is_same_name
+from paceline.model.values.node_name import find_name, is_same_name
 from paceline.ports.daemon import ChangeAnswer
 
 FENCE_MS_MAX = 300_000
 """A fencing with retries over several levels may take minutes; after this the answer is unknown."""
-GIVES_UP_CHANGES = (
-    "{node} may also have a newer configuration. Once you change anything here, the changes that"
-    " only {node} has are set aside. Do not start {node} alone after that: it cannot know, and"
-    " its further changes would be set aside too."
-)
 DANGER = (
     "If {node} is still running, it keeps its services while another node starts them too."
     " That can cause data corruption."
@@ -58,19 +61,50 @@ def unfence(request: Request, ports: Ports) -> Outcome:
 
 
 def confirm(request: Request, ports: Ports) -> Outcome:
-    """Tell the cluster that a person has made sure that a node is off."""
-    node = _only_node(request)
-    danger = DANGER.format(node=node)
-    if node in awaited_nodes(ports):
-        danger += f" {GIVES_UP_CHANGES.format(node=node)}"
+    """Go on without nodes that an administrator has found to be off."""
+    names = _named_nodes(request, ports)
+    for name, evidence in check_not_running(request, ports, names).items():
+        _object_to_living(request, name, evidence)
+    request.findings.stop_if_errors()
+    losses = possible_losses(cluster_of(ports.cib.read(), ports.now_ms()), names)
+    danger = "\n  ".join((DANGER.format(node=" or ".join(names)), *losses))
     if request.is_forced or request.has("yes"):
         request.findings.warn("confirm-is-final", danger)
     else:
         request.progress(f"WARNING: {danger}")
         if not says_yes(request, "Are you sure you want to continue? [y/N] "):
             raise refusal("not-confirmed", "canceled")
-    _check_done(ports.daemon.confirm_off(node, user=request.user, timeout_ms=FENCE_MS_MAX), node)
-    return Outcome(text=f"Node: {node} confirmed fenced")
+    is_quorate = status_of(ports.cib.read(), ports.now_ms()).is_quorate
+    if not is_quorate and (missing := missing_nodes(ports)) and {*missing} <= {*names}:
+        regain_quorum(ports)
+    confirm_off(request, ports, names)
+    return Outcome(text="\n".join(f"Node: {name} confirmed fenced" for name in names))
+
+
+def _named_nodes(request: Request, ports: Ports) -> list[str]:
+    """Return the arguments as the cluster spells them. Raises InvalidRequestError."""
+    if not request.arguments:
+        raise UsageError("must specify one or more nodes")
+    nodes = status_of(ports.cib.read(), ports.now_ms()).nodes
+    known: list[str] = [each.name for each in nodes]
+    if len(request.arguments) > 1:  # The daemon would refuse one after it has accepted another.
+        known += cluster_names(ports)
+        for given in (each for each in request.arguments if find_name(each, known) is None):
+            raise refusal("fencing-failed", f"unable to fence '{given}': the node is unknown")
+    return list(dict.fromkeys(find_name(each, known) or each for each in request.arguments))
+
+
+def _object_to_living(request: Request, name: str, evidence: str) -> None:
+    """Scripts for pcs confirm nodes on which they have only stopped the cluster."""
+    message = f"{name} seems to be powered on: {evidence}"
+    if request.program == "pcs":
+        request.findings.warn("node-alive", message)
+        return
+    advice = (
+        f"  Its services may still be running. Power it off, and repeat this command.\n"
+        f"  Or bring it back:  {request.program} cluster start {name}"
+    )
+    request.findings.error("node-alive", message, advice=advice, is_forceable=True)
 
 
 def history(request: Request, ports: Ports) -> Outcome:
@@ -139,10 +173,14 @@ COMMANDS = (
         handler=confirm,
         needs=Needs.CIB_LIVE,
         right=Right.EVERYTHING,
-        arguments="<node>",
+        arguments="<node>...",
         options=("force", "yes"),
-        help="Confirm that a node is powered off, so that its resources can start elsewhere.",
-        details="Check the node first. If it is still running, this can corrupt data.",
+        help="Confirm that a node is powered off, and go on without it.",
+        details="Check the node first. If it is still running, this can corrupt data. The command "
+        "says what may be lost, and then does all that is needed: it stands in for the fencing, "
+        "and ends the wait for that node's vote and configuration. Without quorum, name all "
+        "missing nodes. Repeat it if this node restarts before they are back. It refuses a node "
+        "that answers; --force overrides that if the cluster is not running there.",
     ),
     Command(
         words="stonith history show",

@@ -76,12 +76,13 @@ def diagnose_fencing(
     return with_change(found, case, find_change(device), 0)
 
 
-def confirm_remedy(target: str, *, is_first: bool = False) -> Remedy:
-    """Return how a person stands in for the fencing of a node."""
+def confirm_remedy(*targets: str, is_first: bool = False) -> Remedy:
+    """Return the one command with which the cluster goes on without nodes that are off."""
+    who = targets[0] if len(targets) == 1 else f"each of {', '.join(targets)}"
     return Remedy(
-        text=f"{make_sure_off_text(target)}. Only then confirm that it is off",
-        command=join(("pcs", "stonith", "confirm", target)),
-        warning=f"If {target} is still running, this can corrupt data",
+        text=f"{make_sure_off_text(who)}. Only then confirm that it is off",
+        command=join(("pcs", "stonith", "confirm", *targets)),
+        warning=f"If {' or '.join(targets)} is still running, this can corrupt data",
         is_first=is_first,
     )
 

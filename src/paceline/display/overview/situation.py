@@ -32,6 +32,8 @@ class Part:
     reasons: Explanation
     is_held_elsewhere: bool = False
     """It is a stateless address that answers from a node that is out of contact."""
+    awaited_node: str = ""
+    """A lost node that must be fenced, or confirmed to be off, before it can start."""
 
     @property
     def name(self) -> str:
@@ -86,6 +88,7 @@ def situation_of(snapshot: Snapshot) -> Situation:
                 top=top,
                 reasons=reasons[each.id],
                 is_held_elsewhere=view.is_held_elsewhere(top.id),
+                awaited_node=_find_awaited_node(view, top, reasons[each.id]),
             )
             for top in view.resources
             for each in _shown_primitives(top)
@@ -99,6 +102,13 @@ def situation_of(snapshot: Snapshot) -> Situation:
             if entry.task in CHANGING_TASKS
         },
     )
+
+
+def _find_awaited_node(view: StatusView, top: ResourceState, reasons: Explanation) -> str:
+    if wait := view.address_waits.get(top.id):
+        return wait.holders[0]
+    causes = (each for each in reasons.causes if each.code == "waits-for-fencing")
+    return next((dict(each.facts)["node"] for each in causes), "")
 
 
 def situation_without_reasons(snapshot: Snapshot, view: StatusView) -> Situation:
@@ -159,6 +169,8 @@ def judge_part(part: Part, on: ActiveOn | None) -> tuple[str, Level]:
     if part.is_held_elsewhere and not state.is_disabled:
         return HELD, Level.WARNING
     if on is None:
+        if "start" in part.next_tasks and part.awaited_node:
+            return f"waiting until {part.awaited_node} is off", Level.BROKEN
         if "start" in part.next_tasks:
             return "about to start", Level.BUSY
         if state.is_disabled or part.has_cause("target-role", "stop-all-resources"):

@@ -171,7 +171,7 @@ def _pull_plug(stage: Stage, lab: Lab) -> None:
             stage.outside(f"paceline lab crash {name}")
             lab.crash(name)
         stage.until(CLIENT, _FETCH, expect=(other,), seconds=_STEP_SECONDS)
-    advice = (f"pcs stonith confirm {lost}",)
+    advice = (f"paceline stonith confirm {lost}",)
     stage.until(other, "paceline overview; true", expect=advice, seconds=_STEP_SECONDS)
     stage.means(f"{other} serves the site. Anything with data would wait for that confirmation.")
     for name in unplugged:

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from paceline.model.failures import DECLARED_TASK, Failures
 from paceline.model.identifiers import base_name
-from paceline.model.status import FencingRecord, HistoryEntry, Reach, TicketStatus
+from paceline.model.status import ADMINISTRATOR, FencingRecord, HistoryEntry, Reach, TicketStatus
 from paceline.replica.log.ancestry import WITH_ANCESTRY, descend, is_blank, say_version
 from paceline.replica.log.apply_activations import (
     activations_on,
@@ -364,7 +364,7 @@ def _confirm_off(state: State, view: View, entry: ConfirmedOff, happened: list[H
         FencingRecord(
             target=entry.target,
             action="off",
-            executor="a human",
+            executor=ADMINISTRATOR,
             origin=entry.origin,
             client=f"confirmed by {entry.user}",
             state="done",

@@ -147,7 +147,8 @@ class Answering:
         if not self._pending.waiting():
             return
         if view is None:
-            self._send_confirmations()
+            if not self._send_confirmations() and self._log.awaited:
+                self._refuse_confirmations()
             return
         if not view.is_quorate and self._send_confirmations():
             return
@@ -220,6 +221,16 @@ class Answering:
                 self._confirmed.add((target, hellos.members))
                 self._outlet.send(Vouched(target=target, members=hellos.members))
         return is_waiting
+
+    def _refuse_confirmations(self) -> None:
+        """No view forms while another node is awaited, and the client may confirm that next."""
+        detail = f"waiting for {', '.join(self._log.awaited)}, which may have a newer configuration"
+        for request_id in self._pending.waiting():
+            is_unapplied = request_id not in self._log.state.answers
+            if is_unapplied and isinstance(self._pending.find(request_id), ConfirmOff):
+                self._pending.answered(request_id)
+                version = self._log.state.core.value.version
+                self.reply(request_id, refused("copy-awaited", detail, version))
 
     def refused(self, happening: Refused) -> None:
         """Answer a request whose entry the log has refused within its view."""

@@ -54,7 +54,7 @@ REFUSALS = {
     "no-quorum": "this node has no quorum, so the request is refused and nothing was changed; "
     "start or reconnect the missing nodes (see 'pcs quorum status')",
     "copy-awaited": "an absent node may have a newer configuration, so nothing was changed; start "
-    "that node, or give up what only it has with 'pcs quorum unblock'",
+    "that node, or if it is off, give up what only it has: paceline stonith confirm NODE",
     "unknown-node": "the node is unknown",
     "node-present": "the node is still a cluster member",
     "node-unclean": "the node was lost and may be running resources until it is fenced or "

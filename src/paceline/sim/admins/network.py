@@ -171,7 +171,7 @@ class Peers:
 
 
 class EngineTools:
-    """The port `EngineTools` for one host: only reloading is simulated."""
+    """The port `EngineTools` for one host."""
 
     def __init__(self, network: Network, host: Host) -> None:
         """Work on this host's Corosync."""
@@ -193,3 +193,15 @@ class EngineTools:
         if report := self._network.quorum_report(self._host.machine):
             return report
         raise UnreachableError("corosync-quorumtool is not simulated")
+
+    def is_waiting_for_all(self) -> bool:
+        """Say whether this node must see all others before it has quorum."""
+        return self._network.engine.nodes[self._host.machine.node_id].voter.must_wait
+
+    def cancel_waiting_for_all(self) -> None:
+        """End that wait."""
+        self._network.engine.unblock(self._host.machine.node_id)
+
+    def set_expected_votes(self, votes: int) -> None:
+        """Change the expected votes of this node's partition."""
+        self._network.engine.expect(self._host.machine.node_id, votes)

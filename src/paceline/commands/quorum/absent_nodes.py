@@ -1,0 +1,122 @@
+"""Go on without nodes that an administrator has found to be powered off.
+
+`stonith confirm` and `quorum unblock` share the steps: look for evidence that a node is alive,
+regain quorum, and tell the daemons. The confirmation ends when this node restarts. Meanwhile the
+other node may have returned, and may have been told just as truthfully that this one is off.
+"""
+
+from collections.abc import Sequence
+from contextlib import suppress
+
+from paceline.commands.peers.members import cluster_names, read_cluster_conf
+from paceline.commands.peers.running_votes import find_running_here, votes_of
+from paceline.commands.request.contract import Ports, Request
+from paceline.commands.request.snapshots import cluster_of, status_of
+from paceline.display.problems import names_are
+from paceline.model.errors import UnreachableError, refusal
+from paceline.model.stateless import find_address_waits
+from paceline.model.status import NodeKind
+from paceline.ports.node_calls import ReadServices, Service, ServicesRead
+from paceline.ports.peers import CONNECT_MS_MAX
+
+QUORUM_MS_MAX, LOOK_MS = 5_000, 100
+"""How long the daemons may take to notice that Corosync has quorum."""
+CONFIRM_MS_MAX = 300_000
+"""A confirmation takes effect when a running fence agent has ended, which may take minutes."""
+
+
+def missing_nodes(ports: Ports) -> list[str]:
+    """Return the members that Corosync does not see, and those whose daemon is awaited."""
+    status = status_of(ports.cib.read(), ports.now_ms())
+    present = {status.local_node, *(x.name for x in status.nodes if x.is_member or x.is_online)}
+    return sorted({*cluster_names(ports)} - present | {*status.awaited})
+
+
+def check_not_running(request: Request, ports: Ports, names: Sequence[str]) -> dict[str, str]:
+    """Return the evidence for each node that is powered on, although no cluster runs there.
+
+    Raises InvalidRequestError if the cluster does run on one. No option overrides that.
+    """
+    nodes = status_of(ports.cib.read(), ports.now_ms()).nodes
+    remote = {each.name for each in nodes if each.kind is not NodeKind.MEMBER}
+    members = [each for each in names if each not in remote]
+    alive = _ask_services(ports, members)
+    now, evidence = cluster_of(ports.cib.read(), ports.now_ms()), dict[str, str]()
+    online = {each.name for each in now.status.nodes if each.is_online}
+    for name, answer in alive.items():
+        if name in online:
+            message = f"unable to fence '{name}': the node is still a cluster member"
+            raise refusal("fencing-failed", message)
+        if answer.is_active(Service.PACELINE):
+            raise refusal(
+                "node-alive",
+                f"{name} is not off: it answers, and the cluster is running there. Nothing was "
+                "changed, because both nodes would run the services",
+                advice=f"  To see why the nodes have lost contact:  {request.program} doctor\n"
+                f"  To go on without {name}, power it off, and repeat this command.",
+            )
+        evidence[name] = "it answers, although the cluster is not running there"
+    for each in now.status.nodes:
+        if each.name in members and each.is_member and not each.is_online:
+            evidence.setdefault(each.name, "its Corosync answers")
+    for service, wait in find_address_waits(now).items():
+        if wait.is_answered and {*wait.holders} <= {*members}:
+            evidence.setdefault(wait.holders[0], f"the address of {service} still answers")
+    return evidence
+
+
+def _ask_services(ports: Ports, names: Sequence[str]) -> dict[str, ServicesRead]:
+    """Return the answers that come. A node that cannot be asked must not block the command."""
+    with suppress(UnreachableError):
+        calls = [(name, ReadServices()) for name in names]
+        answers = ports.open_peers().ask(calls, ServicesRead, wait_ms_max=CONNECT_MS_MAX)
+        return {name: answer for name, answer in answers if isinstance(answer, ServicesRead)}
+    return {}
+
+
+def regain_quorum(ports: Ports) -> None:
+    """Let the members that are present have quorum. All others must be off.
+
+    Corosync expects the votes of the others again when they return.
+    """
+    tools = ports.open_engine_tools()
+    if tools.is_waiting_for_all():
+        tools.cancel_waiting_for_all()
+    conf = read_cluster_conf(ports)
+    votes = find_running_here(ports, votes_of(conf), conf)
+    if votes and not votes.has_quorum and 0 < votes.held(votes.members) < votes.needed_votes:
+        tools.set_expected_votes(votes.held(votes.members))
+    wait_for_quorum(ports)
+
+
+def wait_for_quorum(ports: Ports) -> None:
+    """Wait until the daemons have quorum, or lack only an absent node's configuration."""
+    for _ in range(QUORUM_MS_MAX // LOOK_MS):
+        status = status_of(ports.cib.read(), ports.now_ms())
+        if status.is_quorate or status.awaited:
+            return
+        ports.pause(LOOK_MS)
+
+
+def confirm_off(request: Request, ports: Ports, names: Sequence[str]) -> None:
+    """Tell the daemons that the nodes are off. Raises InvalidRequestError."""
+    waiting = list(names)
+    for place, name in enumerate(waiting):
+        answer = ports.daemon.confirm_off(name, user=request.user, timeout_ms=CONFIRM_MS_MAX)
+        if answer.code == "copy-awaited" and place < len(names) - 1:
+            waiting.append(name)  # The daemons go on once the last awaited node is confirmed.
+        elif not answer.is_ok:
+            message = f"unable to fence '{name}': {answer.message}"
+            is_short = answer.code in ("no-quorum", "copy-awaited")
+            advice = _advice_for_others(request, ports, names) if is_short else ""
+            raise refusal("fencing-failed", message, advice=advice)
+
+
+def _advice_for_others(request: Request, ports: Ports, names: Sequence[str]) -> str:
+    missing = missing_nodes(ports)
+    if not (others := [each for each in missing if each not in names]):
+        return ""
+    return (
+        f"  {names_are(others)} missing too. If all of them are off, confirm them together:\n"
+        f"  {request.program} stonith confirm {' '.join(missing)}"
+    )

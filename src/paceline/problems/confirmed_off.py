@@ -1,0 +1,40 @@
+"""Nodes that an administrator has confirmed to be off, and the problems that go without saying."""
+
+from collections.abc import Sequence
+
+from paceline.cib.fencing.devices import read_devices
+from paceline.model.health.problem import Problem, node, problem_id
+from paceline.problems.known import Known
+
+_OF_ITS_FENCING = ("unfenceable", "fence-device-unreachable", "fence-test-failed")
+
+
+def is_last_confirmed(known: Known, name: str) -> bool:
+    """Say whether the last successful fencing of a node was an administrator's confirmation."""
+    done = [x for x in known.view.fencing if x.target == name and x.state == "done"]
+    return bool(done) and done[-1].is_confirmation
+
+
+def is_confirmed_off(known: Known, name: str) -> bool:
+    """Say whether a node has not been seen since it was confirmed to be off."""
+    nodes = (each for each in known.snapshot.status.nodes if each.name == name)
+    return any(x.is_fenced and not x.is_member for x in nodes) and is_last_confirmed(known, name)
+
+
+def without_confirmed_off(known: Known, problems: Sequence[Problem]) -> list[Problem]:
+    """Drop what is wrong with the fencing of such nodes: a BMC is off together with its node.
+
+    What is still wrong when the node has returned is reported then.
+    """
+    off = {x.name for x in known.view.nodes if not x.is_online and is_confirmed_off(known, x.name)}
+    if not off:
+        return list(problems)
+    subjects = [node(each) for each in off]
+    devices = (x for x in read_devices(known.snapshot.configuration) if x.hosts)
+    failures = {problem_id("resource-failed", x.id) for x in devices if off.issuperset(x.hosts)}
+    return [
+        each
+        for each in problems
+        if each.id not in failures
+        and not (each.code in _OF_ITS_FENCING and each.subject in subjects)
+    ]

@@ -1,0 +1,183 @@
+"""One confirmation lets a cluster go on without its dead nodes, and the overview proposes it."""
+
+import re
+from contextlib import contextmanager
+
+import pytest
+from calm_cluster import calm_cluster
+from msgspec.structs import replace
+from test_address_waits import ADDRESSES, ANSWERED
+from test_lone_boot import boot
+from test_stateless import web
+from test_stateless_shown import said
+
+from paceline.model.health.node_report import NodeReport
+from paceline.sim.faults import Fault
+from paceline.sim.forecasts.corosync import quorum_report
+
+CONFIRM = "paceline stonith confirm node1"
+SETUPS = {
+    "bmcs": {},
+    "no-fencing": {},
+    "stateless": {"is_stateless": True},
+    "witness": {"quorum_device": "ffsplit"},
+    "watchdogs": {"quorum_device": "ffsplit", "has_watchdogs": True},
+}
+
+
+@contextmanager
+def database_on_node1(setup="bmcs", nodes=2):
+    with calm_cluster(nodes=nodes, is_empty=True, **SETUPS[setup]) as cluster:
+        world = cluster.world
+        world.operators.network.quorum_report = lambda each: quorum_report(each, world.engine)
+        cluster.push(
+            "pcs resource create disk ocf:heartbeat:Dummy --group db",
+            "pcs resource create server ocf:heartbeat:Dummy --group db",
+            "pcs constraint location db prefers node1",
+            *["pcs property set stonith-enabled=false"] * (setup == "no-fencing"),
+        )
+        cluster.change()
+        yield cluster
+        assert cluster.violations() == []
+
+
+def power_cut(cluster, returning="node2"):
+    for machine in cluster.world.machines:
+        cluster.unplug(machine.name)
+    boot(cluster, returning)
+    cluster.wait(20)
+
+
+def follow_overview(cluster, *dead, on="node2"):
+    """Run the only confirmation that the overview has, and return what that has said."""
+    shown = said(cluster, "paceline overview", on)
+    command = f"paceline stonith confirm {' '.join(dead)}"
+    assert re.findall(r"# \w+ (?:stonith confirm|quorum \w+)", shown) == [
+        "# paceline stonith confirm"
+    ], shown
+    assert f"# {command}" in shown and "about to start" not in shown, shown
+    for name in dead:
+        cluster.world.judge.saw_confirmed_off(name)
+    end = cluster.run(f"{command} --yes", on)
+    assert end.status == 0, end.err
+    cluster.wait(30)  # A fence agent may still be running.
+    assert cluster.nodes_of("server") == [on]
+    return end.err
+
+
+def check_alone(cluster):
+    cluster.do("paceline resource meta db note=accepted", on="node2")
+    cluster.wait(70)
+    shown = said(cluster, "paceline overview")
+    assert "node1 is off, as you confirmed" in shown and "without a standby" in shown, shown
+    assert not re.search("unfence|be fenced|power is|cluster start", shown), shown
+
+
+@pytest.mark.parametrize("setup", ["bmcs", "stateless", "witness"])
+def test_one_confirmation_is_enough_before_and_after_the_survivor_reboots(setup):
+    with database_on_node1(setup) as cluster:
+        cluster.unplug("node1")
+        cluster.wait(60)
+        assert "configuration" not in follow_overview(cluster, "node1")
+        check_alone(cluster)
+        power_cut(cluster)
+        cluster.wait(60)
+        follow_overview(cluster, "node1")
+        check_alone(cluster)
+        boot(cluster, "node1")
+        cluster.wait(30)
+        assert "note=accepted" in cluster.do("pcs resource config db")
+        assert "as you confirmed" not in said(cluster, "paceline overview")
+
+
+@pytest.mark.parametrize("setup", SETUPS)
+def test_one_confirmation_is_enough_after_a_power_cut(setup):
+    with database_on_node1(setup) as cluster:
+        power_cut(cluster)
+        cluster.wait(60)
+        assert "that only node1 had seen are set aside" in follow_overview(cluster, "node1")
+        check_alone(cluster)
+
+
+def test_one_confirmation_is_enough_if_the_witness_is_dead_too():
+    with database_on_node1("watchdogs") as cluster:
+        cluster.world.engine.device.suffer(Fault(0, "qdevice-down", (), 900_000), frozenset({1, 2}))
+        power_cut(cluster)
+        follow_overview(cluster, "node1")
+        check_alone(cluster)
+
+
+@pytest.mark.parametrize("has_rebooted", [False, True])
+def test_last_of_three_nodes_goes_on_only_if_both_others_are_confirmed(has_rebooted):
+    with database_on_node1(nodes=3) as cluster:
+        cluster.unplug("node1")
+        cluster.unplug("node3")
+        power_cut(cluster) if has_rebooted else cluster.wait(20)
+        assert f"{CONFIRM} node3" in said(cluster, f"{CONFIRM} --yes")
+        assert "'node4': the node is unknown" in said(cluster, f"{CONFIRM} node3 node4 --yes")
+        cluster.wait(30)
+        assert cluster.nodes_of("server") == []
+        follow_overview(cluster, "node1", "node3")
+        cluster.do("paceline resource meta db note=accepted", on="node2")
+        for name in ("node1", "node3"):
+            boot(cluster, name)
+            cluster.wait(30)
+        assert "note=accepted" in cluster.do("pcs resource config db")
+
+
+def test_unblock_needs_no_confirmation_after_it():
+    with database_on_node1() as cluster:
+        for _ in range(2):
+            power_cut(cluster)
+            cluster.world.judge.saw_confirmed_off("node1")
+            cluster.do("pcs quorum unblock --yes", on="node2")
+            cluster.wait(10)
+            assert cluster.nodes_of("server") == ["node2"]
+
+
+def test_confirmation_ends_with_a_reboot_because_the_other_node_may_have_got_one_too():
+    with database_on_node1() as cluster:
+        power_cut(cluster)
+        follow_overview(cluster, "node1")
+        power_cut(cluster, returning="node1")
+        follow_overview(cluster, "node2", on="node1")
+        cluster.world.engine.cut([frozenset({1})])
+        boot(cluster, "node2")
+        cluster.wait(120)
+        assert cluster.nodes_of("server") == ["node1"]
+
+
+@pytest.mark.parametrize("line", [CONFIRM, "pcs stonith confirm node1", "pcs quorum unblock"])
+def test_node_on_which_the_cluster_runs_is_refused_even_with_force(line, monkeypatch):
+    with database_on_node1() as cluster:
+        cluster.change("pcs cluster stop node2")
+        cluster.machine("node2").power_off("test")
+        cluster.world.engine.cut([frozenset({1})])
+        # A firewall drops only Corosync's packets.
+        monkeypatch.setattr(cluster.world.engine, "are_linked", lambda one, other: True)
+        boot(cluster, "node2")
+        cluster.wait(20)
+        assert "node1 is not off: it answers" in said(cluster, f"{line} --force")
+        cluster.wait(30)
+        assert cluster.nodes_of("server") == ["node1"]
+
+
+def test_node_that_answers_without_a_cluster_needs_force_except_with_pcs():
+    with database_on_node1() as cluster:
+        cluster.do("pcs cluster stop node1")
+        end = cluster.run(f"{CONFIRM} --yes", "node2")
+        assert end.status == 1 and "node1 seems to be powered on" in end.err
+        cluster.world.judge.saw_confirmed_off("node1")
+        cluster.do(f"{CONFIRM} --force", "pcs stonith confirm node1 --yes", on="node2")
+
+
+def test_node_whose_address_still_answers_is_refused():
+    with web() as cluster:
+        cluster.world.devices.unplugged.update(("node1", "node2"))
+        cluster.world.engine.cut([frozenset({1})])
+        cluster.wait(30)
+        # The simulated daemons make no reports.
+        report = NodeReport(node="node2", obstacles=tuple((x, ANSWERED) for x in ADDRESSES))
+        cluster.world.operators.network.distort = lambda status: replace(status, reports=(report,))
+        end = cluster.run(f"{CONFIRM} --yes", "node2")
+        assert end.status == 1 and "the address of v still answers" in end.err
