@@ -140,3 +140,13 @@ def test_what_a_member_brings_in_flight_is_older_than_all_that_follows_here() ->
     state.update_core(position=5)
     state.replace_owned(NodeName("n2"), Owned(flights=(brought,)))
     assert [each.position for each in state.flights.values()] == [5]
+
+
+def test_adopted_snapshot_is_rolled_back_whole() -> None:
+    state = State(b"<cib/>")
+    state.witnesses.put(NodeName("worker1"), (NodeName("worker2"),))
+    before = state.photograph()
+    state.undo.begin()
+    state.adopt(State(b"<other/>").photograph())
+    state.undo.roll_back()
+    assert state.photograph() == before

@@ -604,6 +604,7 @@ class State:
         self.locks.clear()
         self.unnotified.clear()
         self.private_attributes.clear()
+        self.witnesses.clear()
         for history in self.history.values():
             history.clear()
         for row in photograph.nodes:
