@@ -450,7 +450,7 @@ class PlanApplier:
         if not self._may_fence(entry):
             return "no-quorum"
         action = PlannedAction(
-            id=0,  # type: ignore[arg-type]  # not an action of a plan: no number of one
+            id=0,  # type: ignore[arg-type]  # It belongs to no plan, so it has no id.
             kind=ActionKind.FENCE,
             task=entry.task,
             node=entry.target,

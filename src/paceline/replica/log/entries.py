@@ -151,13 +151,13 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     nodes: tuple[tuple[NodeId, NodeName], ...] = ()
     """The node list of the sender's corosync.conf."""
     lineage: Lineage
-    """From the sender's `Core`, as are `promised`, `electorate`, `voters` and `position`."""
+    """How recent the sender's durable state is. The highest one is the base of the view."""
     promised: int = 0
-    """The highest epoch that the sender's copy has promised."""
+    """The highest epoch that the sender has promised."""
     electorate: tuple[NodeId, ...] = ()
-    """Whose copies may have acknowledged alone what the sender's lacks (`Core.electorate`)."""
+    """The nodes that may have acknowledged changes which the sender lacks (`Core.electorate`)."""
     voters: tuple[NodeId, ...] = ()
-    """Who had votes when the newest view that the sender's copy knows was opened."""
+    """The nodes that had votes when the sender's newest opened view was opened."""
     is_current: bool = False
     """The sender was in an opened view during its present boot, and has not left cleanly since. So
     no other node can have counted it as off."""
@@ -171,6 +171,7 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     """No client has ever changed the sender's configuration (`ancestry`)."""
     position: int = 0
     digest: str = ""
+    """With `lineage` and `position`, it shows whether the sender is in sync with the base."""
     last_view: str = ""
     """The id of the last view of this incarnation, or "" if it has had none."""
     was_quorate: bool = False

@@ -152,7 +152,11 @@ def find_left_running(
 
 
 def find_left_on_remotes(state: State, *, also_of: Container[NodeName]) -> tuple[Activation, ...]:
-    """Return the records of remote nodes that a new connection may not find again."""
+    """Return the activation records of remote nodes that must survive a restart of all daemons.
+
+    These are the records that a new connection may not find again: stranded ones, those of unseen
+    nodes, and those of the nodes in `also_of`, whose address may change.
+    """
     unseen = {name for name, row in state.remotes.items() if row.reach is Reach.UNSEEN}
     return tuple(
         replace(each, parameters=None)
