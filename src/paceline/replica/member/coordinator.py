@@ -17,6 +17,7 @@ from collections.abc import Callable
 from msgspec.structs import replace
 
 from paceline.model.identifiers import NodeId, NodeName, RequestId
+from paceline.model.replan_reasons import replan_text
 from paceline.model.status import ChangeOrigin, ClusterStatus
 from paceline.replica.effects import ComputePlan, KeepPlanInput
 from paceline.replica.events import PlanComputed
@@ -149,7 +150,7 @@ class Coordinator:
         self._outlet.cancel_timer(self._closing_timer)
         if planning.is_too_busy(self._outlet.now_ms):
             if not self._outlet.has_timer(self._throttle_timer):
-                why = self._log.state.core.value.wanted_why
+                why = replan_text(self._log.state.core.value.wanted_why)
                 self._outlet.note(
                     "warning", "planning-often", f"the scheduler is running repeatedly: {why}"
                 )
