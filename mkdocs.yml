@@ -20,6 +20,7 @@ not_in_nav: |
   /guide/web-certificate.md
   /guide/web-checks.md
   /guide/web-editing.md
+  /reference/remote-nodes.md
 hooks: [tools/site_hooks.py]
 
 theme:
@@ -130,6 +131,7 @@ nav:
           - reference/foresee.md
       - Services:
           - reference/services.md
+          - reference/checks.md
           - reference/service-commands.md
           - reference/service-files.md
           - reference/postgresql.md
@@ -141,7 +143,6 @@ nav:
           - reference/failures.md
           - guide/fencing-details.md
           - reference/timers.md
-          - reference/remote-nodes.md
           - reference/agents.md
           - reference/security.md
       - Monitoring:
