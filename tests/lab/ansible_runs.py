@@ -11,10 +11,10 @@ PLAY_SECONDS_MAX = 900
 PATH = "/usr/local/sbin:/usr/sbin:/usr/bin"
 
 
-def play(folder: Path, playbook: Path) -> list[int]:
+def play(folder: Path, playbook: Path, *options: str) -> list[int]:
     """Use the folder's hosts.json. Return how many tasks changed something, node by node."""
     done = subprocess.run(
-        [ANSIBLE, "-i", folder / "hosts.json", playbook],
+        [ANSIBLE, "-i", folder / "hosts.json", playbook, *options],
         env={"PATH": PATH, "HOME": str(folder), "LC_ALL": "C.UTF-8"},
         stdin=subprocess.DEVNULL,
         capture_output=True,

@@ -125,7 +125,7 @@ def test_haproxy_bound_to_its_address_survives_a_hang_and_a_pulled_plug(tmp_path
         hang_and_pull_plug(pair, section("haproxy", "Try it"), "192.168.77.40", fetch)
 
 
-def test_playbook_changes_nothing_in_its_second_run(tmp_path_factory, tmp_path: Path) -> None:
+def test_playbook_converges_and_can_be_checked(tmp_path_factory, tmp_path: Path) -> None:
     need_programs(ANSIBLE, "/usr/sbin/unbound", "/usr/bin/host")
     (block,) = parse(read("ansible"))
     (playbook := tmp_path / "resolvers.yml").write_text(in_lab(block.text))
@@ -137,9 +137,18 @@ def test_playbook_changes_nothing_in_its_second_run(tmp_path_factory, tmp_path: 
         hosts = {node.name: way_in(node, tmp_path) for node in nodes}
         group = {"hosts": hosts, "vars": {"hacluster_password": "secret", "ansible_user": "root"}}
         (tmp_path / "hosts.json").write_text(json.dumps({"resolvers": group}))
+        assert all(play(tmp_path, playbook, "--check"))
+        assert pair.one.run("systemctl is-active paceline-api").returncode != 0
         first, second = play(tmp_path, playbook)
         assert first == second + 2  # The cluster and the service.
         wait_for_service(pair, pair.one, "192.168.77.53", RESOLVE)
         before = [run(node, state) for node in nodes]
-        assert play(tmp_path, playbook) == [0, 0]
+        assert play(tmp_path, playbook, "--check") == play(tmp_path, playbook) == [0, 0]
+        text = playbook.read_text().replace(" --prefer {{ groups.resolvers[0] }}", "")
+        playbook.write_text(text.replace(".53/24", ".54/24"))
+        assert play(tmp_path, playbook, "--check") == [1, 0]
         assert [run(node, state) for node in nodes] == before
+        assert play(tmp_path, playbook) == [1, 0]
+        wait_for(pair, pair.client, RESOLVE.replace(".53", ".54"))
+        assert "--prefer" not in run(pair.one, "paceline service show dns")
+        assert play(tmp_path, playbook) == [0, 0]
