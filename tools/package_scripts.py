@@ -22,6 +22,13 @@ from paceline.adapters.host.installation import (
     UNIT_FOLDER,
     WATCHDOG_DRIVER,
 )
+from paceline.adapters.host.purge import (
+    HOW_TO_PURGE,
+    KEPT_BY_REMOVAL,
+    PURGE,
+    PURGE_FILE,
+    PURGE_PROGRAM,
+)
 from paceline.adapters.node_paths import PAUSE_WAIT_SECONDS_MAX, PAUSED_FILE, RUNTIME_DIR_DEFAULT
 from paceline.api.main import HTTPS_PROCESS, WATCH_PROCESS
 
@@ -289,6 +296,13 @@ undo
 rm -rf /opt/paceline/libraries /opt/paceline/bin/python
 [ ! -d /opt/paceline ] || find /opt/paceline -depth -type d -empty -delete"""
 
+LEAVE_PURGE_PROGRAM = f"""\
+if [ -d {Path(PURGE_FILE).parent} ]; then
+cat >{PURGE_FILE} <<'END'
+{PURGE_PROGRAM}END
+echo "{HOW_TO_PURGE}"
+fi"""
+
 
 def deb_scripts(version: str) -> dict[str, str]:
     """Return the maintainer scripts of the .deb with this version, by name."""
@@ -324,8 +338,13 @@ elif {is_downgrade}; then
 fi""",
         "postrm": f"""\
 {UNDO}
+{PURGE}
 if [ "$1" = remove ]; then
 {AFTER_REMOVAL}
+echo "Until the package is purged, {KEPT_BY_REMOVAL}"
+elif [ "$1" = purge ]; then
+# It refuses if Paceline was installed in another way since. The package can go all the same.
+purge || true
 elif {is_downgrade}; then
 # The first release does not look for a running remote node. If this fails, dpkg rolls back.
 {REFUSE_IF_RUNNING}
@@ -360,6 +379,7 @@ def rpm_scripts() -> str:
 {UNDO}
 if [ "$1" = 0 ]; then
 {AFTER_REMOVAL}
+{LEAVE_PURGE_PROGRAM}
 exit 0
 fi
 {REMOVE_STALE_COMPILED}

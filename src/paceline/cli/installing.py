@@ -9,6 +9,7 @@ from pathlib import Path
 
 from paceline.adapters.host.installation import BESIDE, MANIFEST, Installation
 from paceline.adapters.host.path_access import closed_folders
+from paceline.adapters.host.purge import PURGE_FILE, leave_purge_program
 from paceline.adapters.process.requirements import find_unmet_requirement
 from paceline.adapters.process.run_command import run_bounded
 from paceline.adapters.scheduler.outdated import end_outdated_workers
@@ -71,9 +72,9 @@ def uninstall(words: Sequence[str]) -> int:
     argparse.ArgumentParser(
         prog="paceline uninstall",
         description="Remove the files that `paceline install` created. Configuration, state and "
-        "logs are kept.",
+        f"logs are kept, until you run the script {PURGE_FILE}, which it leaves.",
     ).parse_args(words)
-    return _act("uninstall", Installation.uninstall)
+    return _act("uninstall", lambda here: (*here.uninstall(), *leave_purge_program()))
 
 
 def _act(verb: str, action: Callable[[Installation], tuple[str, ...]]) -> int:

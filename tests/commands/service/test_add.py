@@ -14,6 +14,7 @@ from paceline.commands.dispatch.usage import command_lines
 from paceline.commands.request.design import design_of
 from paceline.commands.request.options import option_name
 from paceline.commands.request.snapshots import cluster_of
+from paceline.commands.service import earlier_units
 from paceline.commands.service.add import COMMANDS
 from paceline.ports.host_calls import (
     DiskState,
@@ -49,8 +50,11 @@ class Cluster(ExampleCluster):
         return [
             " ".join(each.argv) if isinstance(each, RunProgram) else each.path
             for each in self.system(name).changes
-            if not isinstance(each, RunProgram)
-            or (each.argv[0] not in LOOKS and each.argv[1] not in ("cat", "show"))
+            if (
+                each.argv[0] not in LOOKS and each.argv[1] not in ("cat", "show")
+                if isinstance(each, RunProgram)
+                else each.path != earlier_units.PATH
+            )
         ]
 
     @property

@@ -7,6 +7,7 @@ import pytest
 from tests.commands.service.hosts_with_servers import RUNNING
 from tests.commands.service.test_add import NODES, STATUS_PAGE, WEB, Cluster
 
+from paceline.commands.service import earlier_units
 from paceline.commands.service.addresses import is_reached_at
 from paceline.commands.service.builtin.web.servers import read_backends, read_listens
 from paceline.ports.host_calls import Listener, PathKind, PathState
@@ -82,7 +83,7 @@ def test_server_runs_as_its_unit_where_there_is_systemd(cluster):
     assert "web-server systemd:apache2" in cluster.run(WEB)
     assert not any(path == STATUS_PAGE for path in cluster.system("node1").paths)
     cluster.run("paceline service remove web")
-    assert not any("paceline" in path for path in cluster.system("node1").paths)
+    assert [x for x in cluster.system("node1").paths if "paceline" in x] == [earlier_units.PATH]
 
 
 def test_service_of_an_earlier_release_keeps_its_agent(cluster):

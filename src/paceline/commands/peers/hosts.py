@@ -66,6 +66,11 @@ class Hosts:
 
         self._steps.do(f"{node}: {describe(change)}", make)
 
+    def record(self, node: str, change: WriteFile) -> None:
+        """Write one of Paceline's own records. That is no step, so it is not printed."""
+        if not self._steps.is_dry_run:
+            self._send(node, change)
+
     def _report(self, node: str, problem: PeerProblem) -> Report:
         """Advice about firewalls does not help with a node that the cluster has lost too."""
         report = report_call_problem(node, problem)

@@ -5,6 +5,7 @@
 
 from posixpath import dirname
 
+from paceline.commands.service.earlier_units import note_earlier
 from paceline.commands.service.recipe import Job, OwnFile, Plan
 from paceline.commands.service.take_over import disable
 from paceline.ports.host_calls import InspectHost, MakeDirectory, RunProgram, WriteFile
@@ -48,5 +49,7 @@ def disable_units(job: Job, plan: Plan, *, stops: bool = False) -> None:
     """Keep the units from starting at boot. `stops` is only for nodes outside the cluster."""
     wanted = InspectHost(units=(*plan.units, *plan.timers))
     for node, host in job.inspect(wanted).items() if wanted.units else ():
+        if stops:
+            note_earlier(job, node, host.units)
         if units := [n for n, x in host.units.items() if x.is_enabled or (stops and x.is_active)]:
             disable(job, node, units, stops=stops)

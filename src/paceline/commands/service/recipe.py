@@ -32,6 +32,8 @@ from paceline.ports.host_calls import (
 from paceline.services.own_answers import OwnAnswers
 
 ADDRESS_AGENT = "ocf:heartbeat:IPaddr2"
+HAND_BACK = "hand-back"
+"""The option of `service remove` that undoes `--take-over`."""
 UNIT_MONITOR = Operation(name="monitor", interval="10s", timeout="100s")
 
 
@@ -71,8 +73,10 @@ class Option:
     choices: tuple[str, ...] = ()
     label: str = ""
     """What a form calls it; by default its name."""
+    is_usual: bool = False
+    """It is optional, but most services have it. So a form shows it with the required ones."""
     is_advanced: bool = False
-    """Most people do not need it, so a form folds it away."""
+    """Few people need it, so a form lists it last, apart from the other folded options."""
     is_saved: bool = True
     """It describes the service. Otherwise it only permits a step, as `--format` does."""
     proposed: str = ""
@@ -330,6 +334,8 @@ class Recipe:
     """The service's name from the answers; without it, the kind."""
     has_fixed_nodes: bool = False
     """The service stays on the nodes that it was made on, also if the cluster grows."""
+    may_run_everywhere: bool = False
+    """Unless it has a disk, its server can run on all nodes at once without harm."""
     restart: Callable[[Job], str] | None = None
     """Does `service restart` in its own way, and returns the text to print."""
     details: Callable[[Job, Service], Details] | None = None

@@ -12,15 +12,16 @@ from paceline.commands.request.contract import (
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
-from paceline.commands.service.kinds import find_recipe_of, why_unavailable
+from paceline.commands.service.hand_back import hand_back, plan_hand_back
+from paceline.commands.service.kinds import find_recipe_of, get_recipe_of, why_unavailable
 from paceline.commands.service.lookup import check_no_maintenance, find_job
 from paceline.commands.service.needs import check_unneeded
-from paceline.commands.service.recipe import Job
+from paceline.commands.service.recipe import HAND_BACK, Job
 from paceline.commands.service.sync.configured import forget_generation
 from paceline.display.status.view import find_resources, places, primitives
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
-from paceline.model.service.services import Service
+from paceline.model.service.services import ADDRESS_KIND, Service
 
 
 def remove(request: Request, ports: Ports) -> Outcome:
@@ -31,6 +32,8 @@ def remove(request: Request, ports: Ports) -> Outcome:
     check_unneeded(job)
     check_no_maintenance(request, ports, service)
     _check_can_stop(job, service)
+    is_handed_back = request.has(HAND_BACK)
+    planned = plan_hand_back(get_recipe_of(service), job, service) if is_handed_back else None
     is_asked = request.is_terminal and not job.steps.is_dry_run
     question = f"Stop service '{service.name}' and delete its resources? Its data is kept."
     if is_asked and not ask_yes_no(request, "yes", question, default=False, is_required=True):
@@ -47,8 +50,13 @@ def remove(request: Request, ports: Ports) -> Outcome:
         kept += recipe.after_remove(job) if recipe and recipe.after_remove else ()
     except InvalidRequestError as error:
         request.findings.warn("cleanup-skipped", f"not all nodes were cleaned up: {error}")
+    started = hand_back(job, planned) if planned else []
     if job.steps.is_dry_run:
-        return Outcome(text=DRY_RUN_NOTICE)
+        return Outcome(text="\n".join((*(planned.notes if planned else ()), DRY_RUN_NOTICE)))
+    if planned:
+        kept += (*started, *planned.notes)
+    elif service.built_in_kind != ADDRESS_KIND:
+        kept.append("Its software stays stopped, and does not start at boot.")
     return Outcome(text="\n".join((f"Service '{service.name}' was removed.", *kept)))
 
 
@@ -73,9 +81,13 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.EVERYTHING,
         arguments="<name>",
-        options=("dry-run", "yes"),
+        options=(HAND_BACK, "dry-run", "yes"),
         help="Stop a service and delete its resources. Its data is kept.",
-        details="On a terminal it asks first, unless --yes is given.",
+        details="On a terminal it asks first, unless --yes is given. The software stays stopped "
+        "and disabled. With --hand-back, its units are enabled and started as they were before "
+        "'service add': on all nodes for a web server or a warm service, and otherwise only on the "
+        "node that ran it last. A service with a disk or a replicated database is not started; "
+        "the command says how to do that.",
         aliases=(Alias(words="service delete"),),
     ),
 )

@@ -6,6 +6,7 @@ from posixpath import basename
 
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.waiting import WAIT_MS_DEFAULT
+from paceline.commands.service.earlier_units import note_earlier
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.ports.host_calls import InspectHost, RunProgram, UnitState
@@ -14,26 +15,24 @@ _FOLDER = "/etc/systemd/system"
 _LIST_LINKS = ("find", _FOLDER, "-maxdepth", "1", "-lname", "*/*", "-printf", r"%f %l\n")
 
 Found = Mapping[str, Mapping[str, UnitState]]
-"""By node: the units that were enabled or running."""
+"""By node: the state in which each unit was found."""
 
 
 def agree_on_units(job: Job, wanted: Mapping[str, Sequence[str]]) -> Found:
-    """Return which of each node's units to disable and stop.
+    """Return the state of each node's units, once the user agrees to stop those that are in use.
 
     Raises InvalidRequestError without consent.
     """
     found = {
-        node: units
+        node: job.on(node).inspect(InspectHost(units=tuple(names)))[node].units
         for node, names in wanted.items()
         if names
-        for host in job.on(node).inspect(InspectHost(units=tuple(names))).values()
-        if (units := {n: u for n, u in host.units.items() if u.is_enabled or u.is_active})
     }
-    if not found:
+    if not (used := {node: own for node, units in found.items() if (own := in_use(units))}):
         return found
     request = job.request
-    names = ", ".join(dict.fromkeys(unit for units in found.values() for unit in units))
-    fact = f"{names} is running or enabled outside the cluster on {', '.join(found)}"
+    names = ", ".join(dict.fromkeys(unit for units in used.values() for unit in units))
+    fact = f"{names} is running or enabled outside the cluster on {', '.join(used)}"
     if job.steps.is_dry_run and not request.has("take-over"):
         request.progress(f"{fact}. A real run asks before it stops that, or needs --take-over.")
         return found
@@ -47,14 +46,21 @@ def agree_on_units(job: Job, wanted: Mapping[str, Sequence[str]]) -> Found:
     return found
 
 
+def in_use(units: Mapping[str, UnitState]) -> dict[str, UnitState]:
+    """Return the units that are enabled or running."""
+    return {name: unit for name, unit in units.items() if unit.is_enabled or unit.is_active}
+
+
 @contextmanager
 def taking_over(job: Job, found: Found) -> Iterator[None]:
     """Stop and disable the units. Put them back if that fails, or what follows is refused."""
     touched = {}
     try:
         for node, units in found.items():
-            touched[node] = units
-            disable(job, node, tuple(units), stops=True)
+            note_earlier(job, node, units)
+            if used := in_use(units):
+                touched[node] = used
+                disable(job, node, tuple(used), stops=True)
         yield
     except InvalidRequestError as error:
         try:

@@ -98,7 +98,7 @@ def remove_targets(job: Job) -> Sequence[str]:
     """Remove the targets of a service that is gone, and say what was kept."""
     timers = timers_in(job.answers)
     remove_files(job, tuple(map(_path, timers)))
-    return tuple(f"The timer {each} was kept. It does not start at boot." for each in timers)
+    return tuple(f"The timer {each} was kept." for each in timers)
 
 
 def _stem(timer: str) -> str:

@@ -160,7 +160,7 @@ def after_remove(job: Job) -> Sequence[str]:
     if warm.is_asked_for(job):
         remove_files(job, (_drop_in(job),))
     return (
-        f"The unit {job.answers['unit']} was kept. It does not start at boot.",
+        f"The unit {job.answers['unit']} was kept.",
         *disks.kept_data(job),
         *timers.remove_targets(job),
     )
@@ -173,7 +173,7 @@ _RECIPE = Recipe(
         Option(
             name="unit", label="Systemd unit", help="Name of the systemd unit", is_required=True
         ),
-        replace(ADDRESS, is_required=False),
+        replace(ADDRESS, is_required=False, is_usual=True),
         MORE_ADDRESSES,
         Option(
             name="port", help="TCP port of the unit, for the end-to-end check", type=OptionType.PORT

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from paceline.commands.service.builtin.postgresql.replication import find_stored
 from paceline.commands.service.parts import NodeAttribute, render
-from paceline.commands.service.recipe import Job
+from paceline.commands.service.recipe import HAND_BACK, Job
 from paceline.model.errors import InvalidRequestError
 from paceline.model.postgresql.attributes import ELECTION, ELECTION_FILE
 from paceline.model.postgresql.election import find_last_election
@@ -34,6 +34,17 @@ def after_remove(job: Job) -> Sequence[str]:
     return (
         f"The data directories were kept. {last.node} was the last primary; to use its database"
         f" again, add the service with: --from {last.node} --data-dir {folder} --replace-data",
+        *(_how_to_run_alone(job, last.node) if job.request.has(HAND_BACK) else ()),
+    )
+
+
+def _how_to_run_alone(job: Job, node: str) -> tuple[str, ...]:
+    folder = job.answers["data-dir"]
+    return (
+        f"To run it without the cluster, on {node} only, let commits stop waiting for standbys, "
+        "and start it:",
+        f"  sed -i /^synchronous_standby_names/d {folder}/paceline.conf",
+        f"  runuser -u postgres -- {job.answers['bin-dir']}/pg_ctl -D {folder} start",
     )
 
 

@@ -287,7 +287,7 @@ def after_remove(job: Job) -> Sequence[str]:
     drop_ins = (path.format(each.unit) for each in layouts for path in (_DROP_IN, _OLD_DROP_IN))
     remove_files(job, (*pages, *drop_ins))
     return (
-        f"The configuration and content of {server} were kept. It does not start at boot.",
+        f"The configuration and content of {server} were kept.",
         *disks.kept_data(job),
         *timers.remove_targets(job),
     )
@@ -354,6 +354,7 @@ _RECIPE = Recipe(
     # The first two rest only on the text of a configuration.
     hint_codes=(warm.CANNOT_BE_WARM, "not-listening", timers.HINT),
     advise_second=_advise_second,
+    may_run_everywhere=True,
     after_remove=after_remove,
 )
 RECIPE = with_commands(_RECIPE)
