@@ -237,6 +237,7 @@ def test_node_is_removed_and_added_again(lab: Lab, browser: Browser) -> None:
 
     browser.go("#add-node")
     browser.fill("[name='node name']", "worker3")
+    browser.click("summary", "More settings")
     browser.fill("[name=addresses]", "192.168.222.33 172.16.1.33")
     browser.fill("[name=password]", "wrong password")
     browser.click("button", "Add the node")
@@ -277,6 +278,7 @@ def test_kind_of_another_package_gets_a_form(lab: Lab, browser: Browser, tmp_pat
         browser.go("#add-service")
         browser.click(".recipes a", "^cache")
         browser.fill("[name=address]", "192.168.222.70/24")
+        browser.click("summary", "More settings")
         browser.fill("[name=interval]", "20s")
         browser.click("button", "Add the service")
         # The recipe has run: these nodes have no memcached.
@@ -288,9 +290,15 @@ def test_kind_of_another_package_gets_a_form(lab: Lab, browser: Browser, tmp_pat
 def test_address_is_added_and_loses_its_preference_by_forms(lab: Lab, browser: Browser) -> None:
     browser.go("#add-service/address")
     browser.fill("[name=address]", "192.168.222.29/24")
+    shown = "[...document.querySelectorAll('form :is(input, select)')]"
+    shown += ".filter((each) => each.checkVisibility()).map((each) => each.name)"
+    assert browser.value(shown) == ["address", "service name"]
+    browser.click("summary", "More settings")
     browser.choose("[name=prefer]", "worker2")
     browser.click("button", "Add the service")
     assert "Service 'address' is running on worker2" in confirm(browser, "address-ip")
+    browser.go("#")
+    assert "power" not in browser.sees(".node[aria-label=worker2]", "address.*222.29.*running")
     browser.go("#add-service/address?change=address")
     browser.choose("[name=prefer]", "")
     browser.click("button", "Change the service")

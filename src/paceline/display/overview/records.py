@@ -97,7 +97,10 @@ class Item(Struct, frozen=True, kw_only=True):
 
 
 class Column(Struct, frozen=True, kw_only=True):
-    """A node and what runs there. `until_ms` is when its standby or maintenance ends by itself."""
+    """A node and what runs there. `until_ms` is when its standby or maintenance ends by itself.
+
+    It `is_responding` if it is online, and has not fallen silent.
+    """
 
     name: str
     kind: str
@@ -106,6 +109,7 @@ class Column(Struct, frozen=True, kw_only=True):
     is_coordinator: bool
     until_ms: int
     items: tuple[Item, ...]
+    is_responding: bool = False
 
 
 class Happening(Struct, frozen=True, kw_only=True):

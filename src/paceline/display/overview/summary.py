@@ -140,4 +140,5 @@ def _column(now: Situation, node: NodeState, items: Sequence[Item]) -> Column:
         is_coordinator=node.is_coordinator,
         until_ms=pause_end_ms(now.snapshot, node),
         items=tuple(items),
+        is_responding=node.is_online and not node.is_unclean and node.name not in now.view.silent,
     )

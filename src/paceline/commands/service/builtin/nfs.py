@@ -7,6 +7,7 @@ NFS 3 clients to reclaim, from the virtual IP.
 
 import re
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from ipaddress import ip_interface
 
 from paceline.commands.service.builtin import disk as disks
@@ -171,7 +172,7 @@ RECIPE = Recipe(
     help="Export a shared or DRBD disk over NFS, with a virtual IP.",
     options=(
         ADDRESS,
-        *disks.OPTIONS,
+        *(replace(each, is_usual=each.name == "device") for each in disks.OPTIONS),
         Option(
             name="directory",
             label="Mount point",

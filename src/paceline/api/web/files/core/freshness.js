@@ -13,14 +13,17 @@ export function showFreshness() {
   const { overview, confirmedMs, error } = live;
   const why = error || (Date.now() - confirmedMs > SILENCE_MS_MAX && "The node is not responding.");
   const node = overview?.node || location.hostname;
-  const title = `${why ? "No connection" : viewTitle()} · ${overview?.cluster || node}`;
+  // Bad news stays when it is old, because an outage is when updates are late. Good news does not.
+  const known = why && overview?.level === "well" ? null : overview;
+  const stale = known ? `No connection · ${known.headline}` : "No connection";
+  const title = `${why ? stale : viewTitle()} · ${overview?.cluster || node}`;
   if (document.title !== title) document.title = title;
   updateAges();
   document.body.classList.toggle("old", Boolean(why));
   setInert(Boolean(why));
   show(byId("cluster"), overview?.cluster || "Paceline", (name) => name);
   byId("link").className = `badge ${why ? "broken" : overview ? "off" : "busy"}`;
-  showHealth(why ? null : overview);
+  showHealth(known);
   show(
     byId("link"),
     why ? ["not live"] : overview ? ["live", node] : ["connecting"],
@@ -37,7 +40,7 @@ export function showFreshness() {
   );
 }
 
-/** @param {import("./records.js").Overview | null} overview null while it is out of date. */
+/** @param {import("./records.js").Overview | null} overview null hides the badge. */
 function showHealth(overview) {
   const badge = byId("health");
   badge.hidden = !overview;
@@ -70,12 +73,15 @@ function viewTitle() {
   return heading?.dataset.title ?? heading?.textContent ?? "Loading";
 }
 
-/** Return links to this view on the other members. Through a tunnel, their names lead nowhere. */
+/**
+ * Return links to this view on the other members that were last known to respond. Through a tunnel,
+ * their names lead nowhere.
+ */
 function otherNodes() {
   const { overview } = live;
   if (!overview || TUNNELS.includes(location.hostname)) return null;
   const others = overview.columns.filter(
-    (each) => each.kind === "member" && each.name !== overview.node,
+    (each) => each.kind === "member" && each.is_responding && each.name !== overview.node,
   );
   return others.map(({ name }) => make("a", { href: pageOf(name) }, `Connect to ${name}`));
 }

@@ -63,6 +63,7 @@
  * @property {string} state
  * @property {Level} level
  * @property {boolean} is_coordinator
+ * @property {boolean} is_responding
  * @property {number} until_ms
  * @property {Item[]} items
  */

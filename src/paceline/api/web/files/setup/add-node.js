@@ -6,7 +6,7 @@ import { mayChange } from "../core/node.js";
 import { heading, sentence } from "../core/parts.js";
 import { go, linkTo } from "../core/router.js";
 import { field } from "../edit/fields.js";
-import { commandForm, optionsOf, readOnly } from "./form.js";
+import { commandForm, folded, optionsOf, readOnly } from "./form.js";
 
 /** @import { Field } from "../edit/fields.js" */
 
@@ -82,16 +82,15 @@ const nodeForm = () =>
           "The machine needs Paceline, a running `paceline-api` that is reachable on port 2224, and a password for `hacluster`. It is checked before anything is changed.",
         ),
       ),
-      MACHINE.map(field),
-      make(
-        "fieldset",
-        make("legend", "Fencing"),
+      MACHINE.filter((each) => each.isRequired).map(field),
+      folded("Fencing", [
         make(
           "p.why",
           "Leave this empty if an existing device or a watchdog can fence the new node.",
         ),
         FENCING.map(field),
-      ),
+      ]),
+      folded("More settings", MACHINE.filter((each) => !each.isRequired).map(field)),
     ],
     action: (values) => {
       const name = values["node name"].trim();

@@ -8,10 +8,10 @@ import { mayChange } from "../core/node.js";
 import { failure, heading } from "../core/parts.js";
 import { go, linkTo } from "../core/router.js";
 import { field } from "../edit/fields.js";
-import { commandForm, optionsOf, readOnly } from "./form.js";
+import { commandForm, folded, optionsOf, readOnly } from "./form.js";
 
 /** @import { Values } from "../edit/values.js" */
-/** @typedef {{name: string, label: string, help: string, type: string, is_required: boolean, is_advanced: boolean, can_be_none: boolean, default: string, proposed: string, choices: string[]}} Option */
+/** @typedef {{name: string, label: string, help: string, type: string, is_required: boolean, is_usual: boolean, is_advanced: boolean, can_be_none: boolean, default: string, proposed: string, choices: string[]}} Option */
 /** @typedef {{kind: string, help: string, options: Option[], changeable: string[]}} Recipe See commands/service/recipe.py. */
 /** @typedef {{kind: string, problem: string}} Unusable */
 
@@ -90,8 +90,12 @@ function optionField(option, value) {
   });
 }
 
-const permissionFields = () =>
-  Object.entries(PERMISSIONS).map(([name, label]) => field({ name, label, isCheckbox: true }));
+/** @param {keyof typeof PERMISSIONS} name */
+const permissionField = (name) => field({ name, label: PERMISSIONS[name], isCheckbox: true });
+
+/** Say whether a form shows an option without being asked. */
+const comesFirst = (/** @type {Option} */ each) =>
+  each.is_required || each.is_usual || Boolean(each.proposed);
 
 /** A refusal is explicit, so that the preview already says what cannot be done without it. */
 const permissionsOf = (/** @type {Values} */ values) =>
@@ -109,17 +113,21 @@ function recipeForm({ kind, help, options }) {
     fields: [
       make("p", help, " Its software must be installed on the nodes."),
       fieldsOf((each) => each.is_required),
+      fieldsOf((each) => !each.is_required && comesFirst(each)),
       field({
         name: "service name",
         label: "Name",
         help: "Name of the service and its resources (default: from its kind or its unit)",
       }),
-      fieldsOf((each) => !each.is_required && !each.is_advanced),
-      permissionFields(),
-      make(
-        "details",
-        make("summary", "More settings"),
-        fieldsOf((each) => each.is_advanced),
+      // Packages start their servers, so most services need this. An address has no server.
+      kind !== "address" && permissionField("take-over"),
+      folded("More settings", [
+        fieldsOf((each) => !comesFirst(each) && !each.is_advanced),
+        permissionField("open-ports"),
+      ]),
+      folded(
+        "Advanced settings",
+        fieldsOf((each) => !comesFirst(each) && each.is_advanced),
       ),
     ],
     action: (values) => {
@@ -137,6 +145,10 @@ function recipeForm({ kind, help, options }) {
 function changeForm({ options, changeable }, { name, options: present }) {
   const shown = options.filter((each) => changeable.includes(each.name));
   const members = live.overview?.columns.filter((each) => each.kind === "member") ?? [];
+  const fieldsOf = (/** @type {boolean} */ isFirst) =>
+    shown
+      .filter((each) => isFirst === (comesFirst(each) || Boolean(present[each.name])))
+      .map((each) => optionField(each, present[each.name]));
   /** What an emptied field means. */
   const emptied = (/** @type {Option} */ { name, type, can_be_none }) => {
     if (can_be_none) return "none";
@@ -146,7 +158,14 @@ function changeForm({ options, changeable }, { name, options: present }) {
   return commandForm({
     label: "Change the service",
     back: linkTo("services", name),
-    fields: [shown.map((each) => optionField(each, present[each.name])), permissionFields()],
+    fields: [
+      fieldsOf(true),
+      folded("More settings", [
+        fieldsOf(false),
+        permissionField("take-over"),
+        permissionField("open-ports"),
+      ]),
+    ],
     action: (values) => {
       const given = shown.flatMap((each) => {
         const value = isFlag(each) && values[each.name] ? "yes" : values[each.name].trim();

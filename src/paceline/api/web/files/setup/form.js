@@ -10,6 +10,13 @@ import { checkRequired, showErrors, valuesOf } from "../edit/fields.js";
 /** @import { Values } from "../edit/values.js" */
 /** @typedef {{title: string, words: string[], answers?: string[]}} Action */
 
+/**
+ * Return fields that are shown only on request, or when one of them has an error.
+ * @type {(title: string, fields: Child[]) => Child}
+ */
+export const folded = (title, fields) =>
+  fields.length > 0 && make("details", make("summary", title), make("div.fields", fields));
+
 export const readOnly = () =>
   failure(["This session is read-only, so it cannot make this change."]);
 

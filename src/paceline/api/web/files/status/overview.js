@@ -12,7 +12,7 @@ import { concern, concernLine, verdict } from "./concern.js";
 import { onHistory } from "./history.js";
 import { firstSteps } from "./links.js";
 import { counted, failures, incidentRow, nameLink, shortList } from "./lists.js";
-import { roleOf } from "./nodes.js";
+import { roleOf, servicesOn } from "./nodes.js";
 
 /** @import { Child } from "../core/dom.js" */
 /** @import { Column, Item, ServiceRow } from "../core/records.js" */
@@ -21,6 +21,7 @@ const CONCERNS_SHOWN = 5;
 const INCIDENTS_SHOWN = 5;
 const SERVICES_SHOWN = 12;
 const NODES_SHOWN = 6;
+const NODE_SERVICES_SHOWN = 6;
 const SMALL_CLUSTER_MAX = 24; // With more resources, only those with a problem are named.
 const ITEMS_SHOWN = 3;
 
@@ -58,8 +59,8 @@ export function open(place, _address, signal) {
     show(services, rows.length > 0 && [rows, warnings, caveats], () =>
       serviceTable(rows, warnings, caveats),
     );
-    show(nodes, columns.length > 0 && [columns, count, rows.length], () => [
-      nodeCards(columns, isLarge),
+    show(nodes, columns.length > 0 && [columns, count, rows], () => [
+      nodeCards(columns, rows, isLarge),
       count + rows.length === 0 && firstSteps(),
     ]);
     show(stopped, inactive.length > 0 && [inactive, isLarge], () => notRunning(inactive, isLarge));
@@ -106,8 +107,8 @@ function serviceCells({ name, level, state, addresses, nodes, check, failover })
   ];
 }
 
-/** @type {(columns: Column[], isLarge: boolean) => Child} */
-function nodeCards(columns, isLarge) {
+/** @type {(columns: Column[], rows: ServiceRow[], isLarge: boolean) => Child} */
+function nodeCards(columns, rows, isLarge) {
   const isCut = columns.length > NODES_SHOWN;
   const cards = (isCut ? worstFirst(columns).slice(0, NODES_SHOWN) : columns).map((node) =>
     make(
@@ -123,7 +124,7 @@ function nodeCards(columns, isLarge) {
         ),
       ),
       node.until_ms && make("p.until", "until ", moment(node.until_ms)),
-      nodeContent(node, isLarge),
+      nodeContent(node, rows, isLarge),
     ),
   );
   return [
@@ -132,21 +133,52 @@ function nodeCards(columns, isLarge) {
   ];
 }
 
-/** @type {(node: Column, isLarge: boolean) => Child} */
-function nodeContent({ name, items }, isLarge) {
-  if (items.length === 0) return make("p.empty", "No resources");
+/**
+ * Services stand for their resources, and beside them a healthy fence device is no news.
+ * @type {(node: Column, rows: ServiceRow[], isLarge: boolean) => Child}
+ */
+function nodeContent({ name, items }, rows, isLarge) {
+  const hasServices = rows.length > 0;
+  const own = [...worstFirst(servicesOn(name, rows)), ...rows.filter((x) => x.failover === name)];
   const troubled = worstFirst(items.filter(isTroubled));
-  const shown = isLarge ? troubled.slice(0, ITEMS_SHOWN) : unfolded(items);
+  const isNews = (/** @type {Item} */ each) =>
+    !(hasServices && each.agent.startsWith("fence_")) || isTroubled(each);
+  const shown = isLarge ? troubled.slice(0, ITEMS_SHOWN) : unfolded(items).filter(isNews);
+  const lines = [
+    ...own.slice(0, NODE_SERVICES_SHOWN).map((row) => serviceItem(row, name)),
+    ...(isLarge ? shown.map(item) : grouped(shown)),
+  ];
+  const hidden = own.length - NODE_SERVICES_SHOWN;
   return [
-    shown.length > 0 && make("ul", isLarge ? shown.map(item) : grouped(shown)),
-    (isLarge || shown.length < items.length) &&
+    lines.length > 0
+      ? make("ul", lines)
+      : (items.length === 0 || !isLarge) &&
+        make("p.empty", hasServices ? "No services" : "No resources"),
+    hidden > 0 && make("a.more", { href: "#services" }, counted(hidden, "more service")),
+    shown.length < items.length &&
       make(
         "a.more",
         { href: linkTo("resources", "", { node: name }) },
-        counted(items.length, "resource"),
+        hasServices ? "All resources" : counted(items.length, "resource"),
         troubled.length > 0 && `, ${troubled.length} with a problem`,
       ),
   ];
+}
+
+/** @type {(row: ServiceRow, node: string) => HTMLElement} */
+function serviceItem({ name, level, state, addresses, nodes }, node) {
+  const isHere = nodes.includes(node);
+  const tone = isHere ? level : "off";
+  return make(
+    "li",
+    make(
+      `a.item.${tone}`,
+      { href: linkTo("services", name), "data-service": name },
+      sign(tone),
+      make("span.name", name, " ", isHere && make("small", addresses.join(", "))),
+      make("span.state", isHere ? state : "can take over"),
+    ),
+  );
 }
 
 /** @type {(items: Item[], isLarge: boolean) => Child} */

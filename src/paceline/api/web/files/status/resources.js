@@ -49,7 +49,7 @@ export function open(place, { query }, signal) {
         : total,
     );
     show(results, { entries, nodes, search, isNarrowed }, () => [
-      nodes.length > 0 && shortList("nodes", nodes, NODES_SHOWN, nodeRow),
+      nodes.length > 0 && shortList("nodes", nodes, NODES_SHOWN, (each) => nodeRow(each, [])),
       entries.length > 0 &&
         shortList(`rows ${search}`, rowsOf(entries, search), ROWS_SHOWN, resourceOrGroup),
       entries.length + nodes.length === 0 &&
