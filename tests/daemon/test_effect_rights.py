@@ -319,7 +319,10 @@ def test_stored_unenforceable_permission_fails_closed_and_blocks_nobody_else(
 def test_manual_shows_the_table_of_effects() -> None:
     manual = (Path(__file__).parents[2] / "docs/reference/security.md").read_text()
     table = re.search(r"^\| write \| effect \| needs \|\n\|[-|]+\n((?:\|.*\n)+)", manual, re.M)
-    rows = "".join(f"| {row.write} | {row.effect} | {row.need.value} |\n" for row in EFFECTS)
+    # The manual explains each right once, above the table, and not in parentheses in every row.
+    rows = "".join(
+        f"| {row.write} | {row.effect} | {row.need.value.partition(' (')[0]} |\n" for row in EFFECTS
+    )
     assert table is not None
     assert table[1] == rows, f"replace the table's rows by:\n{rows}"
 
