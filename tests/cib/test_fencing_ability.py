@@ -57,6 +57,17 @@ def test_device_that_failed_on_one_member_works_from_another() -> None:
     assert find(status(n2=FAILED_START, n3=FAILED_START, n1=STARTED)) == FAILED
 
 
+def test_device_that_stops_with_a_standby_does_not_revive_old_failures() -> None:
+    stopped = (row("stop", 0, 4, at_ms=6000),)
+    assert find(status(n1=FAILED_START, n2=stopped), bans=("n3",)) is None
+    assert find(status(n1=(row("start", 6, 1),))) == FAILED
+    attempt = FencingRecord(
+        target=NodeName("n1"), action="reboot", executor="n2", origin="n2", client="pcs",
+        state="failed", completed_ms=5000,
+    )  # fmt: skip
+    assert find(replace(status(n2=stopped), fencing=(attempt,)), bans=("n3",)) is None
+
+
 def test_device_works_again_once_it_has_started() -> None:
     assert find(status(n2=(FAILED_START[0], *STARTED)), bans=("n3",)) is None
 

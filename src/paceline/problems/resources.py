@@ -368,6 +368,13 @@ def _manage(code: str, holder: str) -> Remedy:
     return Remedy(text="Let the cluster manage it again", command=join(("pcs", "resource", *words)))
 
 
+def _is_device_without_node(known: Known, part: Part, blame: Blame) -> bool:
+    """A fence device that avoids its target stops with the other node, and still fences."""
+    of_nodes = {each for node in known.view.nodes for each in ids_of(node.name)}
+    is_device = part.state.agent_class == "stonith"
+    return is_device and bool(blame.caused_by) and of_nodes.issuperset(blame.caused_by)
+
+
 def _of_serving(known: Known, parts: Sequence[Part]) -> Iterator[Problem]:
     """Yield what happens to a fence device, or to a service that is up or disabled."""
     for part in parts:
@@ -380,9 +387,10 @@ def _of_serving(known: Known, parts: Sequence[Part]) -> Iterator[Problem]:
         elif not active and not state.is_disabled and not known.view.settings.stop_all:
             blame = _stopped(known, part)
             yield from blame.causes
+            is_harmless = part.has_cause("ticket") or _is_device_without_node(known, part, blame)
             yield Problem(
                 code="resource-stopped",
-                severity=Severity.WARNING if part.has_cause("ticket") else Severity.ERROR,
+                severity=Severity.WARNING if is_harmless else Severity.ERROR,
                 subject=resource(part.name),
                 title=blame.title,
                 cause=blame.cause,

@@ -25,6 +25,8 @@ DeviceFailures = frozenset[tuple[str, str]]
 """Pairs of a fence device and a member from which it does not work."""
 UNANSWERED = "no device had answered a query before the command"
 """In the record of a failed fencing: the devices may only have been unreachable."""
+_NOT_CONFIGURED = 6
+"""After this exit status, a device is started on no node."""
 _ENDED_WELL = (OperationOutcome.DONE, OperationOutcome.CANCELLED)
 
 
@@ -86,14 +88,18 @@ def device_failures(status: ClusterStatus, target: str = "") -> DeviceFailures:
     """Return which devices are known not to work from which members.
 
     A device does not work from a member where its start or monitor failed and it has not run
-    since. If it runs nowhere after such a failure, it counts as failed for all members. A failed
-    attempt to fence `target` counts until a later one succeeds or the device is started again. So
-    does a member's report that it cannot ask a device about `target`.
+    since. If it runs nowhere after such a failure, it counts as failed for all members, unless it
+    has failed only on `target`, which never uses it: the others may just be in standby mode. A
+    failed attempt to fence `target` counts until a later one succeeds, or the device is started
+    again or stopped in good order. So does a member's report that it cannot ask a device about
+    `target`.
     """
     members = [node.name for node in status.nodes]
     running: dict[tuple[str, str], int] = {}
     failed: set[tuple[str, str]] = set()
     devices: set[str] = set()
+    stopped: dict[tuple[str, str], int] = {}
+    suspect: set[str] = set()
     for node in status.nodes:
         rows: dict[str, list[HistoryEntry]] = {}
         for row in node.history:
@@ -108,9 +114,13 @@ def device_failures(status: ClusterStatus, target: str = "") -> DeviceFailures:
                     running[device, node.name] = max(starts, default=0)
             elif _has_failed(last) or (any(map(_has_failed, own)) and _is_counted(node, device)):
                 failed.add((device, node.name))
-    nowhere = {device for device, _ in failed} - {device for device, _ in running}
+                if node.name != target or any(row.rc == _NOT_CONFIGURED for row in own):
+                    suspect.add(device)
+            elif last.task == "stop" and last.rc == 0 and not any(map(_has_failed, own)):
+                stopped[device, node.name] = last.last_run_ms
+    nowhere = suspect - {device for device, _ in running}
     failed.update((device, member) for device in nowhere for member in members)
-    failed.update(_failed_attempts(status, target, devices, running))
+    failed.update(_failed_attempts(status, target, devices, running | stopped))
     failed.update((fault.device, node) for node, fault in device_faults(status, target))
     return frozenset(failed)
 
