@@ -43,6 +43,7 @@ from paceline.daemon.terminate import askers_of, with_asker
 from paceline.model.errors import InvalidRequestError, PacelineError
 from paceline.model.health.node_report import NodeReport
 from paceline.model.identifiers import NodeName, RequestId
+from paceline.model.replan_reasons import replan_text
 from paceline.model.rights import ENABLE, Right
 from paceline.model.status import ChangeOrigin, ClusterStatus, EngineOutage
 from paceline.model.text.plain_text import as_plain_json, as_plain_text
@@ -690,7 +691,7 @@ def to_record(answer: RequestAnswer, *, must_be_durable: bool = False) -> Json:
         if must_be_durable and answer.code != SURVIVORS_ONLY:
             message = f"the change is not yet safe and may be lost: waiting for {answer.detail}"
             return {**record, "ok": False, "message": message}
-    return record if is_ok else {**record, "message": answer.detail or answer.code}
+    return record if is_ok else {**record, "message": replan_text(answer.detail) or answer.code}
 
 
 def refusal(code: str, message: str) -> Json:

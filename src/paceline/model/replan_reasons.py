@@ -1,4 +1,4 @@
-"""Word the replica's reasons for a new plan for users."""
+"""Word the replica's reasons, for a new plan or for an answer, for users."""
 
 _REPLAN_TEXTS = {
     "history was cleared": "a resource cleanup or refresh was requested",
@@ -15,12 +15,14 @@ _REPLAN_TEXTS = {
     "wants to leave": "is shutting down",
     "was forgotten": "was removed",
     "was fenced by hand": "was fenced manually",
+    "the member that fenced began anew or was cut off": "the node that ran the fencing has "
+    "restarted or was cut off",
 }
-"""Endings of the replica's reasons for a new plan, and how users read them."""
+"""Endings of the replica's reasons, and how users read them."""
 
 
 def replan_text(reason: str) -> str:
-    """Return the reason for a new plan as users read it.
+    """Return one of those reasons as users read it.
 
     The reason itself is replicated state, so it must stay the same in every release.
     """
