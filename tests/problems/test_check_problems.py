@@ -104,7 +104,7 @@ def test_refused_move_and_why_name_the_mark(cluster):
     assert cluster.set_attributes({f"{AVOID_PREFIX}web": "not-ready"}, node="node2").is_ok
     for line in ("paceline service move web node2", "pcs resource move web-ip"):
         assert "avoids node2, because it was not ready" in cluster.run(line, 1)
-    assert "node2 is marked 'not-ready'" in cluster.run("paceline why web")
+    assert "node2 is marked 'not-ready'" in cluster.run("paceline why web --full")
 
 
 def test_planned_move_warns_of_an_expired_certificate(cluster):

@@ -9,14 +9,14 @@ from msgspec.structs import replace
 from paceline.cib.access.masking import find_secrets, mask_document
 from paceline.cib.tree import parse_cib
 from paceline.commands.dispatch.rendering import with_program
-from paceline.commands.history.show import chosen_episodes
+from paceline.commands.history.show import chosen_entries
 from paceline.commands.peers.dry_run import ring_of
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.history import get_episode, read_time_ms
-from paceline.commands.request.incidents import get_episode_at
+from paceline.commands.request.incidents import entry_around, get_episode_at
 from paceline.commands.request.output_format import JSON, wants_json
 from paceline.commands.request.snapshots import cluster_of, timings_of
 from paceline.display.overview import text
@@ -43,6 +43,7 @@ from paceline.display.overview.summary import overview_of, overview_without_clus
 from paceline.foresight.design.members import members_of
 from paceline.foresight.failover import YES
 from paceline.foresight.lost_node import foresee_loss
+from paceline.history.entries import own_entries
 from paceline.model.client_network import find_virtual_address
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.health.problem import Remedy
@@ -117,7 +118,7 @@ def _look(read: CibSnapshot, ports: Ports) -> tuple[Situation, Overview]:
         )
     known = gather(ports, read)
     now = known.situation or situation_without_reasons(known.snapshot, known.view)
-    found = with_past(overview_of(now, find_problems(known)), known.episodes)
+    found = with_past(overview_of(now, find_problems(known)), own_entries(known.episodes))
     found = replace(found, is_read_only=read.is_read_only, failovers=_failovers(known))
     if known.is_live and known.situation:  # A file has no results of checks and examinations.
         targets = {name: each.target for name, each in known.failovers.items()}
@@ -193,7 +194,7 @@ def _not_running(ports: Ports) -> Overview:
 
 def _detail(request: Request, ports: Ports) -> Detail:
     words = request.arguments
-    kind, name = words[0], words[-1]
+    kind, name = Kind.EPISODE if words[0] == "incident" else words[0], words[-1]
     if kind not in tuple(Kind) or len(words) != (1 if kind == Kind.CLUSTER else 2):
         raise UsageError()
     if kind == Kind.EPISODE:
@@ -250,7 +251,8 @@ def _episode(request: Request, name: str, ports: Ports) -> Detail:
         for then in (source.past.decided_on(each.moment) for each in main_decisions(episode))
         if then is not None
     ]
-    return episode_detail(source.name_of(episode), episode, decided_on, ports.now_ms())
+    entry = entry_around(request, ports, source, episode)
+    return episode_detail(source.name_of(episode), episode, entry, decided_on, ports.now_ms())
 
 
 def _if_lost(now: Situation, node: NodeState, ports: Ports) -> list[str]:
@@ -264,8 +266,7 @@ def history(request: Request, ports: Ports) -> Outcome:
     """Show what happened. It asks other members, for which the first look must never wait."""
     if request.arguments:
         raise UsageError()
-    episodes = reversed(chosen_episodes(request, ports))
-    found = tuple(happening_of(source.name_of(each), each) for source, each in episodes)
+    found = tuple(map(happening_of, reversed(chosen_entries(request, ports))))
     found = _current_secrets(ports).mask_record(found)
     return _show(request, History(found), list(text.happening_lines(found, WIDTH)))
 
@@ -324,7 +325,7 @@ COMMANDS = (
         handler=overview,
         needs=Needs.CIB,
         right=Right.READ,
-        arguments="[cluster | node <node> | resource <resource id> | episode <number>]",
+        arguments="[cluster | node <node> | resource <resource id> | incident <number>]",
         options=("full", JSON),
         help="Show whether the cluster is healthy. For each problem, show its cause, when it "
         "began, and the command that fixes it.",

@@ -1,6 +1,6 @@
 """`why RESOURCE [NODE]`: where it is and why, and for failures what the agent itself said."""
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cache, partial
 from shlex import quote
 
@@ -11,31 +11,43 @@ from paceline.cib.parse.document import read_configuration
 from paceline.commands.booth.holders import say_holder
 from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.history import AT, get_moment, is_episode_name
+from paceline.commands.request.history import AT, find_named_episode, get_moment, is_episode_name
+from paceline.commands.request.incidents import entry_around
 from paceline.commands.request.no_daemon import why_no_daemon
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.why_node import why_node, why_node_without_cluster
 from paceline.display.dates import date_text
 from paceline.display.decisions import rule_lines
 from paceline.display.failback import failback_text
+from paceline.display.history import time_text
+from paceline.display.history_entries import service_words
 from paceline.display.reasons.collectives import group_text, without_siblings_nodes
 from paceline.display.reasons.explanation import why_text
 from paceline.display.reasons.fencing import last_tries
 from paceline.display.reasons.problems import problem_lines, problems_about
 from paceline.display.reasons.records import explanation_record, score_record
 from paceline.display.reasons.scores import score_blocks
+from paceline.display.reasons.services import (
+    is_staying,
+    staying_lines,
+    trouble_lines,
+    without_scores,
+)
+from paceline.display.services import serving_nodes
 from paceline.display.status.activations import BlockingRecord, refusal_text
 from paceline.display.status.history import task_text
 from paceline.display.status.records import failure_record
 from paceline.display.status.repetitions import repetition_text
 from paceline.display.status.sections import outcome_text
 from paceline.display.status.view import StatusView, find_resources, primitives
+from paceline.history.entries import own_entries
 from paceline.model.agents.exit_status import rc_text
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.explanation import Explanation, ScoreTable
 from paceline.model.health.problem import Kind, Subject
 from paceline.model.identifiers import ResourceId, base_name
 from paceline.model.rights import Right
+from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import FailedOperation, ResourceState
 from paceline.model.status import Repetition
@@ -46,6 +58,7 @@ from paceline.replica.member.presumed import with_presumed_rows
 from paceline.scheduler.explain.explanation import explain_all, score_tables
 from paceline.services.failover.rule import find_failover_rules
 from paceline.services.preference import read_preferences
+from paceline.services.records import read_services
 
 DIAGNOSIS = "/var/log/paceline/diagnosis"
 
@@ -64,6 +77,11 @@ def why(request: Request, ports: Ports) -> Outcome:
         raise UnreachableError(why_no_daemon(error)) from error
     view = known.view
     states = find_resources(view.resources, name)
+    service = read_services(known.snapshot.configuration).get(name)
+    is_plain = node is None and not (request.has("full") or request.has("scores"))
+    if service is not None and (not states or (is_plain and not wants_json(request))):
+        tops = service.resources
+        states = tuple(each for top in tops for each in find_resources(view.resources, top))
     named = view.node(name)
     if not states and node is None and named is not None:
         return why_node(request, ports, known, named.name)
@@ -92,7 +110,65 @@ def why(request: Request, ports: Ports) -> Outcome:
         return as_json({"resources": records, "problems": to_builtins(problems)})
     asks_booth = ports.cib.is_live and not request.has("at")
     holder_of = cache(partial(say_holder, ports)) if asks_booth else lambda _: ()
-    blocks = []
+    if service is not None and is_plain:
+        blocks = [*_service_blocks(known, service, states, explanations, holder_of)]
+        blocks += _last_change(request, ports, known, service)
+    else:
+        blocks = [*_resource_blocks(view, states, explanations, node, holder_of)]
+        for main, rule in find_failover_rules(known.snapshot.configuration).items():
+            if Subject(Kind.RESOURCE, main) in subjects:
+                blocks.append("\n".join(rule_lines(known.snapshot, main, rule)))
+    for main in read_preferences(known.snapshot.configuration):
+        if Subject(Kind.RESOURCE, main) in subjects:
+            who = main if service is None else name
+            blocks.append(f"{who} has a preferred node. {failback_text(known.snapshot, main)}")
+    blocks += ("\n".join(problem_lines(each, subjects)) for each in problems)
+    if service is not None and is_plain:
+        at = "" if (time := request.value("at")) is None else f" --at {quote(time)}"
+        blocks.append(f"For the scheduler's details:  paceline why {quote(name)}{at} --full")
+    return Outcome(text="\n\n".join(filter(None, blocks)))
+
+
+def _service_blocks(
+    known: Known,
+    service: Service,
+    states: Sequence[ResourceState],
+    explanations: Mapping[ResourceId, Explanation],
+    holder_of: Callable[[str], Iterable[str]],
+) -> Iterator[str]:
+    """Speak of the service as a whole while it serves, and otherwise of the parts that lack."""
+    now, view, parts = known.snapshot, known.view, tuple(primitives(tuple(states)))
+    told = [explanations[each.id] for each in parts if each.id in explanations]
+    nodes = serving_nodes(view, service.resources)
+    if told and len(nodes) == 1 and is_staying(told, nodes[0]):
+        yield "\n".join(staying_lines(now, service, told, nodes[0]))
+        for name, each in {base_name(each.id): each for each in parts}.items():
+            yield "\n".join(_troubles(each, view, None, f"{name}: Its"))
+    else:
+        plain = {each.resource: without_scores(each) for each in told}
+        yield from _resource_blocks(view, states, plain, None, holder_of)
+        yield "\n".join(trouble_lines(now, service))
+
+
+def _last_change(request: Request, ports: Ports, known: Known, service: Service) -> Iterator[str]:
+    """Yield what the history says about the service: in the incident asked for, or in its last."""
+    entries = own_entries(known.episodes)
+    if named := find_named_episode(ports, request.value("at") or ""):
+        entries = [entry_around(request, ports, *named)]
+    for entry in reversed(entries):
+        if words := service_words(entry, service.name):
+            yield f"At {time_text(entry.whole.began_ms)} (incident {entry.name}):\n  {words}"
+            return
+
+
+def _resource_blocks(
+    view: StatusView,
+    states: Sequence[ResourceState],
+    explanations: Mapping[ResourceId, Explanation],
+    node: str | None,
+    holder_of: Callable[[str], Iterable[str]],
+) -> Iterator[str]:
+    parts = tuple(primitives(tuple(states)))
     for unit in _units(states):
         members = [each for each in primitives((unit,)) if each.id in explanations]
         told = [_without_failures(explanations[each.id]) for each in members]
@@ -106,15 +182,7 @@ def why(request: Request, ports: Ports) -> Outcome:
         lines += _obstacles(told, view, holder_of)
         for each in members:
             lines += _troubles(each, view, node, "Its" if len(told) == 1 else f"{each.id}: Its")
-        blocks.append("\n".join(lines))
-    for main, rule in find_failover_rules(known.snapshot.configuration).items():
-        if Subject(Kind.RESOURCE, main) in subjects:
-            blocks.append("\n".join(rule_lines(known.snapshot, main, rule)))
-    for main in read_preferences(known.snapshot.configuration):
-        if Subject(Kind.RESOURCE, main) in subjects:
-            blocks.append(f"{main} has a preferred node. {failback_text(known.snapshot, main)}")
-    blocks += ("\n".join(problem_lines(each, subjects)) for each in problems)
-    return Outcome(text="\n\n".join(filter(None, blocks)))
+        yield "\n".join(lines)
 
 
 def _known(request: Request, ports: Ports, name: str) -> Known:
@@ -258,11 +326,12 @@ COMMANDS = (
         handler=why,
         needs=Needs.CIB,
         right=Right.READ,
-        arguments="<resource id> [<node>] | <node>",
-        options=("scores", AT, JSON),
-        help="Explain why a resource runs where it does, why it does not run on a given node, or "
-        "why it is stopped.",
-        details="Given only a node, explain why it is being fenced, or was last fenced. --scores "
+        arguments="<service>|<resource id> [<node>] | <node>",
+        options=("full", "scores", AT, JSON),
+        help="Explain why a service or resource runs where it does, why it does not run on a given "
+        "node, or why it is stopped.",
+        details="Given only a node, explain why it is being fenced, or was last fenced. For a "
+        "service, --full shows the scheduler's reasons for each of its resources. --scores "
         "shows each node's score and how it was calculated. --at explains the state at an "
         "earlier time (03:12, 'yesterday 23:50:10', '10m ago'), or at an incident from `history`.",
     ),

@@ -38,9 +38,7 @@ _MOVES = (
     (r"cli-ban-(\S+)-on-(\S+) added", r"\1 banned from \2"),
     (r"cli-ban-(\S+)-on-(\S+) removed", r"ban of \1 from \2 removed"),
 )
-_BOOKKEEPING = re.compile(
-    r"constraint (cli|paceline-temporary)-\S+ removed|paceline-patch|^node \S+ .*\bmaster-"
-)
+_BOOKKEEPING = re.compile(r"constraint (cli|paceline-temporary)-\S+ removed|^node \S+ .*\bmaster-")
 
 
 def time_text(time_ms: int, *, has_ms: bool = False) -> str:
@@ -71,9 +69,8 @@ def episode_words(episode: Episode) -> tuple[str, str]:
     causes = first_few([_with_changes(*each) for each in alike.items()], "; ")
     results = [
         first_few(episode.deeds, "; "),
-        *_outage_words(episode),
-        _client_words(episode),
-        _doubt(episode),
+        *outage_words(episode),
+        doubt_text(episode),
     ]
     return one_line(causes), one_line("; ".join(filter(None, results)))
 
@@ -103,7 +100,7 @@ def _as_asked(change: str) -> str:
 
 
 def is_bookkeeping(episode: Episode) -> bool:
-    """Say whether an episode did nothing, and only recorded a score, a move or a patch run."""
+    """Say whether an episode did nothing, and only recorded a score or the end of a move."""
     changes = [change for cause in episode.causes for change in cause.changes]
     is_idle = not (episode.deeds or episode.outages or episode.client_outages)
     is_configured = all(cause.kind == "configured" for cause in episode.causes)
@@ -116,14 +113,15 @@ def first_few(texts: Sequence[str], between: str) -> str:
     return between.join(texts[:NAMED_MAX]) + more
 
 
-def _outage_words(episode: Episode) -> Iterator[str]:
+def outage_words(episode: Episode) -> Iterator[str]:
+    """Yield the downtime of each resource, and then what the checks saw."""
     over: dict[str, list[Outage]] = {}
     lasting: dict[str, list[str]] = {}
     for each in episode.outages:
         if each.ended_ms:
             over.setdefault(each.service, []).append(each)
         else:
-            lasting.setdefault(_lasting_text(each, episode), []).append(each.service)
+            lasting.setdefault(lasting_text(each, episode), []).append(each.service)
     longest_first = sorted(over.values(), key=_total_ms, reverse=True)
     if longest_first:
         told = [_downtime_text(each, is_first=not at) for at, each in enumerate(longest_first)]
@@ -131,6 +129,7 @@ def _outage_words(episode: Episode) -> Iterator[str]:
             told[NAMED_MAX:] = [f"{len(rest)} more for up to {length_text(_total_ms(rest[0]))}"]
         yield ", ".join(told)
     yield from (f"{first_few(names, ', ')} {text}" for text, names in lasting.items())
+    yield from filter(None, [_client_words(episode)])
 
 
 def _client_words(episode: Episode) -> str:
@@ -152,7 +151,8 @@ def _downtime_text(outages: Sequence[Outage], *, is_first: bool) -> str:
     return f"{text} ({expected})" if is_first and (expected := _expected(outages[0])) else text
 
 
-def _lasting_text(outage: Outage, episode: Episode) -> str:
+def lasting_text(outage: Outage, episode: Episode) -> str:
+    """Return what is known about an outage that had not ended with its episode."""
     if outage.ended_in:
         return f"down until incident {outage.ended_in}"
     if episode.is_cut or not episode.had_quorum:
@@ -164,7 +164,8 @@ def _expected(outage: Outage) -> str:
     return "" if outage.expected_ms is None else f"expected {length_text(outage.expected_ms)}"
 
 
-def _doubt(episode: Episode) -> str:
+def doubt_text(episode: Episode) -> str:
+    """Return why the record may be incomplete; "" if it is whole."""
     if episode.is_cut:
         return "the rest was not recorded, because the node stopped"
     if not episode.ended_ms:
@@ -209,7 +210,7 @@ def time_line(episode: Episode, *, is_full: bool = False) -> list[str]:
     hidden = sum(step.task != DECIDE for step in frozenset(episode.steps).difference(steps))
     hidden += len(episode.outages) - len(outages)
     lines += [f"--full shows {hidden} more."] * bool(hidden)
-    return lines + [f"({doubt})" for doubt in (_doubt(episode),) if doubt]
+    return lines + [f"({doubt})" for doubt in (doubt_text(episode),) if doubt]
 
 
 def telling_steps(steps: Sequence[Step]) -> Sequence[Step]:

@@ -9,6 +9,8 @@ There is no I/O here; `adapters.history` runs it in a worker process and stores 
     services    which services are up where, and since when one is down
     takeovers   when a successor took a stateless address
     client_outages   downtime as the end-to-end checks saw it
+    effects     where each service of `service add` served, and what troubled it
+    entries     folds the stored episodes into one entry for each command or fault
     episode     the steps and outages from a cause until the cluster has settled
     availability, service_availability   uptime and downtime, computed from what was stored
     secrets     removes a value from a stored configuration

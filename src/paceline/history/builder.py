@@ -24,6 +24,7 @@ from paceline.history.client_outages import (
     Doubted,
     Ended,
 )
+from paceline.history.effects import Effects
 from paceline.history.episode import CANCELLED, DONE_WORDS, OpenEpisode, count_actions
 from paceline.history.intents.comparison import Configured, configured_in
 from paceline.history.intents.finder import find_intents
@@ -32,7 +33,7 @@ from paceline.history.picture import Change, Picture, Tables
 from paceline.history.secrets import KeptConfiguration
 from paceline.history.services import Services
 from paceline.history.takeovers import Takeover, Takeovers
-from paceline.model.history import Episode, HistoryEvent, Outage
+from paceline.model.history import STOPPED_OUTSIDE, Episode, HistoryEvent, Outage
 from paceline.model.identifiers import base_name
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.replan_reasons import replan_text
@@ -84,6 +85,7 @@ class HistoryBuilder:
         self._episode: OpenEpisode | None = None
         self._clients = ClientOutages()
         self._takeovers = Takeovers()
+        self._effects = Effects()
         self._answering: tuple[str, ...] = ()
         self._check_events: dict[str, HistoryEvent] = {}
         self._last_failover: Episode | None = None
@@ -160,9 +162,8 @@ class HistoryBuilder:
             self._tell_status(status)
         if glance.configuration is not None:
             self._tell_change(glance.configuration, is_taken_over=is_new_view)
-        for (node, _, entry_id), row in () if is_new_view else self._tables.results.items():
-            if entry_id.endswith("_last_failure_0"):
-                self._tell_cause(causes.failure_event(node, row, self._now_ms))
+        if not is_new_view:
+            self._tell_failures(status)
         taken = self._takeovers.find_new(
             self._tables.results, witnessed, self._now_ms, self.notice_ms
         )
@@ -189,6 +190,8 @@ class HistoryBuilder:
         for news in self._clients.follow(status.checks, self._now_ms) if glance.view else ():
             self._tell_check(news)
         episode = self._episode
+        if change.rows or change.outline or glance.configuration is not None:
+            self._effects.follow(episode.effects if episode else {}, self._services.nodes, status)
         if episode is not None and glance.view:
             episode.had_quorum = status.is_quorate
             last = episode.causes[-1]
@@ -239,8 +242,18 @@ class HistoryBuilder:
             elif event.kind == "node-joined":
                 self._gone_ms.pop(event.node, None)
 
+    def _tell_failures(self, status: ClusterStatus) -> None:
+        for (node, _, entry_id), row in self._tables.results.items():
+            if entry_id.endswith("_last_failure_0"):
+                episode = self._tell_cause(causes.failure_event(node, row, self._now_ms))
+                self._effects.note_result(episode.effects, node, row, status)
+            elif self._episode and row.task == "stop" and STOPPED_OUTSIDE in row.exit_reason:
+                self._effects.note_result(self._episode.effects, node, row, status)
+
     def _tell_change(self, configuration: bytes, *, is_taken_over: bool) -> None:
-        before, self._configured = self._configured, configured_in(parse_cib(configuration))
+        root = parse_cib(configuration)
+        before, self._configured = self._configured, configured_in(root)
+        self._effects.configure(self._configured)
         if before is None:
             return
         found = find_intents(before, self._configured)
@@ -248,9 +261,8 @@ class HistoryBuilder:
             if thing not in before.things:
                 self._services.forget(thing.name)
         origin = self._picture.outline.status.last_change
-        self._tell_cause(
-            causes.change_event(origin, found, self._now_ms, is_taken_over=is_taken_over)
-        )
+        event = causes.change_event(origin, found, self._now_ms, is_taken_over=is_taken_over)
+        self._tell_cause(causes.with_epochs(event, root))
 
     def _tell_cause(self, event: HistoryEvent) -> OpenEpisode:
         episode = self._open()
@@ -330,6 +342,9 @@ class HistoryBuilder:
         began_ms = self._began_ms.pop(flight.ref, None)
         if self._episode is not None:
             self._episode.end(flight, self._now_ms, problem)
+            if not problem and task in ("start", "promote"):
+                status = self._picture.outline.status
+                self._effects.note_start(self._episode.effects, resource, status)
         # While a node is lost, the start of a stateless address also waits for the network.
         is_usual = not (action.probed_address and self._gone_ms)
         if not problem and is_usual and began_ms is not None and began_ms <= self._now_ms:
@@ -396,9 +411,9 @@ class HistoryBuilder:
 
     def _tell_outage(self, outage: Outage) -> None:
         name = outage.service
-        self._get_episode(f"a monitor reported a state change of {outage.resource}").note_outage(
-            outage
-        )
+        episode = self._get_episode(f"a monitor reported a state change of {outage.resource}")
+        episode.note_outage(outage)
+        self._effects.note(episode.effects, outage.resource, self._picture.outline.status)
         if outage.ended_ms:
             length = length_text(outage.ended_ms - outage.began_ms)
             text = f"{name} is running again on {outage.node} after {length} of downtime"
@@ -452,12 +467,16 @@ class HistoryBuilder:
             and last
             and last.ended_ms >= max(outage.began_ms, self._now_ms - SAME_INCIDENT_MS_MAX)
         ):
-            last = replace(last, client_outages=(*last.client_outages, outage))
+            effects = {each.service: each for each in last.effects}
+            self._effects.note_client_outage(effects, failure, last.outages)
+            outages = (*last.client_outages, outage)
+            last = replace(last, client_outages=outages, effects=tuple(effects.values()))
             self._last_failover = self._pages.episodes[last.number] = last
         else:
             episode = self._open()
             episode.causes += [] if is_open else [cause]
             episode.client_outages.append(outage)
+            self._effects.note_client_outage(episode.effects, failure, episode.as_value().outages)
         text = f"{name} answers clients again after {length_text(ended_ms - outage.began_ms)}"
         self._tell("check-recovered", text, node=end.node, resource=name)
 

@@ -2,8 +2,11 @@
 
 from collections.abc import Iterator, Sequence
 
+from msgspec.structs import replace
+
 from paceline.cib.diff.compare import Difference, Facts, Thing, differences
 from paceline.cib.features.fence_tests import NOT_OVER, PROBLEM_ATTRIBUTE
+from paceline.cib.tree import Element
 from paceline.display.dates import length_text
 from paceline.display.history import CHANGED, first_few
 from paceline.history.intents.comparison import Comparison
@@ -22,6 +25,7 @@ from paceline.model.status import (
     OperationOutcome,
     Reach,
 )
+from paceline.model.values.numbers import clamped_int
 from paceline.replica.log.entries import HistoryCleared
 
 SWITCHES = frozenset({
@@ -165,6 +169,13 @@ def change_event(
         intents=tuple(each.done for each in found.intents),
         other_changes=_change_texts(*found.unexplained()) if found.intents else (),
     )
+
+
+def with_epochs(event: HistoryEvent, root: Element) -> HistoryEvent:
+    """Number a change. `num_updates` says how many epochs ago its command made its last change."""
+    texts = (root.get(name, "") for name in ("epoch", "num_updates"))
+    epoch, ago = (clamped_int(each) if each.isdecimal() else 0 for each in texts)
+    return replace(event, epoch=epoch, continues=epoch - ago if 0 < ago < epoch else 0)
 
 
 def _change_texts(before: dict[Thing, Facts], after: dict[Thing, Facts]) -> tuple[str, ...]:

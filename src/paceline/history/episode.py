@@ -15,6 +15,7 @@ from paceline.model.history import (
     Episode,
     HistoryEvent,
     Outage,
+    ServiceEffect,
     Step,
 )
 from paceline.model.identifiers import ActionId
@@ -45,6 +46,7 @@ class OpenEpisode:
         self.causes: list[HistoryEvent] = []
         self.had_quorum = True
         self.client_outages: list[Outage] = []
+        self.effects: dict[str, ServiceEffect] = {}
         self._steps: list[Step] = []
         self._flying: dict[str, int] = {}
         self._fencings: dict[str, int] = {}
@@ -205,6 +207,7 @@ class OpenEpisode:
             phases=_phases(self._steps),
             steps=tuple(self._steps),
             had_quorum=self.had_quorum,
+            effects=tuple(self.effects.values()),
         )
 
 

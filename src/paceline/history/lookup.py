@@ -5,7 +5,7 @@ from collections.abc import Collection, Sequence
 from msgspec.structs import replace
 
 from paceline.display.reasons.fencing import FENCING_REASONS, LOST
-from paceline.model.history import FAULT_KINDS, FENCE, Episode, Fencing, HistoryEvent, Step
+from paceline.model.history import FENCE, Episode, Fencing, HistoryEvent, Step
 from paceline.model.identifiers import base_name
 
 _VAGUE = ("", "unclean", "node is known to be unclean")
@@ -63,8 +63,7 @@ def find_episode_at(episodes: Sequence[Episode], at_ms: int, now_ms: int) -> Epi
         return max(0, episode.began_ms - at_ms, at_ms - ended_ms)
 
     def rank(episode: Episode) -> tuple[bool, int, int]:
-        has_fault = any(cause.kind in FAULT_KINDS for cause in episode.causes)
-        return not has_fault, distance_ms(episode), -episode.began_ms
+        return not episode.has_fault, distance_ms(episode), -episode.began_ms
 
     return min((each for each in episodes if distance_ms(each) <= NEAR_MS), key=rank, default=None)
 

@@ -4,6 +4,8 @@ Times are milliseconds since 1970, by the clock of the node that keeps them. Num
 own, too: they grow, and none is used twice. These records are stored: fields may be added only.
 """
 
+from collections.abc import Iterable
+
 from msgspec import Struct
 
 from paceline.model.identifiers import base_name
@@ -23,6 +25,8 @@ FAULT_KINDS = (
     "address-taken-over",
 )
 """The kinds of events that say that something broke."""
+STOPPED_OUTSIDE = "outside the cluster"
+"""In the exit reason of an operation that finds that somebody else has stopped a systemd unit."""
 SIGN_MS = 60_000
 """After so long without a change a daemon writes down that nothing has changed."""
 SILENCE_MS_MAX = SIGN_MS + 15_000
@@ -35,7 +39,8 @@ class HistoryEvent(Struct, frozen=True, kw_only=True):
     `cause` is empty where it came from outside, `episode` 0 where it belongs to none. `changes`
     names what was changed in the configuration, never with the value of a parameter. `intents`
     say what the user did to services, and `other_changes` are the changes that they do not explain.
-    Without intents, both are empty.
+    Without intents, both are empty. `epoch` numbers the configuration that a change has made, and
+    `continues` is the epoch of the same command's previous change, or 0.
     """
 
     number: int = 0
@@ -50,6 +55,8 @@ class HistoryEvent(Struct, frozen=True, kw_only=True):
     changes: tuple[str, ...] = ()
     intents: tuple[str, ...] = ()
     other_changes: tuple[str, ...] = ()
+    epoch: int = 0
+    continues: int = 0
 
 
 class Step(Struct, frozen=True, kw_only=True):
@@ -96,6 +103,27 @@ class Outage(Struct, frozen=True, kw_only=True):
         return f"{self.resource} (promoted)" if self.is_promotion else self.resource
 
 
+class ServiceEffect(Struct, frozen=True, kw_only=True):
+    """What an episode did to a service that `service add` has made.
+
+    `resources` has the main one first. The service is up without its `timers`. `places` are the
+    nodes on which it served in turn. `troubles` are clauses whose subject is the service.
+    """
+
+    service: str
+    resources: tuple[str, ...]
+    timers: tuple[str, ...] = ()
+    was_up: bool = False
+    is_up: bool = False
+    places: tuple[str, ...] = ()
+    troubles: tuple[str, ...] = ()
+    is_fault: bool = False
+
+    def has(self, outage: Outage) -> bool:
+        """Say whether an outage is one of this service."""
+        return base_name(outage.resource) in self.resources
+
+
 class Episode(Struct, frozen=True, kw_only=True):
     """All from a cause until the cluster was at rest again; `ended_ms` is 0 until then.
 
@@ -119,11 +147,40 @@ class Episode(Struct, frozen=True, kw_only=True):
     steps: tuple[Step, ...] = ()
     had_quorum: bool = True
     is_cut: bool = False
+    effects: tuple[ServiceEffect, ...] = ()
+
+    @property
+    def has_fault(self) -> bool:
+        """Whether something broke."""
+        has_cause = any(each.kind in FAULT_KINDS for each in self.causes)
+        return has_cause or any(each.is_fault for each in self.effects)
 
     @property
     def decisions(self) -> tuple[Step, ...]:
         """Those of its steps that are decisions."""
         return tuple(step for step in self.steps if step.task == DECIDE)
+
+
+class Entry(Struct, frozen=True, kw_only=True):
+    """One line of the history as people read it. It is not stored.
+
+    `parts` are its episodes with their names, and `whole` sums them up.
+    """
+
+    name: str
+    whole: Episode
+    parts: tuple[tuple[str, Episode], ...]
+
+
+def joined_spans(spans: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
+    """Return the beginnings and ends of periods in order, with those that overlap made one."""
+    found: list[tuple[int, int]] = []
+    for began_ms, ended_ms in sorted(spans):
+        if found and began_ms <= found[-1][1]:
+            found[-1] = (found[-1][0], max(found[-1][1], ended_ms))
+        else:
+            found.append((began_ms, ended_ms))
+    return found
 
 
 class Fencing(Struct, frozen=True, kw_only=True):

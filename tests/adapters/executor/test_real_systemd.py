@@ -57,3 +57,38 @@ def test_units_start_stop_fail_and_hang(tmp_path: Path) -> None:
     assert [json.loads(line) for line in done.stdout.splitlines()] == [
         expected for _, expected in steps
     ]
+
+
+_INTERFERING = """
+import asyncio, subprocess, sys
+from pathlib import Path
+from paceline.adapters.executor.systemd import SystemdUnits
+
+async def main():
+    systemd = SystemdUnits(Path("/run/systemd/system"), watch_seconds=0)
+    for first, *words in map(str.split, sys.argv[1:]):
+        await systemd.run("web", "start", timeout_ms=9000)
+        await asyncio.sleep(0.2)
+        subprocess.run(["systemctl", *words, "web"], capture_output=True)
+        await asyncio.sleep(0.3)
+        for task in (first, "stop"):
+            print((await systemd.run("web", task, timeout_ms=9000)).reason)
+    systemd.close()
+
+asyncio.run(main())
+"""
+
+
+def test_only_a_stop_or_restart_by_somebody_else_is_named_as_such(tmp_path: Path) -> None:
+    stopped = "web.service was stopped outside the cluster, or has exited without an error"
+    reasons = {
+        "monitor status": ["", ""],
+        "monitor stop": [stopped, stopped],
+        "stop restart": ["web.service was restarted outside the cluster", ""],
+        "monitor restart": ["", ""],  # A restart that did no harm is not blamed later.
+        "monitor kill --signal=KILL": ["unit web.service is failed", ""],
+    }
+    with booted(tmp_path) as enter:
+        program = ["env", f"PYTHONPATH={SOURCE}", sys.executable, "-c", _INTERFERING, *reasons]
+        done = subprocess.run([*enter, *program], capture_output=True, text=True, timeout=60)
+    assert done.stdout.splitlines() == [x for each in reasons.values() for x in each], done.stderr

@@ -234,7 +234,7 @@ def test_dry_run_tells_the_outage_and_history_what_came_of_it(cluster: KeptClust
     cluster.takes_ms["start"] = 1000
     cluster.pcs.ok("node standby c")
     assert last_line(cluster) == (
-        "root (pcs on a) changed the configuration: node c standby=on -> started ip, web on a;"
+        "root (pcs on a) put c in standby mode -> started ip, web on a;"
         " web down for 2.2 s (expected 800 ms), ip for 1.1 s"
     )
 

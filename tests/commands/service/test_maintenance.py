@@ -50,7 +50,7 @@ def test_all_parts_enter_and_leave_it_and_other_commands_respect_it(cluster):
     cluster.run("paceline service update web --check http://192.168.222.30/up --force")
     assert managed(cluster) == {False}
     assert told(cluster, "unmaintenance web") == ["ended the maintenance of web"]
-    assert "resumed the alerts for web" in " ".join(cluster.run("paceline history").split())
+    assert "resumed the alerts for web" in " ".join(cluster.run("paceline history --full").split())
     assert managed(cluster) == {True}
     assert "no maintenance of its own" in cluster.run(f"{END} web")
     assert "does not exist" in cluster.refused(f"{BEGIN} shop")

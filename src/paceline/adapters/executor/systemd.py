@@ -12,7 +12,8 @@ Source: org.freedesktop.systemd1(5).
 
 import asyncio
 import contextlib
-from dataclasses import dataclass
+import time
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -21,6 +22,7 @@ from dbus_fast.aio import MessageBus
 from dbus_fast.errors import AuthError, DBusError
 
 from paceline.adapters.executor.service import find_name_problem, unit_name
+from paceline.model.history import STOPPED_OUTSIDE
 from paceline.model.status import OperationOutcome
 
 _NAME = "org.freedesktop.systemd1"
@@ -104,6 +106,8 @@ class SystemdUnits:
         self._connecting = asyncio.Lock()
         self._waiting: dict[str, asyncio.Future[str]] = {}
         self._removed: dict[str, str] = {}
+        self._seen_running_us: dict[str, int] = {}
+        """When a start or a monitor last found each unit running, until the cluster stops it."""
         self._is_reload_due = False
         """systemd refused to reload, as it does when /run is nearly full."""
 
@@ -121,11 +125,14 @@ class SystemdUnits:
         until = asyncio.get_running_loop().time() + timeout_ms / 1000
         try:
             async with asyncio.timeout_at(until):
-                return await self._run(unit, task, until)
+                answer = await self._run(unit, task, until)
         except TimeoutError:
             return await self._timed_out(unit, task, timeout_ms)
         except (SystemdError, OSError) as error:
             return UnitAnswer(outcome=OperationOutcome.ERROR, rc=GENERIC, reason=str(error))
+        if answer.rc == OK and task in ("start", *_MONITORS):
+            self._seen_running_us[unit] = time.time_ns() // 1000
+        return answer
 
     async def settle(self, name: str, *, wait_seconds: float) -> str:
         """Wait until no job of the unit is left, else cancel it; return a line for the log."""
@@ -154,7 +161,10 @@ class SystemdUnits:
         if task in _MONITORS:
             return await self._monitor(unit)
         if task == "stop":
-            return await self._stop(unit)
+            interference = await self._find_interference(unit)
+            self._seen_running_us.pop(unit, None)
+            answer = await self._stop(unit)
+            return replace(answer, reason=answer.reason or interference)
         if await self._property(await self._unit_path(unit), "LoadState") in _ABSENT_STATES:
             return _absent(unit)
         if task == "start":
@@ -247,7 +257,29 @@ class SystemdUnits:
         if await self._property(path, "LoadState") == "not-found":
             return _absent(unit)
         reason = f"unit {unit} is {state}" if state == "failed" else ""
+        reason = reason or await self._find_interference(unit)
         return UnitAnswer(outcome=OperationOutcome.DONE, rc=NOT_RUNNING, reason=reason)
+
+    async def _find_interference(self, unit: str) -> str:
+        """Say if somebody else has stopped or restarted a service since it was last seen running.
+
+        A crash leaves it failed. Of an inactive unit systemd usually forgets everything, so a stop
+        that is over looks like an exit without an error.
+        """
+        if (seen_us := self._seen_running_us.get(unit)) is None or not unit.endswith(".service"):
+            return ""
+        with contextlib.suppress(SystemdError):
+            path = await self._unit_path(unit)
+            state = await self._property(path, "ActiveState")
+            if state == "inactive":
+                return f"{unit} was stopped {STOPPED_OUTSIDE}, or has exited without an error"
+            if state == "deactivating" and await self._job_of(path):
+                return f"{unit} was stopped {STOPPED_OUTSIDE}"
+            if state in _RUNNING_STATES or state == "activating":  # The drop-in has Restart=no.
+                left_us = int(await self._property(path, "ActiveExitTimestamp"))
+                if left_us > seen_us:
+                    return f"{unit} was restarted {STOPPED_OUTSIDE}"
+        return ""
 
     async def _settled_state(self, path: str) -> str:
         """Return ActiveState once the unit runs, or is stopped with no job that could start it."""

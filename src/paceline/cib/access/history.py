@@ -95,6 +95,11 @@ class Hidden:
                 one for one in episode.client_outages if not self.is_in(one.resource, one.node)
             ),
             steps=tuple(map(self._step, episode.steps)),
+            effects=tuple(
+                one
+                for one in episode.effects
+                if not self.is_in(*one.resources, *one.timers, *one.places, *one.troubles)
+            ),
         )
 
     def _step(self, step: Step) -> Step:

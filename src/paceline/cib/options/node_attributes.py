@@ -8,6 +8,8 @@ from paceline.model.identifiers import base_name
 TERMINATE, SHUTDOWN = "terminate", "shutdown"
 TERMINATE_BY = "#terminate-by"
 """The user who set `terminate`."""
+WHOLE_STOP = "paceline-stop-all"
+"""Set with `shutdown`, and to the same time, by a command that stops all nodes that are online."""
 PATCH_PROGRESS = "paceline-patch"
 """`RUN PHASE [FAILURE]` on each node of an unfinished `cluster patch`."""
 FENCE_TEST_PROBLEM = "paceline-fence-test"

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from functools import partial
 
-from paceline.cib.options.node_attributes import SHUTDOWN
+from paceline.cib.options.node_attributes import SHUTDOWN, WHOLE_STOP
 from paceline.commands.peers.dry_run import check_can_leave, deed, show_deeds
 from paceline.commands.peers.members import cluster_names, read_cluster_conf, read_conf
 from paceline.commands.peers.readiness import Part, wait_until_ready
@@ -33,6 +33,7 @@ from paceline.commands.request.waiting import (
 )
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.rights import Right
+from paceline.model.status import NodeKind
 from paceline.ports.node_calls import (
     ControlServices,
     DestroyCluster,
@@ -232,6 +233,11 @@ def announce_shutdown(request: Request, ports: Ports, names: Sequence[str]) -> N
         answers = ports.open_peers().ask(asked, FilesRead, wait_ms_max=limit_ms)
         leaving = [name for name, answer in answers if not isinstance(answer, PeerProblem)]
         since = {SHUTDOWN: str(int(str(state.status.get("now_ms", 0))) // 1000)}
+        members = (x for x in state.nodes if x.get("kind", NodeKind.MEMBER) == NodeKind.MEMBER)
+        if all(each.get("name") in leaving for each in members if each.get("is_online")):
+            for name in leaving:  # The alerts then know that the services are meant to stop.
+                whole = {WHOLE_STOP: since[SHUTDOWN]}
+                ports.daemon.set_attributes(whole, node=name, delay_ms=ANNOUNCEMENTS_MS)
         for name in leaving:
             delay_ms = 0 if name == leaving[-1] else ANNOUNCEMENTS_MS
             ports.daemon.set_attributes(since, node=name, delay_ms=delay_ms)

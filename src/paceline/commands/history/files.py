@@ -154,7 +154,7 @@ COMMANDS = (
         handler=show_cib,
         needs=Needs.CLUSTER,
         right=Right.READ,
-        arguments="<time> | [<node>/]<episode>[.<decision>]",
+        arguments="<time> | [<node>/]<incident>[.<decision>]",
         options=(JSON,),
         help="Print the CIB at a given time, or the input of a decision, for crm_simulate -x.",
     ),

@@ -16,6 +16,7 @@ from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.alerts.troubles import troubles_of
 from paceline.display.problems import headline
 from paceline.display.status.health import CHANGED_MEANWHILE, NO_DAEMON, Health, health_of
+from paceline.history.entries import own_entries
 from paceline.model.errors import UnreachableError
 from paceline.model.identifiers import NodeName
 from paceline.model.rights import Right
@@ -81,7 +82,8 @@ def troubles(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError
     known = gather(ports, ports.cib.read())
-    found = troubles_of(known.view, known.snapshot.status, find_problems(known), known.episodes)
+    entries = own_entries(known.episodes)
+    found = troubles_of(known.view, known.snapshot.status, find_problems(known), entries)
     if wants_json(request):
         return as_json(to_builtins(found))
     lines = (*found.broken.values(), *(f"Warning: {each}" for each in found.remarks))

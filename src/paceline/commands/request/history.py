@@ -19,7 +19,7 @@ from paceline.model.values.durations import parse_duration_ms, without_fraction
 from paceline.model.values.numbers import clamped_int
 from paceline.ports.history import Episodes
 
-AT = "at=<time>|<episode>"
+AT = "at=<time>|<incident>"
 """The option of a command that can answer for the past."""
 OTHERS_MAX = 3
 """Members that are asked, one after the other."""

@@ -5,9 +5,10 @@ from collections.abc import Iterator, Sequence
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.history import Source, is_within, sources
 from paceline.display.history import time_text
+from paceline.history.entries import entries_of
 from paceline.history.lookup import find_episode_at, with_later_ends
 from paceline.model.errors import refusal
-from paceline.model.history import Episode, Span
+from paceline.model.history import Entry, Episode, Span
 
 COMINGS = ("began", "node-joined", "quorum-gained")
 """Causes at the very edge of the time that a node has."""
@@ -16,6 +17,8 @@ CLOCK_SKEW_MS = 60_000
 EPISODE_MS_MAX = 3_600_000
 """The episode of a time is looked for among those that began at most this long before it."""
 SEARCHED_MAX = 1000
+ENTRY_MS_MAX = 24 * 3_600_000
+"""The other episodes of a command are looked for from this much earlier."""
 
 
 def all_episodes(
@@ -52,6 +55,22 @@ def get_episode_at(request: Request, ports: Ports, at_ms: int) -> tuple[Source, 
         if head is found and (whole := source.past.episode(head.number)):
             return source, whole
     raise refusal("no-such-episode", f"the history has no incident at {time_text(at_ms)}")
+
+
+def entry_around(request: Request, ports: Ports, source: Source, episode: Episode) -> Entry:
+    """Return the entry that has an episode. Other nodes are asked only if it has several."""
+    name, since_ms = source.name_of(episode), max(0, episode.began_ms - ENTRY_MS_MAX)
+
+    def find_among(named: Sequence[tuple[str, Episode]]) -> Entry | None:
+        return next((each for each in entries_of(named) if name in dict(each.parts)), None)
+
+    heads = source.past.episodes(since_ms=since_ms, limit=SEARCHED_MAX)
+    linked = with_later_ends([(source.name_of(each), each) for each in heads])
+    own = find_among([(source.name_of(each), each) for each in linked])
+    if own is None or len(own.parts) == 1:
+        return own or entries_of([(name, episode)])[0]
+    every = all_episodes(request, ports, since_ms=since_ms)
+    return find_among([(other.name_of(each), each) for other, each in every]) or own
 
 
 def whole_episode(

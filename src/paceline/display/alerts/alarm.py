@@ -25,6 +25,7 @@ from paceline.display.alerts.wording import (
 from paceline.display.problems import down_since_ms, problem_line
 from paceline.model.health.alert_message import AlertMessage
 from paceline.model.health.problem import Impact, Kind, Problem, Severity, flattened
+from paceline.model.history import joined_spans
 
 CALM_MS = 5_000
 """What fails again within this time belongs to the same incident."""
@@ -59,11 +60,13 @@ class _Incident:
         self._spans: dict[str, set[Span]] = {}
         self._open: dict[str, Span] = {}
         self._seen_down: set[str] = set()
+        self._services: dict[str, str] = {}
 
     def measure(self, look: Troubles, critical: Sequence[Problem], now_ms: int) -> None:
         """Note which services are down, and the outages that the history has measured."""
         down = {each.service: each for each in _down(critical)}
         self._seen_down.update(down)
+        self._services |= look.services
         for name in self._open.keys() - down.keys():
             self._spans.setdefault(name, set()).add(self._open.pop(name))
         for name, impact in down.items():
@@ -87,11 +90,22 @@ class _Incident:
         The history also measures planned stops. Unless something failed, only the services that a
         problem took down belong to the incident.
         """
+        found: dict[str, list[Span]] = {}
+        for name, spans in self._spans.items():
+            if self.story or name in self._seen_down:
+                found.setdefault(self._services.get(name, name), []).extend(spans)
         return {
-            name: _covered_ms(spans)
-            for name, spans in self._spans.items()
-            if self.story or name in self._seen_down
+            name: sum(ended_ms - began_ms for began_ms, ended_ms in joined_spans(spans))
+            for name, spans in found.items()
         }
+
+    def cause_lines(self, look: Troubles) -> list[str]:
+        """Return what the history says about the services, or else the first problem."""
+        since_ms = self.seen_date_ms - LOOK_MS
+        if told := some(each.text for each in look.stories if each.ended_ms >= since_ms):
+            return told
+        cause = self.find_cause() if self.downtimes_ms() else None
+        return [f"Cause: {cause.title}."] if cause else []
 
     def find_cause(self) -> Problem | None:
         """Return the problem that began the downtime. Later ones describe the recovery."""
@@ -110,14 +124,6 @@ class _Incident:
         """Return the time from the first fault to the end of the last problem or outage."""
         dates = [date_ms for spans in self._spans.values() for span in spans for date_ms in span]
         return max((self.last_date_ms, *dates)) - min((self.first_date_ms, *dates))
-
-
-def _covered_ms(spans: Iterable[Span]) -> int:
-    total_ms = reached_ms = 0
-    for began_ms, ended_ms in sorted(spans):
-        total_ms += max(0, ended_ms - max(began_ms, reached_ms))
-        reached_ms = max(reached_ms, ended_ms)
-    return total_ms
 
 
 def _down(problems: Sequence[Problem]) -> Iterator[Impact]:
@@ -243,7 +249,7 @@ def _resolve(incident: _Incident, look: Troubles) -> AlertMessage:
         title += f"; {count}"
     lines = [
         *some(f"{downtime_text({name: ms})}." for name, ms in down_ms.items() if len(down_ms) > 1),
-        *([f"Cause: {cause.title}."] if down_ms and (cause := incident.find_cause()) else []),
+        *incident.cause_lines(look),
         *story,
         *(("Not resolved:", *problem_lines(remaining, look.time_ms)) if remaining else ()),
         "For the timeline, run: paceline history",

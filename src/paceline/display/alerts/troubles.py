@@ -3,18 +3,32 @@
 from collections.abc import Iterator, Sequence
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from paceline.cib.features.fence_tests import TEST_CLIENT, is_fencing_a_test
+from paceline.cib.options.node_attributes import SHUTDOWN, WHOLE_STOP
+from paceline.display.history_entries import entry_line
 from paceline.display.problems import advice_text, problem_line
 from paceline.display.status.history import task_text
 from paceline.display.status.view import StatusView, primitives
 from paceline.model.health.problem import Problem, Severity, flattened
-from paceline.model.history import Episode
+from paceline.model.history import Entry
 from paceline.model.identifiers import base_name
 from paceline.model.status import ClusterStatus, NodeKind
+from paceline.model.values.numbers import clamped_int
 
-RECENT_EPISODES = 20
-"""An incident's downtime is looked up in this many episodes."""
+RECENT_ENTRIES = 20
+"""An incident's downtime and cause are looked up in this many entries of the history."""
+WHOLE_STOP_S_MAX = 120
+"""A node's shutdown belongs to a stop of the whole cluster if it began this close to that."""
+_OF_A_STOP = (
+    "service-down",
+    "resource-stopped",
+    "resource-changing",
+    "node-leaving",
+    "node-offline",
+    "node-standby",
+)
 _KEYS = {"interlock-refused": "interlock", "no-progress": "progress"}
 
 
@@ -26,12 +40,20 @@ class Downtime(Struct, frozen=True, kw_only=True):
     ended_ms: int
 
 
+class Story(Struct, frozen=True, kw_only=True):
+    """A fault that affected services, in the history's words. It has ended."""
+
+    ended_ms: int
+    text: str
+
+
 class Troubles(Struct, frozen=True, kw_only=True):
     """One look at the cluster, which `monitoring troubles` prints as JSON.
 
     `broken` and `remarks` repeat the critical `problems` and the warnings as text, followed by
     their consequences. `mishaps` are on record, and show what healed between two looks.
-    `unreported` are the members whose hosts nothing is known about.
+    `unreported` are the members whose hosts nothing is known about. `services` has the name of the
+    service to which a resource belongs, for those in the recent history.
     """
 
     cluster: str = ""
@@ -47,6 +69,8 @@ class Troubles(Struct, frozen=True, kw_only=True):
     problems: tuple[Problem, ...] = ()
     downtimes: tuple[Downtime, ...] = ()
     unreported: tuple[str, ...] = ()
+    stories: tuple[Story, ...] = ()
+    services: dict[str, str] = {}
 
 
 def critical_of(problems: Sequence[Problem]) -> list[Problem]:
@@ -64,10 +88,12 @@ def troubles_of(
     view: StatusView,
     status: ClusterStatus,
     problems: Sequence[Problem],
-    episodes: Sequence[Episode] = (),
+    entries: Sequence[Entry] = (),
 ) -> Troubles:
     """Return the look, with the problems that the finder found."""
-    here = view.node(status.local_node)
+    here, entries = view.node(status.local_node), entries[-RECENT_ENTRIES:]
+    if _is_stopped_as_whole(status):
+        problems = [_as_planned(each) for each in problems]
     broken: dict[str, str] = {}
     consequences = (x for root in problems if not root.acknowledged for x in root.consequences)
     listed = [*problems, *flattened(consequences)]
@@ -88,9 +114,41 @@ def troubles_of(
         mishaps=dict(_mishaps(view, status)),
         remarks=tuple(map(_text, warnings_of(listed))),
         problems=tuple(problems),
-        downtimes=tuple(_downtimes(view, episodes[-RECENT_EPISODES:])),
+        downtimes=tuple(_downtimes(view, entries)),
         unreported=tuple(name for name in members if name not in reporting),
+        stories=tuple(
+            Story(ended_ms=each.whole.ended_ms, text=entry_line(each))
+            for each in entries
+            if each.whole.has_fault and each.whole.effects and each.whole.ended_ms
+        ),
+        services={
+            name: one.service
+            for each in entries
+            for one in each.whole.effects
+            for name in one.resources
+        },
     )
+
+
+def _is_stopped_as_whole(status: ClusterStatus) -> bool:
+    """Say whether one command has asked all members to stop. A last node's reboot is an outage."""
+
+    def is_asked(attributes: dict[str, str]) -> bool:
+        asked, began = (attributes.get(each, "") for each in (WHOLE_STOP, SHUTDOWN))
+        is_known = asked.isdecimal() and began.isdecimal()
+        return is_known and abs(clamped_int(began) - clamped_int(asked)) <= WHOLE_STOP_S_MAX
+
+    members = [x for x in status.nodes if x.kind is NodeKind.MEMBER and x.is_online]
+    return bool(members) and all(is_asked(dict(each.attributes)) for each in members)
+
+
+def _as_planned(problem: Problem) -> Problem:
+    """Services are meant to go down with the cluster. Whatever fails meanwhile is still told."""
+    is_explained = all(each.code in _OF_A_STOP for each in flattened((problem,)))
+    if problem.severity is Severity.WARNING or not is_explained:
+        return problem
+    consequences = tuple(map(_as_planned, problem.consequences))
+    return replace(problem, severity=Severity.BUSY, affected=(), consequences=consequences)
 
 
 def _sender(status: ClusterStatus) -> str:
@@ -111,14 +169,16 @@ def _text(problem: Problem) -> str:
     return f"{problem_line(problem)}. {advice_text(problem)}".strip()
 
 
-def _downtimes(view: StatusView, episodes: Sequence[Episode]) -> Iterator[Downtime]:
+def _downtimes(view: StatusView, entries: Sequence[Entry]) -> Iterator[Downtime]:
     services = {
         base_name(each.id): top.id
         for top in view.resources
         for each in primitives((top,))
         if each.agent_class != "stonith"
     }
-    for outage in (one for episode in episodes for one in episode.outages if one.ended_ms):
+    services |= {top.id: top.id for top in view.resources if top.id in services.values()}
+    outages = (one for x in entries for one in (*x.whole.outages, *x.whole.client_outages))
+    for outage in (each for each in outages if each.ended_ms):
         if service := services.get(base_name(outage.resource)):
             yield Downtime(service=service, began_ms=outage.began_ms, ended_ms=outage.ended_ms)
 

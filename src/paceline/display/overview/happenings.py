@@ -5,13 +5,14 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from paceline.display.history import (
-    episode_words,
+    episode_line,
     is_bookkeeping,
     other_changes,
     outage_text,
     step_text,
     telling_steps,
 )
+from paceline.display.history_entries import entry_words, is_planned, is_worth_listing, other_parts
 from paceline.display.overview.details import ROWS_MAX, filled
 from paceline.display.overview.records import (
     Detail,
@@ -24,7 +25,7 @@ from paceline.display.overview.records import (
 )
 from paceline.display.overview.situation import Situation
 from paceline.display.reasons.explanation import short_reason, why_text
-from paceline.model.history import FAULT_KINDS, Episode, HistoryEvent, Step
+from paceline.model.history import FAULT_KINDS, Entry, Episode, HistoryEvent, Step
 from paceline.model.identifiers import base_name
 from paceline.model.text.plain_text import one_line
 
@@ -33,22 +34,27 @@ DECISIONS_MAX = 3
 """How many decisions of an episode are computed again for their reasons."""
 
 
-def happening_of(name: str, episode: Episode) -> Happening:
-    """Return an episode in short; `name` is what `paceline history` calls it."""
+def happening_of(entry: Entry) -> Happening:
+    """Return an entry in short. Downtime is never shown as well, not even a planned one."""
+    episode = entry.whole
     if not (episode.ended_ms or episode.is_cut):
         level = Level.BUSY
-    elif any(cause.kind in FAULT_KINDS for cause in episode.causes):
+    elif episode.has_fault:
         level = Level.WARNING
+    elif episode.outages or episode.client_outages:
+        level = Level.OFF if is_planned(episode) else Level.WARNING
     else:
         level = Level.WELL if episode.deeds else Level.OFF
-    what, outcome = episode_words(episode)
-    return Happening(name=name, time_ms=episode.began_ms, level=level, what=what, outcome=outcome)
+    what, outcome = entry_words(entry)
+    return Happening(
+        name=entry.name, time_ms=episode.began_ms, level=level, what=what, outcome=outcome
+    )
 
 
-def with_past(overview: Overview, episodes: Sequence[Episode]) -> Overview:
-    """Return the overview with this node's last episodes, which come newest last."""
-    newest = [each for each in reversed(episodes) if not is_bookkeeping(each)][:HAPPENINGS_MAX]
-    return replace(overview, happenings=tuple(happening_of(str(e.number), e) for e in newest))
+def with_past(overview: Overview, entries: Sequence[Entry]) -> Overview:
+    """Return the overview with this node's last entries, which come newest last."""
+    newest = [x for x in reversed(entries) if is_worth_listing(x) and not is_bookkeeping(x.whole)]
+    return replace(overview, happenings=tuple(map(happening_of, newest[:HAPPENINGS_MAX])))
 
 
 def with_events(detail: Detail, events: Sequence[HistoryEvent]) -> Detail:
@@ -88,13 +94,13 @@ def _change_sections(episode: Episode) -> tuple[Section, ...]:
 
 
 def episode_detail(
-    name: str, episode: Episode, decided_on: Sequence[Situation], now_ms: int
+    name: str, episode: Episode, entry: Entry, decided_on: Sequence[Situation], now_ms: int
 ) -> Detail:
-    """Return an episode's steps, and the reasons that its decisions had."""
-    told = happening_of(name, episode)
+    """Return an episode's steps, and the reasons of its decisions. `entry` has the episode."""
+    told = happening_of(entry)
 
     def row(began_ms: int, ended_ms: int, level: Level, what: str) -> Row:
-        end_ms = ended_ms or (now_ms if told.level is Level.BUSY else episode.ended_ms)
+        end_ms = ended_ms or (episode.ended_ms or (0 if episode.is_cut else now_ms))
         return Row(time_ms=began_ms, took_ms=max(0, end_ms - began_ms), level=level, what=what)
 
     rows = []
@@ -113,6 +119,10 @@ def episode_detail(
         if part.next_tasks
     )
     why = tuple(line for each in list(reasons)[:ROWS_MAX] for line in each)
+    others = tuple(
+        Row(time_ms=each.began_ms, level=Level.OFF, what=episode_line(each), incident=other)
+        for other, each in other_parts(entry, name)
+    )
     return Detail(
         title=told.what,
         state=told.outcome or "no action was needed",
@@ -120,7 +130,8 @@ def episode_detail(
         sections=filled(
             *_change_sections(episode),
             Section(title="Timeline", form=Form.SCALE, rows=tuple(rows)),
-            Section(title="Reasons at the time", lines=why),
+            Section(title="Other steps of this entry", form=Form.ROWS, rows=others),
+            Section(title="Reasons at the time", lines=why, is_folded=bool(episode.effects)),
         ),
         incident=name,
     )

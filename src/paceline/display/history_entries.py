@@ -1,0 +1,264 @@
+"""An entry of the history in plain words: the service, the cause, and the clients' downtime.
+
+Internal attributes, and the resources of which a service consists, are left to `display.history`.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from paceline.cib.options.node_attributes import PATCH_PROGRESS
+from paceline.display.dates import length_text
+from paceline.display.history import (
+    CHANGED,
+    NAMED_MAX,
+    doubt_text,
+    episode_words,
+    lasting_text,
+    other_changes,
+    outage_words,
+)
+from paceline.model.history import (
+    STOPPED_OUTSIDE,
+    Entry,
+    Episode,
+    HistoryEvent,
+    Outage,
+    ServiceEffect,
+    joined_spans,
+)
+from paceline.model.identifiers import base_name
+from paceline.model.service.decision import AVOID_PREFIX
+from paceline.model.service.preference import FAILBACK_PREFIX, FailbackState
+from paceline.model.text.plain_text import one_line
+
+_FAILBACK = re.compile(rf"{FAILBACK_PREFIX}(\S+) of (\S+) changed to {FailbackState.DUE}")
+_MARK = re.compile(rf"{AVOID_PREFIX}(\S+) of (\S+) changed to (failed|no-carrier|cut-off)")
+_STANDBY = re.compile(r"node (\S+) standby(?:=(?:on|true)|( unset|=off|=false))")
+_OWN_ATTRIBUTES = ("paceline-", "master-")
+_OWN_CHANGE = re.compile(
+    r"properties (cluster-name (changed|set), )?dc-version \w+"
+    rf"|node \S+ ((master-\S+|{PATCH_PROGRESS}) \w+(, |$))+"
+)
+_CLEANUP = re.compile(
+    r"removed the temporary constraint of .*|temporary constraint of \S+ removed"
+    r"|let \S+ start again|kept \S+ on \S+ during a restart|resumed the alerts for .*"
+    r"|asked to stop \S+ before its removal|resource \S+ meta target-role \(score INFINITY\) unset"
+)
+"""What a command does only to prepare or to finish its real work."""
+_OF_NODES = ("fenced ", "unfenced ", "could not ", "cancelled ")
+"""The deeds that concern no resource begin so."""
+
+
+def is_internal(cause: HistoryEvent) -> bool:
+    """Say whether a cause is only the cluster's own bookkeeping. A failback is a real cause."""
+    if cause.kind == "attribute":
+        return cause.text.startswith(_OWN_ATTRIBUTES) and not _FAILBACK.fullmatch(cause.text)
+    return bool(cause.changes) and all(map(_OWN_CHANGE.fullmatch, cause.changes))
+
+
+def is_worth_listing(entry: Entry) -> bool:
+    """Say whether an entry has more than bookkeeping, of which nothing came."""
+    return _has_news(entry.whole)
+
+
+def _has_news(episode: Episode) -> bool:
+    has_result = bool(episode.deeds or episode.outages or episode.client_outages)
+    return has_result or not all(map(is_internal, episode.causes))
+
+
+def is_planned(episode: Episode) -> bool:
+    """Say whether a command or a failback is the cause, and nothing has failed."""
+    return not episode.has_fault and any(
+        (each.kind in ("configured", "node-leaving") and not is_internal(each))
+        or _FAILBACK.fullmatch(each.text)
+        for each in episode.causes
+    )
+
+
+def entry_line(entry: Entry) -> str:
+    """Return an entry in one line."""
+    what, outcome = entry_words(entry)
+    between = " " if _told_effects(entry.whole) else " -> "
+    return f"{what}{between}{outcome}" if outcome else what
+
+
+def entry_words(entry: Entry) -> tuple[str, str]:
+    """Return what happened, and then the downtime and what else came of it."""
+    episode = entry.whole
+    effects, causes = _told_effects(episode), _plain_causes(episode)
+    if not effects:
+        return episode_words(replace(episode, causes=causes or episode.causes))
+    what = [episode_words(replace(episode, causes=causes))[0]]
+    what += [_story(each, episode) for each in effects[:NAMED_MAX]]
+    if more := effects[NAMED_MAX:]:
+        what.append(f"Also affected: {', '.join(each.service for each in more)}")
+    deeds = [each for each in episode.deeds if each.startswith(_OF_NODES)]
+    stopped = (x for x in effects if any(STOPPED_OUTSIDE in each for each in x.troubles))
+    outcome = [
+        _downtime_words(effects, episode),
+        f"The cluster {' and '.join(deeds)}" * bool(deeds),
+        "; ".join(outage_words(_without_services(episode))),
+        doubt_text(episode).capitalize(),
+    ]
+    advice = [f"Before such work, run: paceline service maintenance {x.service}" for x in stopped]
+    return _sentences(what), " ".join(filter(None, (_sentences(outcome), *advice[:1])))
+
+
+def service_words(entry: Entry, service: str) -> str:
+    """Return an entry as far as it concerns one service; "" if it does not."""
+    whole = entry.whole
+    own = tuple(each for each in _told_effects(whole) if each.service == service)
+    if not own:
+        return ""
+    outages = tuple(each for each in whole.outages if own[0].has(each))
+    checked = tuple(each for each in whole.client_outages if own[0].has(each))
+    others = {x for each in whole.effects if each is not own[0] for x in each.resources}
+    causes = tuple(each for each in whole.causes if base_name(each.resource) not in others)
+    part = replace(whole, effects=own, outages=outages, client_outages=checked, causes=causes)
+    return entry_line(replace(entry, whole=part))
+
+
+def other_parts(entry: Entry, name: str) -> list[tuple[str, Episode]]:
+    """Return an entry's other episodes, without those that are only bookkeeping."""
+    return [(other, each) for other, each in entry.parts if other != name and _has_news(each)]
+
+
+def _sentences(texts: Sequence[str]) -> str:
+    return one_line(" ".join(f"{each}." for each in texts if each))
+
+
+def _told_effects(episode: Episode) -> list[ServiceEffect]:
+    """Return the effects of which there is something to say, those of faults first."""
+    told = [
+        each
+        for each in episode.effects
+        if each.troubles
+        or _outages(each, episode)
+        or len(each.places) > 1
+        or (each.is_up and not each.was_up)
+    ]
+    return sorted(told, key=lambda each: not each.is_fault)
+
+
+def _outages(effect: ServiceEffect, episode: Episode) -> list[Outage]:
+    return [each for each in (*episode.outages, *episode.client_outages) if effect.has(each)]
+
+
+def _without_services(episode: Episode) -> Episode:
+    own = {name for each in episode.effects for name in (*each.resources, *each.timers)}
+    return replace(
+        episode,
+        outages=tuple(x for x in episode.outages if base_name(x.resource) not in own),
+        client_outages=tuple(x for x in episode.client_outages if x.resource not in own),
+    )
+
+
+# Causes
+
+
+def _plain_causes(episode: Episode) -> tuple[HistoryEvent, ...]:
+    """Return the causes that the services' troubles do not tell already, in the user's terms."""
+    names = {name: each.service for each in episode.effects for name in each.resources}
+    troubled = {name for each in episode.effects if each.troubles for name in each.resources}
+    is_added = False
+    found = []
+    for cause in episode.causes:
+        is_of_trouble = cause.kind in ("resource-failed", "check-failed") and bool(cause.node)
+        if is_of_trouble and base_name(cause.resource) in troubled:
+            continue
+        if text := _attribute_text(cause, names):
+            found.append(replace(cause, kind=episode.kind, text=text))
+        elif cause.kind != "configured":
+            found += [] if is_internal(cause) else [cause]
+        elif not (is_internal(cause) or (is_added and cause.continues)):
+            found.append(_as_command(cause))
+            is_added |= any(re.match(r"added the \S+ service ", each) for each in cause.intents)
+    return tuple([each for each in found if not _is_cleanup(each)] or found)
+
+
+def _attribute_text(cause: HistoryEvent, names: dict[str, str]) -> str:
+    """Word a failback. A mark is worded only in older records, which have no troubles."""
+    if found := _FAILBACK.fullmatch(cause.text):
+        return f"{found[2]}, the preferred node of {names.get(found[1], found[1])}, is healthy"
+    if (found := _MARK.fullmatch(cause.text)) and not names:
+        trouble = "failed its check" if found[3] == "failed" else "lost its network"
+        return f"{found[1]} {trouble} on {found[2]}"
+    return ""
+
+
+def _as_command(cause: HistoryEvent) -> HistoryEvent:
+    """Say "put worker1 in standby mode" for that change of a node's attribute."""
+    found = [_STANDBY.fullmatch(each) for each in cause.changes]
+    if cause.intents or not (found and all(found) and cause.text.endswith(CHANGED)):
+        return cause
+    intents = (
+        f"took {each[1]} out of standby mode" if each[2] else f"put {each[1]} in standby mode"
+        for each in found
+        if each
+    )
+    return replace(cause, intents=tuple(intents))
+
+
+def _is_cleanup(cause: HistoryEvent) -> bool:
+    told = (*cause.intents, *other_changes(cause))
+    return bool(told) and all(map(_CLEANUP.fullmatch, told))
+
+
+# Services
+
+
+def _story(effect: ServiceEffect, episode: Episode) -> str:
+    """Return a sentence such as "db stopped answering on a (port 3306 closed) and moved to b"."""
+    clauses = [*effect.troubles[:NAMED_MAX], *_ending(effect, episode)]
+    but_last = ", ".join(clauses[:-1])
+    between = ", and " if len(clauses) > 2 else " and " * bool(but_last)
+    return f"{effect.service} {but_last}{between}{clauses[-1]}"
+
+
+def _ending(effect: ServiceEffect, episode: Episode) -> Iterator[str]:
+    places, own = effect.places, [each for each in episode.outages if effect.has(each)]
+    lasting = next((each for each in own if not each.ended_ms), None)
+    if places and not effect.was_up:
+        yield f"started on {places[0]}"
+    if len(places) > 1:
+        origin = f" from {places[0]}" * (effect.was_up and not effect.troubles)
+        ways = [f"to {each}" for each in places[1:]]
+        if len(ways) > 1 and places[-1] == places[0]:
+            ways[-1] = f"back {ways[-1]}"
+        yield f"moved{origin} {', then '.join(ways)}"
+    if lasting is not None:
+        yield from _lasting(effect, lasting, episode)
+    elif not effect.is_up and (own or not effect.troubles):
+        yield "did not come up in this incident"
+    elif effect.is_up and effect.was_up and len(places) == 1:
+        if own:
+            yield f"was started again on {places[0]}"
+        else:
+            yield f"{'recovered' if _outages(effect, episode) else 'stayed'} on {places[0]}"
+
+
+def _lasting(effect: ServiceEffect, outage: Outage, episode: Episode) -> Iterator[str]:
+    text = lasting_text(outage, episode)
+    if text == "stayed down" and is_planned(episode) and effect.places:
+        yield f"was stopped on {effect.places[-1]}"
+    else:
+        yield {"down": "is down", "stayed down": text}.get(text, f"was {text}")
+
+
+def _downtime_words(effects: Sequence[ServiceEffect], episode: Episode) -> str:
+    """An outage that has not ended has no length, so its service gets none."""
+    told = []
+    for effect in effects:
+        outages = _outages(effect, episode)
+        if outages and all(each.ended_ms for each in outages):
+            spans = joined_spans((each.began_ms, each.ended_ms) for each in outages)
+            total_ms = sum(ended_ms - began_ms for began_ms, ended_ms in spans)
+            count = f" in {len(spans)} outages" * (len(spans) > 1)
+            told.append((effect.service, f"for {length_text(total_ms)}{count}"))
+    if not told:
+        return ""
+    (first, length), *rest = told
+    head = f"Down {length}" if len(effects) == 1 else f"{first} was down {length}"
+    return ", ".join((head, *(f"{name} {each}" for name, each in rest)))

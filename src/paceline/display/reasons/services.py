@@ -1,0 +1,97 @@
+"""`why` of a service that `service add` has made, without its scores, rules and marks."""
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from paceline.display.checks import check_text
+from paceline.display.decisions import decision_text, explain_marks
+from paceline.display.problems import names_text
+from paceline.display.reasons.causes import HELD, cause_text, leaving_text
+from paceline.display.reasons.scores import contribution_text
+from paceline.display.reasons.stateless import stateless_lines
+from paceline.model.explanation import Explanation, NodeVerdict
+from paceline.model.identifiers import base_name
+from paceline.model.service.decision import find_decision
+from paceline.model.service.services import Service
+from paceline.model.snapshot import Snapshot
+from paceline.model.values.scores import MINUS_INFINITY
+from paceline.services.checks.results import verdict_of
+from paceline.services.readiness import find_obstacles
+
+_BY_SCORES = ("better", "less-loaded", "promoted", "outranked")
+_WAITS = ("awaits-network", "awaits-server", "leaves-after-server")
+
+
+def without_scores(explanation: Explanation) -> Explanation:
+    """Leave out the comparison of the nodes that could run a resource."""
+    causes = tuple(each for each in explanation.causes if each.code not in _BY_SCORES)
+    verdicts = () if explanation.node_next else explanation.verdicts
+    return replace(explanation, causes=causes, verdicts=verdicts)
+
+
+def is_staying(parts: Sequence[Explanation], node: str) -> bool:
+    """Say whether the cluster is going to leave a service's resources on a node as they are."""
+    return all(
+        each.node_next == node
+        and all(step.task == "monitor" for step in each.steps)
+        and not any(cause.code in _WAITS for cause in each.causes)
+        for each in parts
+        if node in each.nodes_now
+    )
+
+
+def staying_lines(
+    now: Snapshot, service: Service, parts: Sequence[Explanation], node: str
+) -> Iterator[str]:
+    """Yield why a service stays on the node where it serves, and how the other nodes stand."""
+    main, name = service.resources[0], service.name
+    here = [each for each in parts if node in each.nodes_now]
+    held = [cause_text(x, each.resource) for each in here for x in each.causes if x.code in HELD]
+    verdict = verdict_of([each for each in now.status.checks if each.resource == main])
+    trouble = decision_text(find_decision(now.status.decisions, main))
+    if verdict is not None and verdict.problem:
+        yield f"{name} runs on {node}, but {check_text(verdict)}."
+    elif trouble or held:
+        yield f"{name} runs on {node}."
+    else:
+        yield f"{name} stays on {node} because it is {'healthy' if verdict else 'running'} there."
+    yield from filter(None, (trouble, *held[:1]))
+    yield from _standby_lines(now, service, parts, here[0])
+    yield from stateless_lines(here[0])
+
+
+def trouble_lines(now: Snapshot, service: Service) -> Iterator[str]:
+    """Yield the trouble of a service that is moving or down, and the nodes that it avoids."""
+    main = service.resources[0]
+    yield from filter(None, [decision_text(find_decision(now.status.decisions, main))])
+    for node, why in explain_marks(now, main).items():
+        yield f"{service.name} avoids {node}, because {why}."
+
+
+def _standby_lines(
+    now: Snapshot, service: Service, parts: Sequence[Explanation], lead: Explanation
+) -> Iterator[str]:
+    main, free = service.resources[0], []
+    marks, obstacles = explain_marks(now, main), find_obstacles(now.status.readiness, main)
+    siblings = (x for x in parts if base_name(x.resource) == base_name(lead.resource))
+    copies = {node for each in siblings for node in each.nodes_now}
+    for each in (one for one in lead.verdicts if one.node not in lead.nodes_now):
+        if each.refusal and each.node not in copies:
+            yield f"{each.node} cannot run it: {_refusal_text(each)}."
+        elif each.node in marks:
+            yield f"{service.name} avoids {each.node}, because {marks[each.node]}."
+        elif obstacles.get(each.node):
+            yield f"{each.node} is not ready: {obstacles[each.node][0].text.rstrip('.')}."
+        else:
+            free.append(each.node)
+    if free:
+        yield f"{names_text(free)} {'is its standby' if len(free) == 1 else 'are its standbys'}."
+
+
+def _refusal_text(verdict: NodeVerdict) -> str:
+    own = [each for each in verdict.reasons if each.score <= MINUS_INFINITY]
+    bans = [reason for _, reason in verdict.inherited] or own
+    if verdict.refusal == "banned" and bans:
+        return "; ".join(dict.fromkeys(map(contribution_text, bans)))
+    return f"the node {leaving_text(verdict.refusal)}"

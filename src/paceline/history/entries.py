@@ -1,0 +1,181 @@
+"""Fold recorded episodes into the entries that people read: one for each command or fault.
+
+The cluster comes to rest several times during one command, and each time an episode ends. They are
+joined when they are read, so the stored records and their numbers stay as they are. A fault, and
+another command's change, always get an entry of their own, also in the middle of a patch run.
+"""
+
+import re
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from paceline.cib.options.node_attributes import PATCH_PROGRESS
+from paceline.display.history import CHANGED
+from paceline.display.history_entries import is_internal
+from paceline.model.history import Entry, Episode, HistoryEvent, Outage, ServiceEffect
+
+PATCH_PAUSE_MS_MAX = 3_600_000
+"""A patch run that is resumed after a longer pause gets a new entry."""
+SEQUEL_MS_MAX = 60_000
+"""Within this time a node leaves after it was asked to, or a database elects its primary."""
+_PATCH = re.compile(rf"node (\S+) (?:.*, )?{PATCH_PROGRESS} (set|changed|unset)")
+_DRAINING = re.compile(rf"node \S+ standby(=\w+| unset)$|.*\b{PATCH_PROGRESS}")
+"""What a patch run changes. Releases before 0.7.0 did not record which command made a change."""
+_ROUTINE = frozenset({
+    "began", "node-joined", "node-leaving", "node-left", "quorum-gained", "attribute",
+    "daemon-restarting",
+})  # fmt: skip
+
+Named = tuple[str, Episode]
+
+
+def entries_of(named: Sequence[Named]) -> list[Entry]:
+    """Return the entries of named episodes. Both come newest last."""
+    groups: list[list[Named]] = []
+    by_epoch: dict[int, list[Named]] = {}
+    patch: list[Named] | None = None
+    for name, episode in named:
+        group = None
+        if not episode.has_fault:
+            earlier = (by_epoch.get(each.continues) for each in episode.causes if each.continues)
+            group = next(filter(None, earlier), None)
+            if group is None and patch is not None and _goes_on_patching(patch[-1][1], episode):
+                group = patch
+            if group is not None:
+                _absorb_routine(groups, group)
+            elif groups and _is_sequel(groups[-1], episode):
+                group = groups[-1]
+        if group is None:
+            groups.append(group := [])
+        group.append((name, episode))
+        if not episode.has_fault:
+            by_epoch |= {each.epoch: group for each in episode.causes if each.epoch}
+        if steps := _patch_steps(episode.causes):
+            is_over = steps[-1][1] == "unset"
+            patch = None if is_over else patch if episode.has_fault else group
+    return [_entry_of(group) for group in groups]
+
+
+def own_entries(episodes: Sequence[Episode]) -> list[Entry]:
+    """Return the entries of this node's episodes, whose names are their numbers."""
+    return entries_of([(str(each.number), each) for each in episodes])
+
+
+def _patch_steps(causes: Sequence[HistoryEvent]) -> list[tuple[str, str]]:
+    found = (_PATCH.match(change) for cause in causes for change in cause.changes)
+    return [(each[1], each[2]) for each in found if each]
+
+
+def _goes_on_patching(last: Episode, episode: Episode) -> bool:
+    """A run goes on in another process when it is resumed, or handed to another node."""
+    is_soon = episode.began_ms - max(last.began_ms, last.ended_ms) <= PATCH_PAUSE_MS_MAX
+    return is_soon and bool(_patch_steps(episode.causes))
+
+
+def _absorb_routine(groups: list[list[Named]], group: list[Named]) -> None:
+    """What nodes did by themselves between two changes of a command belongs to that command."""
+    after = next(at for at in reversed(range(len(groups))) if groups[at] is group) + 1
+    is_patch = any(_patch_steps(each.causes) for _, each in group)
+    others = []
+    for later in groups[after:]:
+        if all(_is_routine(each, is_patch=is_patch) for _, each in later):
+            group += later
+        else:
+            others.append(later)
+    groups[after:] = others
+
+
+def _is_routine(episode: Episode, *, is_patch: bool) -> bool:
+    return not episode.has_fault and all(
+        each.kind in _ROUTINE or is_internal(each) or (is_patch and _is_unnumbered_draining(each))
+        for each in episode.causes
+    )
+
+
+def _is_unnumbered_draining(cause: HistoryEvent) -> bool:
+    return not cause.epoch and bool(cause.changes) and all(map(_DRAINING.match, cause.changes))
+
+
+def _is_sequel(group: Sequence[Named], episode: Episode) -> bool:
+    """Say whether an episode has no cause of its own, and only completes the entry before it."""
+    last = group[-1][1]
+    if episode.began_ms - max(last.began_ms, last.ended_ms) > SEQUEL_MS_MAX:
+        return False
+    told = [each for each in episode.causes if not is_internal(each)]
+    if told:
+        leaving = {x.node for _, each in group for x in each.causes if x.kind == "node-leaving"}
+        return all(each.kind == "node-left" and each.node in leaving for each in told)
+    effects = {x.service: x for _, each in group for x in each.effects}
+    return bool(episode.effects) and all(
+        each.service in effects and not effects[each.service].is_up for each in episode.effects
+    )
+
+
+def _entry_of(group: Sequence[Named]) -> Entry:
+    """It is named after the first episode in which the cluster did something."""
+    name, first = next((each for each in group if each[1].deeds), group[0])
+    if len(group) == 1 and not _patch_steps(first.causes):
+        return Entry(name=name, whole=first, parts=tuple(group))
+    episodes = [each for _, each in group]
+    whole = replace(
+        episodes[-1],
+        number=first.number,
+        key=first.key,
+        kind=episodes[0].kind,
+        began_ms=episodes[0].began_ms,
+        causes=_causes_of(episodes),
+        deeds=tuple(dict.fromkeys(deed for each in episodes for deed in each.deeds)),
+        outages=_outages_of(episodes),
+        client_outages=tuple(one for each in episodes for one in each.client_outages),
+        effects=_effects_of(episodes),
+        phases=(),
+        steps=(),
+    )
+    return Entry(name=name, whole=whole, parts=tuple(group))
+
+
+def _causes_of(episodes: Sequence[Episode]) -> tuple[HistoryEvent, ...]:
+    """A patch run is one cause. A change that somebody else made in one of its episodes follows."""
+    causes = tuple(cause for each in episodes for cause in each.causes)
+    first = next((each for each in causes if _patch_steps([each])), None)
+    if first is None or any(each.has_fault for each in episodes):
+        return causes
+    steps = _patch_steps(causes)
+    nodes = ", ".join(dict.fromkeys(node for node, _ in steps))
+    rest = "" if steps[-1][1] == "unset" else " (not finished)"
+    text = f"{first.text.removesuffix(CHANGED)}ran cluster patch for {nodes}{rest}"
+    others = (
+        each
+        for each in causes
+        if each.kind not in _ROUTINE
+        and not is_internal(each)
+        and not (each.changes and all(map(_DRAINING.match, each.changes)))
+    )
+    return (HistoryEvent(time_ms=first.time_ms, kind=first.kind, text=text), *others)
+
+
+def _outages_of(episodes: Sequence[Episode]) -> tuple[Outage, ...]:
+    """The episode that ends an outage has all of it, so earlier records of it are dropped."""
+    found: list[Outage] = []
+    for outage in (one for each in episodes for one in each.outages):
+        found = [each for each in found if each.ended_ms or each.service != outage.service]
+        found.append(outage)
+    return tuple(found)
+
+
+def _effects_of(episodes: Sequence[Episode]) -> tuple[ServiceEffect, ...]:
+    found: dict[str, ServiceEffect] = {}
+    for effect in (one for each in episodes for one in each.effects):
+        if (before := found.get(effect.service)) is None:
+            found[effect.service] = effect
+            continue
+        is_same_place = before.places[-1:] == effect.places[:1]
+        found[effect.service] = replace(
+            effect,
+            was_up=before.was_up,
+            places=(*before.places, *effect.places[is_same_place:]),
+            troubles=(*before.troubles, *effect.troubles),
+            is_fault=before.is_fault or effect.is_fault,
+        )
+    return tuple(found.values())

@@ -1,0 +1,126 @@
+"""One command is one entry of the history, and a fault is never folded into it."""
+
+import json
+import re
+
+import pytest
+from msgspec.structs import replace
+from tests.commands.service.test_add import WEB, Cluster
+
+from paceline.cib.access.history import Hidden
+from paceline.display.history_entries import entry_line
+from paceline.display.overview.happenings import happening_of
+from paceline.display.overview.records import Level
+from paceline.history.entries import own_entries
+from paceline.model.history import Episode, HistoryEvent, Outage, ServiceEffect
+
+WHO = "root (paceline on node1)"
+
+
+@pytest.fixture
+def cluster(tmp_path):
+    return Cluster(tmp_path)
+
+
+def listed(cluster, command):
+    """Run a command, and return the lines that it adds to the history, without number and time."""
+    before = cluster.run("paceline history").splitlines()
+    cluster.run(command)
+    cluster.replicas.rest()
+    after = cluster.run("paceline history").splitlines()
+    return [each.split("  ")[-1] for each in after[len(before) :]]
+
+
+def test_each_command_is_one_line_that_speaks_of_the_service(cluster):
+    down = r" Down for [\d.]+ m?s\."
+    for command, told in (
+        (WEB, r"added the web service web at [\d.]+\. web started on node1\."),
+        ("paceline service move web node2", rf"asked to move web to node2\. web moved .*{down}"),
+        ("paceline resource restart web", rf"asked to restart web\. web .*{down}"),
+        ("paceline node standby node1", rf"put node1 in standby mode\. web moved from .*{down}"),
+        ("paceline service remove web", r"removed the web service web\. web was stopped on \w+\."),
+    ):
+        (line,) = listed(cluster, command)
+        assert re.fullmatch(f"{re.escape(WHO)} {told}", line)
+
+
+def test_steps_of_a_command_stay_for_scripts_and_with_full(cluster):
+    cluster.run(WEB)
+    listed(cluster, "paceline service move web node2")
+    moved, cleaned = json.loads(cluster.run("paceline history --json"))["episodes"][-2:]
+    assert moved["entry"] == cleaned["entry"] == moved["name"] != cleaned["name"]
+    assert "removed the temporary constraint" in cluster.run("paceline history --full")
+    shown = cluster.run(f"paceline history show {moved['name']}")
+    assert moved["summary"] in shown and "score" not in shown
+    assert f"  {cleaned['name']}  " in shown
+    assert "Why:" in cluster.run(f"paceline history show {moved['name']} --full")
+    detail = json.loads(cluster.run(f"paceline overview incident {moved['name']} --json"))
+    assert "web moved from node1 to node2" in detail["title"] and detail["level"] == "off"
+
+
+def test_why_of_a_service_has_its_last_change_and_no_scores(cluster):
+    cluster.run(WEB)
+    listed(cluster, "paceline node standby node1")
+    said = cluster.run("paceline why web")
+    assert said.startswith("web stays on node2 because it is running there.\n")
+    assert "node1 cannot run it: the node is in standby." in said
+    assert "put node1 in standby mode. web moved from node1 to node2" in said
+    assert not re.search("score|rule|marked", said)
+    assert "was chosen, with score" in cluster.run("paceline why web --full")
+
+
+def episodes(*causes):
+    """Return one episode a minute, as release 0.6.0 has stored them."""
+    found = []
+    for number, (kind, text, *changes) in enumerate(causes, start=1):
+        at_ms = number * 60_000
+        event = HistoryEvent(time_ms=at_ms, kind=kind, text=text, changes=tuple(changes))
+        found.append(
+            Episode(number=number, kind=kind, began_ms=at_ms, ended_ms=at_ms + 9, causes=(event,))
+        )
+    return found
+
+
+def changed(*changes):
+    return ("configured", f"{WHO} changed the configuration", *changes)
+
+
+PATCH = (
+    changed("node a paceline-patch set", "node b paceline-patch set"),
+    changed("node b standby=on"),
+    ("node-left", "b left"),
+    ("node-joined", "b joined"),
+    changed("node b standby unset"),
+    changed("node b paceline-patch changed"),
+    changed("node a paceline-patch unset", "node b paceline-patch unset"),
+)
+
+
+def lines(*causes):
+    return [entry_line(each) for each in own_entries(episodes(*causes))]
+
+
+def test_stored_patch_run_is_one_entry():
+    assert lines(*PATCH) == [f"{WHO} ran cluster patch for a, b"]
+    assert len(lines(*PATCH, *PATCH)) == 2
+    assert lines(*PATCH[:-1]) == [f"{WHO} ran cluster patch for a, b (not finished)"]
+
+
+@pytest.mark.parametrize("other", [("node-lost", "a was lost"), changed("resource x removed")])
+def test_fault_or_other_change_during_a_patch_run_has_its_own_entry(other):
+    assert lines(*PATCH[:3], other, *PATCH[3:]) == [*lines(*PATCH), *lines(other)]
+
+
+def test_stored_move_by_a_mark_is_worded_and_has_no_tick():
+    (old,) = episodes(("attribute", "paceline-avoid-db of b changed to failed"))
+    outage = Outage(resource="db-ip", began_ms=1000, ended_ms=3000, node="a")
+    (entry,) = own_entries([replace(old, deeds=("started db-ip on a",), outages=(outage,))])
+    assert entry_line(entry).startswith("db failed its check on b -> ")
+    assert happening_of(entry).level is Level.WARNING
+
+
+def test_effect_on_a_hidden_resource_is_hidden():
+    effect = ServiceEffect(service="db", resources=("db", "db-ip"), places=("a", "b"))
+    episode = replace(episodes(("node-lost", "a was lost"))[0], effects=(effect,))
+    assert Hidden(names=frozenset({"other"})).episode(episode).effects == (effect,)
+    assert Hidden(names=frozenset({"db-ip"})).episode(episode).effects == ()
