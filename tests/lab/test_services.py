@@ -91,7 +91,7 @@ def test_nginx_is_taken_over_and_its_check_sees_what_the_monitor_cannot(nodes: N
     assert "end-to-end check fails" in " ".join(run(holder, "paceline status").split())
     assert 'paceline_check_up{resource="shop"} 0' in run(holder, "paceline monitoring metrics")
     run(holder, "nft delete table inet f")
-    wait_for(holder, "paceline history | xargs", "clients could not reach shop for")
+    wait_for(holder, "paceline history | xargs", "shop stopped answering on")
 
     run(other, "systemctl stop paceline-api")
     wait_for(holder, SHOW, f"answers from {holder.name}, which runs it")
