@@ -2,8 +2,8 @@
 
 `NEWER` is where we follow a later release; with Pacemaker 3.0 as the peer these do not occur.
 `DELIBERATE` is where we differ from all releases. Each entry quotes its row in
-docs/reference/differences-from-pcs.md, and matches only the situation that the row describes.
-A difference that is simply not fixed yet belongs in neither.
+docs/reference/differences-from-pcs.md or docs/internals/tool-differences.md, and matches only the
+situation that the row describes. A difference that is simply not fixed yet belongs in neither.
 """
 
 import re

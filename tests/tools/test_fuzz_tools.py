@@ -99,7 +99,8 @@ def test_documented_difference_is_recognized_only_in_its_situation() -> None:
 
 
 def test_every_documented_difference_is_in_the_manual() -> None:
-    page = (Path(__file__).parents[2] / "docs/reference/differences-from-pcs.md").read_text()
+    names = ("reference/differences-from-pcs.md", "internals/tool-differences.md")
+    page = "".join((Path(__file__).parents[2] / "docs" / name).read_text() for name in names)
     assert [each.reason for each in (*NEWER, *DELIBERATE) if each.reason not in page] == []
 
 
