@@ -11,6 +11,7 @@ COMMAND_MS_MAX = 120_000
 """Of virtual time. A command that takes longer waits for the fencing."""
 CONFIRM = "stonith confirm node2"
 UNIT = "paceline service add unit web --unit redis-server"
+ADDRESS = "service add address web --address 192.168.222.30/24"
 WITH_DATA = {"cold": WEB, "warm": f"{WEB} --warm", "unit": UNIT, "disk": f"{NFS} web --format xfs"}
 
 
@@ -64,7 +65,7 @@ def pair(folder, add, holder="node1"):
     admin.replicas.quorum_votes, admin.replicas.is_two_node = 1, True
     for line in (*example_cluster.RESOURCES[:2], "property set stonith-enabled=true", add):
         admin.run(line)
-    if json.loads(admin.run("service show web --json"))["nodes"] != [holder]:
+    if holder and json.loads(admin.run("service show web --json"))["nodes"] != [holder]:
         admin.run(f"service move web {holder}")
     return admin
 
@@ -73,8 +74,9 @@ def pair(folder, add, holder="node1"):
 def test_commands_for_a_stateless_service_work(tmp_path, holder):
     admin, up = pair(tmp_path, f"{WEB} --stateless", holder), ["web-ip", "web-server"]
     admin.unplug()
-    for line in ("service move web", "service move web node2", "service update web --port 81"):
+    for line in ("service move web", "service move web node2"):
         assert "paceline why" in admin.refused(line)
+    assert "--nodes node1" in admin.refused("service update web --port 81")
     assert CONFIRM in admin.refused("cluster patch true")
     assert CONFIRM in admin.refused("service add unit --unit redis-server --nodes node1")
     for line, running in (
@@ -189,3 +191,60 @@ def test_update_of_a_service_with_data_does_not_skip_the_lost_node(tmp_path):
     admin = pair(tmp_path, WEB)
     admin.unplug()
     assert "node2" in admin.refused("service update web --check tcp://192.168.222.30:80 --force")
+
+
+def confirmed(admin):
+    admin.unplug()
+    admin.run(f"{CONFIRM} --yes")
+    return admin
+
+
+@pytest.mark.parametrize("add", [*WITH_DATA.values(), f"{WEB} --stateless"])
+def test_service_commands_work_once_the_lost_node_is_confirmed(tmp_path, add):
+    admin = confirmed(pair(tmp_path, add, "node2"))
+    constraints = admin.run("constraint config")
+    for line in (
+        add,
+        "service update web",
+        "service update web --check tcp://192.168.222.30:80 --force",
+        *["service update web --address 192.168.222.35/24"] * (add != UNIT),
+        *(f"service {x} web" for x in ("show", "repair", "stop", "start")),
+        "service restart web --force",
+        *(f"service {x} web" for x in ("maintenance", "unmaintenance")),
+    ):
+        assert "Unable to communicate" not in admin.run(line), line
+        assert admin.run("constraint config") == constraints, line
+    assert admin.running()
+    assert "firewall" not in admin.run("service remove web")
+
+
+@pytest.mark.parametrize("add", [WEB, f"{WEB} --warm", f"{WEB} --stateless", UNIT, ADDRESS])
+def test_service_that_is_added_meanwhile_may_run_on_the_absent_node_later(tmp_path, add):
+    admin = confirmed(pair(tmp_path, "service add address old --address 192.168.222.60/24", None))
+    assert "node2 is offline, and was not checked" in admin.run(add)
+    assert admin.running()
+    assert "node2" not in admin.run("constraint config")
+    admin.run("service verify web")
+
+
+def test_disk_is_not_given_to_a_node_that_was_not_checked(tmp_path):
+    admin = confirmed(pair(tmp_path, f"{ADDRESS} --stateless"))
+    said = admin.refused(f"{NFS} files --format xfs")
+    assert "--nodes" in said and "firewall" not in said
+    admin.run(f"{NFS} files --format xfs --nodes node1")
+
+
+def test_update_does_not_leave_an_absent_node_with_an_outdated_status_page(tmp_path):
+    admin = confirmed(pair(tmp_path, WEB))
+    assert "--nodes node1" in admin.refused("service update web --port 81 --force")
+    admin.run("service update web --port 81 --force --nodes node1")
+
+
+def test_database_is_updated_without_a_confirmed_node_and_keeps_it(tmp_path):
+    cluster = postgresql.Cluster(tmp_path)
+    cluster.run(postgresql.ADD)
+    admin = confirmed(Admin(cluster))
+    admin.run("service update pg --rejoin manual")
+    admin.run("service repair pg")
+    admin.run(postgresql.ADD)
+    assert "node2=" in admin.run("resource config pg")

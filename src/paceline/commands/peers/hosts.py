@@ -75,7 +75,7 @@ class Hosts:
         """Advice about firewalls does not help with a node that the cluster has lost too."""
         report = report_call_problem(node, problem)
         with suppress(UnreachableError):
-            if report.code == "node-unreachable" and is_lost(self._ports, node):
+            if report.code == "node-unreachable" and is_lost(self._ports, node, or_fenced=True):
                 advice = (
                     "  The cluster has lost this node. Repeat the command when it is back.\n"
                     "  'service add' and 'service update' can leave it out with --nodes.\n"

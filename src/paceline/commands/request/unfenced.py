@@ -54,11 +54,12 @@ def may_need_fencing(read: CibSnapshot) -> bool:
     return is_tried or any(each.is_lost and not each.is_fenced for each in read.status.nodes)
 
 
-def is_lost(ports: ClusterPorts, node: str) -> bool:
+def is_lost(ports: ClusterPorts, node: str, *, or_fenced: bool = False) -> bool:
     """Say whether the running cluster has lost this node. Raises UnreachableError."""
     status = ports.cib.read().status
     nodes = status.nodes if status else ()
-    return any(each.name == node and each.is_lost and not each.is_online for each in nodes)
+    offline = (each for each in nodes if each.name == node and not each.is_online)
+    return any(each.is_lost or (or_fenced and each.is_fenced) for each in offline)
 
 
 def configuring(root: Element) -> "Change":

@@ -15,6 +15,7 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.steps import DRY_RUN_NOTICE, changes_line
 from paceline.commands.request.unfenced import check_can_finish, configuring
 from paceline.commands.request.waiting import check_wait
+from paceline.commands.service.absent_nodes import for_adding, warn_of_units
 from paceline.commands.service.addresses import with_interfaces
 from paceline.commands.service.answers import NEEDS, all_options, declaration, read_answers
 from paceline.commands.service.firewall import offer_ports
@@ -101,7 +102,7 @@ def add(recipes: Sequence[Recipe], request: Request, ports: Ports) -> Outcome:
 
 
 def _add(recipe: Recipe, job: Job) -> str:
-    request, ports = job.request, job.ports
+    request, ports, job = job.request, job.ports, for_adding(recipe, job)
     if not job.is_configured:
         check_needs(job)
         check_known(recipe, job)
@@ -120,6 +121,7 @@ def _add(recipe: Recipe, job: Job) -> str:
     else:
         check_nodes(job, plan)
         request.findings.stop_if_errors()
+        warn_of_units(job, plan)
         plan = agree_on_files(recipe, job, plan)
         found = _set_up(recipe, job, plan)
     if job.steps.is_dry_run:

@@ -55,7 +55,7 @@ _FROM_A_MOVE = ("running-outside", "port-in-use", BAD_ADDRESS, SERVER_SILENT, "t
 def for_one_node(job: Job, node: str) -> Job:
     """Return a job for one node, which asks no questions and keeps its findings to itself."""
     request = replace(job.request, findings=Findings(is_forced=False), is_terminal=False)
-    return replace(job, nodes=(node,), request=request)
+    return replace(job.on(node), request=request)
 
 
 def examine(job: Job, service: Service, node: str, view: StatusView) -> Readiness:

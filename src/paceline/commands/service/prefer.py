@@ -51,8 +51,8 @@ def check_preference(recipe: Recipe, job: Job) -> None:
     node, after, request = job.answers[PREFER], job.answers[PREFER_AFTER], job.request
     if not can_prefer(recipe):
         return
-    if node and node not in job.nodes and (request.has(PREFER) or request.has("nodes")):
-        message = f"the preferred node {node} is not one of --nodes ({', '.join(job.nodes)})"
+    if node and node not in job.members and (request.has(PREFER) or request.has("nodes")):
+        message = f"the preferred node {node} is not one of --nodes ({', '.join(job.members)})"
         job.error("invalid-answer", message, "Add it there, or use --prefer NODE or --prefer none.")
     if after and request.has(PREFER_AFTER):
         if not node:

@@ -149,10 +149,22 @@ class Job:
     """For each new address, the interface and prefix length that all nodes have in common."""
     own_answers: OwnAnswers = field(default_factory=dict)
     """In a routine examination, what the nodes' watches have last got from their own servers."""
+    all_nodes: tuple[str, ...] = ()
+    """Set only if `nodes` leaves out nodes of the service that are down."""
+
+    @property
+    def members(self) -> tuple[str, ...]:
+        """The nodes on which the service may run, including the absent ones."""
+        return self.all_nodes or self.nodes
+
+    @property
+    def absent(self) -> tuple[str, ...]:
+        """The members that are down, and are neither asked nor prepared."""
+        return tuple(each for each in self.all_nodes if each not in self.nodes)
 
     def on(self, *nodes: str) -> "Job":
         """Return the same job for only these nodes."""
-        return replace(self, nodes=nodes)
+        return replace(self, nodes=nodes, all_nodes=())
 
     def inspect(self, wanted: InspectHost) -> dict[str, HostInspected]:
         """Look at all nodes of the service. Raises InvalidRequestError."""

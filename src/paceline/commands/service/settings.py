@@ -37,11 +37,11 @@ def bans(job: Job, plan: Plan) -> list[Words]:
     remote = (each.name for each in (*remote_nodes(root), *guest_nodes(root)))
     return [
         ("constraint", "delete", ban_id(resource, node))
-        if node in job.nodes
+        if node in job.members
         else ban(resource, node)
         for node in (*cluster_names(job.ports), *remote)
         for resource in plan.resources
-        if has_id(root, ban_id(resource, node)) == (node in job.nodes)
+        if has_id(root, ban_id(resource, node)) == (node in job.members)
     ]
 
 

@@ -24,7 +24,11 @@ from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.request.unfenced import check_can_finish, configuring
 from paceline.commands.request.waiting import check_wait
-from paceline.commands.service.absent_nodes import with_known_interfaces, without_absent
+from paceline.commands.service.absent_nodes import (
+    check_files_stay,
+    for_updating,
+    with_known_interfaces,
+)
 from paceline.commands.service.addresses import find_network_problem, with_interfaces
 from paceline.commands.service.answers import (
     NEEDS,
@@ -112,13 +116,15 @@ def update(request: Request, ports: Ports) -> Outcome:
     _check_needs(job, service)
     check_known(recipe, job)
     check_preference(recipe, job)
-    whole, job = job, without_absent(recipe, job, _changed_options(request))
+    job = for_updating(recipe, job, before, _changed_options(request))
     had = {each.partition("/")[0] for each in addresses_in(before.answers)}
     job = with_interfaces(job, [x for x in addresses_in(answers) if x.partition("/")[0] not in had])
-    job = job if job.nodes == whole.nodes else with_known_interfaces(job)
+    job = with_known_interfaces(job) if job.absent else job
     recorded = make_job(request, ports, service.name, service.answers, is_configured=True)
-    old = plan_recorded(recipe, for_one_node(recorded, job.nodes[0]).on(*job.nodes))
+    quiet = for_one_node(recorded, job.nodes[0])
+    old = plan_recorded(recipe, replace(quiet, nodes=job.nodes, all_nodes=job.all_nodes))
     plan = recipe.plan(job)
+    check_files_stay(job, old, plan)
     if plan.resources == old.resources:  # Some may have been deleted by hand.
         plan = replace(plan, resources=service.resources)
     is_port_new = answers.get("port", "") != before.answers["port"]
@@ -126,7 +132,7 @@ def update(request: Request, ports: Ports) -> Outcome:
     try_new_check(recipe, job, service)
     adjusting = (*(plan.adjust() if plan.adjust else ()), *plan.switch())
     locations = (
-        *(bans(whole, plan) if request.has("nodes") or plan.resources != service.resources else ()),
+        *(bans(job, plan) if request.has("nodes") or plan.resources != service.resources else ()),
         *preference_changes(recipe, job, plan),
     )
     commands = (

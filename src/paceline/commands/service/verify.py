@@ -10,6 +10,7 @@ from paceline.commands.request.contract import Command, Needs, Outcome, Ports, R
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import cluster_of, status_of
 from paceline.commands.request.steps import DRY_RUN_NOTICE
+from paceline.commands.service.absent_nodes import without_absent
 from paceline.commands.service.answers import plan_recorded
 from paceline.commands.service.examination_round import examine_services
 from paceline.commands.service.examining import for_one_node
@@ -224,7 +225,7 @@ def repair(request: Request, ports: Ports) -> Outcome:
         if is_periodic and is_in_maintenance(read_configured(whole), service):
             continue
         add_missing_failover(whole, service)
-        for job in (for_one_node(whole, node) for node in whole.nodes):
+        for job in (for_one_node(whole, node) for node in without_absent(whole).nodes):
             try:
                 plan = plan_recorded(get_recipe_of(service), job)
                 write_files(job, plan, replaces=False)

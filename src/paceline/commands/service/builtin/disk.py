@@ -376,7 +376,9 @@ def disk_parts(job: Job, disk: Disk) -> tuple[Part, ...]:
         agent="ocf:linbit:drbd",
         parameters={"drbd_resource": disk.drbd},
         operations=_DRBD_MONITORS,
-        clone=Clone(is_promotable=True, meta={"notify": "true", "clone-max": str(len(job.nodes))}),
+        clone=Clone(
+            is_promotable=True, meta={"notify": "true", "clone-max": str(len(job.members))}
+        ),
     )
     return (
         drbd,

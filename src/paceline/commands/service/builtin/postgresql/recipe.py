@@ -85,6 +85,7 @@ def plan(job: Job) -> Plan:
         _check_cluster(job)
         _check_later_options(job)
     found = survey(_without_offline_nodes(job))
+    job = job.on(*job.members)
     job, port = narrow_job(job, job.name, {**job.answers, "port": found.port}), found.port
     if not job.is_configured:
         check_selinux(job, found, job.nodes)
