@@ -191,6 +191,14 @@ class Assess(Struct, frozen=True, kw_only=True, tag="assess"):
     """Further ones, whose versions are wanted too."""
 
 
+class NoteCommon(Struct, frozen=True, kw_only=True, tag="note-common"):
+    """Remember that the scanned files with this digest are the same on `node`, except these."""
+
+    node: str
+    digest: str
+    differing: tuple[bytes, ...] = ()
+
+
 class Fingerprint(Struct, frozen=True, kw_only=True, tag="fingerprint"):
     """Read the parts of the site that some node leaves out."""
 
@@ -284,7 +292,7 @@ class Restore(Struct, frozen=True, kw_only=True, tag="restore"):
 FileRequest = (
     Examine | Scan | Recover | Propose | Prepare | FindNeeded | Read | Write | Apply | Undo | Adopt
     | ListBackups | Restore | Preview | Reload | ListMounts | PlaceMarkers | RemoveMarkers | Assess
-    | Fingerprint | FindPackages
+    | Fingerprint | FindPackages | NoteCommon
 )  # fmt: skip
 
 

@@ -14,6 +14,7 @@ from paceline.adapters.service_files.application import (
     find_configuration,
     find_open,
 )
+from paceline.adapters.service_files.common_files import find_common
 from paceline.adapters.service_files.mounts import find_mounts_written
 from paceline.adapters.service_files.scanner import Scanned
 from paceline.adapters.service_files.sharing import find_shared
@@ -183,6 +184,8 @@ def plan_as_target(tree: Tree, store: Store, state: State, request: Prepare) -> 
         without=frozenset(request.without),
     )
     base, shared = store.base(state), find_shared(tree, store)
+    if state.generation is None and not request.replaces_older:  # It catches up unattended.
+        base = Base(held=base.held, common=find_common(store, generation.source))
     merged = merge(base, generation.digest, manifest, scanned.listing, choice, shared)
     for entry in (each.new for each in merged.steps if each.new):
         tree.accounts.check_known(entry)

@@ -18,6 +18,7 @@ from paceline.adapters.service_files.assessment import (
     find_packages,
     refuse_harm,
 )
+from paceline.adapters.service_files.common_files import forget_common, note_common
 from paceline.adapters.service_files.earlier_syncs import EarlierSyncs
 from paceline.adapters.service_files.fingerprints import find_fingerprints
 from paceline.adapters.service_files.left_out import choose_roots, find_left_out
@@ -58,6 +59,8 @@ from paceline.services.files.scope import Regions
 
 LOCK_S_MAX = 30.0
 """Longer than an examination holds the lock."""
+NOTE_LOCK_S_MAX = 2.0
+"""An examination must not wait for a sync. The next one repeats its note."""
 KEPT_FILES_MAX = 10_000
 """Of one generation, for nodes that are away. Copying more would slow down a first sync."""
 KEPT_FILES_FEW = 100
@@ -87,7 +90,8 @@ class LocalServiceFiles:
                 return service.handle(request)
             if isinstance(request, calls.Examine) and store.is_recovering():
                 return FilesHandled(state=FileState(), is_interrupted=True)
-            with store.locked(0 if is_periodic else LOCK_S_MAX):
+            wait_s = NOTE_LOCK_S_MAX if isinstance(request, calls.NoteCommon) else LOCK_S_MAX
+            with store.locked(0 if is_periodic else wait_s):
                 return service.handle(request)
         except InvalidRequestError as error:
             if is_periodic and error.reports[0].code == BUSY:
@@ -137,6 +141,9 @@ class _Service:
                 return planning.find_needed(self._store, plan)
             case _ if isinstance(request, _Observation):
                 return self._observe(request)
+            case calls.NoteCommon():
+                note_common(self._store, request)
+                return FilesHandled()
             case calls.ListBackups():
                 return self._list_backups()
             case _:
@@ -388,6 +395,7 @@ class _Service:
                 configuration=state.configuration,
             )
             self._store.save("state", after)
+            forget_common(self._store)
             self._prune(is_everywhere=request.is_everywhere)
         elif request.is_everywhere and state.generation == generation and not applied:
             self._prune(is_everywhere=True)

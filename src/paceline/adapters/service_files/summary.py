@@ -1,10 +1,8 @@
 """Summarize a service's files for the node's examination, within a budget of processor time."""
 
-import hashlib
 import time
 from contextlib import suppress
 
-import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
@@ -19,6 +17,7 @@ from paceline.model.service.file_state import FileState
 from paceline.model.service.file_tree import Listing, Scope, path_text
 from paceline.ports.file_calls import Declared, Examine, Shelf
 from paceline.services.files.certbot import is_renewal_file
+from paceline.services.files.comparison import digest_of
 from paceline.services.files.merge import Verdict, find_deviations
 from paceline.services.files.scope import Regions
 
@@ -121,7 +120,6 @@ def _short(path: bytes) -> str:
 def _with_listing(
     files: FileState, listing: Listing, store: Store, state: State, shared: Regions
 ) -> FileState:
-    identities = sorted((path, each.digest) for path, each in listing.entries.folders.items())
     found = find_deviations(store.base(state), listing) if state.generation else {}
     found = {x: found[x] for x in found if x not in shared and not is_renewal_file(x)}
     changes = [path for path, verdict in found.items() if verdict is not Verdict.TAKE]
@@ -129,7 +127,7 @@ def _with_listing(
     return replace(
         files,
         count=listing.entries.count,
-        digest=hashlib.sha256(msgspec.msgpack.encode(identities)).hexdigest()[:16],
+        digest=digest_of(listing.entries),
         unsynced=len(changes),
         pending=len(found) - len(changes),
         unmounted=tuple(map(_short, state.find_unmounted(listing, changes)[:NAMES_MAX])),

@@ -95,3 +95,5 @@ class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The folders with some of the files that the node shares with others."""
     differences: tuple[Difference, ...] = ()
     """Of two nodes, the one whose name sorts last compares them."""
+    noted: tuple[tuple[str, str, str], ...] = ()
+    """Before the first sync: the nodes whose common files are recorded, each with both digests."""

@@ -4,12 +4,16 @@ A file counts as written if it belongs to one of the server's users, is newer th
 the other node lacks it or has an older content. So a `chown -R` of a site counts for nothing.
 """
 
+import hashlib
 from collections.abc import Collection, Sequence
 from posixpath import commonpath
 from typing import NamedTuple
 
+import msgspec
+
 from paceline.model.service.file_state import Difference, FileState, Written
 from paceline.model.service.file_tree import (
+    Entries,
     Entry,
     Kind,
     Listing,
@@ -32,6 +36,12 @@ class Side(NamedTuple):
     node: str
     state: FileState
     listing: Listing
+
+
+def digest_of(entries: Entries) -> str:
+    """Return a text that is equal for nodes with the same files."""
+    identities = sorted((path, each.digest) for path, each in entries.folders.items())
+    return hashlib.sha256(msgspec.msgpack.encode(identities)).hexdigest()[:16]
 
 
 def find_steps(ours: Side, theirs: Side) -> list[Step]:

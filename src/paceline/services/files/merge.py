@@ -45,6 +45,9 @@ class Base:
     digest: str = ""
     manifest: Manifest = field(default_factory=Manifest)
     held: Held = field(default_factory=dict)
+    common: Entries = field(default_factory=Entries)
+    """Without a generation: the versions that the source had too. They may be replaced, but are not
+    deleted, because nobody is asked if the source of a first sync lacks files by mistake."""
 
     @property
     def entries(self) -> Entries:
@@ -242,7 +245,8 @@ def merge(
                 result.shared += [path] * (not is_same(base.manifest.entries.get(path), step.new))
             continue
         if verdict in (Verdict.KEEP, Verdict.CONFLICT) and choice.selects(path):
-            if choice.overwrites:
+            is_common = step.old and step.new and is_same(step.old, base.common.get(path))
+            if choice.overwrites or is_common:
                 verdict = Verdict.TAKE
             elif choice.replaces_older and path not in based and _is_older(step):
                 verdict = Verdict.TAKE

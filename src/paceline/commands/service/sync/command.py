@@ -93,7 +93,10 @@ def sync(request: Request, ports: Ports) -> Outcome:
             not is_complete
         )
     for node in site.away if prepared.has_work else ():
-        request.findings.warn("node-away", f"{node} is offline, and catches up when it is back")
+        message = f"{node} is offline, and catches up when it is back"
+        if site.current is None:
+            message += ". It keeps the files that it has changed, or that always differed"
+        request.findings.warn("node-away", message)
     for node, report in failures.items():
         advice = f"  {node} was left out. It catches up by itself as soon as it can."
         if report.code == BROKEN_BEFORE:

@@ -1,6 +1,6 @@
 """Add the state of a service's files to its examination, and name those that differ."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 
 from msgspec import Struct
@@ -17,11 +17,11 @@ from paceline.commands.service.sync.syncing import is_behind
 from paceline.commands.service.sync.transfer import read_listing
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.file_state import SYNC_INTERRUPTED, Difference, FileState
-from paceline.model.service.file_tree import Listing, Scope, Step, unpack
+from paceline.model.service.file_tree import Listing, Scope, Step, differing, unpack
 from paceline.model.service.readiness import Obstacle, Readiness
 from paceline.model.service.services import Service
-from paceline.ports.file_calls import Assess, Examine, Usage
-from paceline.services.files.comparison import NAMES_MAX, Side, compare, find_steps
+from paceline.ports.file_calls import Assess, Examine, NoteCommon, Usage
+from paceline.services.files.comparison import NAMES_MAX, Side, compare, digest_of, find_steps
 from paceline.services.files.scope import Coverage
 from paceline.services.readiness import find_result
 
@@ -103,7 +103,38 @@ def with_differences(
     earlier = find_result(published, own.resource, own.node)
     last = earlier.files.differences if earlier and earlier.files else ()
     differences = tuple(_compare(nodes, own.node, own.files, known, last))
-    return replace(own, files=replace(own.files, differences=differences))
+    before = earlier.files.noted if earlier and earlier.files else ()
+    noted = () if own.files.current else _take_notes(nodes, own.node, own.files, known, before)
+    return replace(own, files=replace(own.files, differences=differences, noted=tuple(noted)))
+
+
+def _take_notes(
+    nodes: FileNodes,
+    node: str,
+    files: FileState,
+    known: Sequence[Readiness],
+    before: Collection[tuple[str, str, str]],
+) -> Iterator[tuple[str, str, str]]:
+    """Let each pair of nodes record their equal files, in case one misses the first sync."""
+    for other in (each for each in known if each.node < node):
+        if other.files is None or not other.files.digest:
+            continue
+        note = (other.node, files.digest, other.files.digest)
+        with suppress(InvalidRequestError, ValueError):  # The next examination tries again.
+            if note not in before:
+                note_common(nodes, {node: files.digest, other.node: other.files.digest})
+            yield note
+
+
+def note_common(nodes: FileNodes, digests: dict[str, str]) -> None:
+    """Tell two nodes which of their scanned files are the same. Raises InvalidRequestError."""
+    (first, second), paths = digests, set[bytes]()
+    if digests[first] != digests[second]:
+        found = {x: unpack(read_listing(nodes, x), _Scanned).listing.entries for x in digests}
+        digests = {node: digest_of(entries) for node, entries in found.items()}
+        paths = differing(found[first], found[second])
+    for node, other in ((first, second), (second, first)) if len(paths) <= ASSESSED_MAX else ():
+        nodes.ask(node, NoteCommon(node=other, digest=digests[node], differing=(*sorted(paths),)))
 
 
 def _compare(
