@@ -27,8 +27,9 @@ class ClearedFailures:
             node: rows_by_resource(row for _, row in table.items())
             for node, table in self._state.history.items()
         }
-        for resource, records in self._state.activations.items():
+        for records in self._state.activations.values():
             for record in records:
+                resource = record.resource  # Unlike the table's key, it has the instance number.
                 offered = services_by(rows.get(record.node, {}).get(resource, ()))
                 recorded = Service(resource, is_promotion=record.role is ActiveRole.PROMOTED)
                 if offered is not None and recorded not in offered:
