@@ -7,7 +7,7 @@ from paceline.replica.requests import FenceNode
 
 def test_fencing_under_way_has_no_deadline_that_would_be_over_again_and_again() -> None:
     """A timer that is always due keeps the inbox full, and then nothing is ever begun."""
-    clients = PendingRequests(NodeName("worker1"))
+    clients = PendingRequests()
     request = FenceNode(target=NodeName("worker2"), task="reboot", client="pcs")
     clients.ask(RequestId("1"), request, 0)
     assert clients.next_deadline_ms() == REQUEST_WAIT_MS, "there may never be a view"
@@ -18,7 +18,7 @@ def test_fencing_under_way_has_no_deadline_that_would_be_over_again_and_again() 
 
 
 def test_fencing_that_no_view_takes_is_refused_in_the_end() -> None:
-    clients = PendingRequests(NodeName("worker1"))
+    clients = PendingRequests()
     request = FenceNode(target=NodeName("worker2"), task="reboot", client="pcs")
     clients.ask(RequestId("1"), request, 0)
     [(_, answer)] = clients.overdue(REQUEST_WAIT_MS)

@@ -14,7 +14,7 @@ from paceline.replica.steps import STEP_ITEMS, run_through
 
 
 def run_of(state: State, plan: Plan, number: int = 1) -> PlanRun:
-    run = PlanRun(state, plan, number=number, view="v", based_position=0, position=1)
+    run = PlanRun(state, plan, number=number, view="v", position=1)
     run_through(run.prepare([plan.actions]))
     return run
 
@@ -44,7 +44,7 @@ def test_what_waits_for_a_failed_action_never_begins() -> None:
     run = run_of(State(b""), plan)
     run_through(run.begin())
     assert run.take_result("v/1/1", is_done=False) == ()
-    assert run.is_complete and not run.is_done and run.has_failed.value
+    assert run.is_complete and not run.is_done and run.counts()["failed"] == 1
 
 
 def test_nothing_becomes_eligible_after_a_halt() -> None:
@@ -240,7 +240,7 @@ def test_others_start_while_a_resource_is_where_the_plan_works_on_it() -> None:
 def test_plan_of_a_thousand_actions_is_begun_in_many_short_steps() -> None:
     plan = Plan(actions=tuple(action(n, "start", f"R{n}", "n1") for n in range(1, 1001)))
     packed = pack_plan(plan)
-    run = PlanRun(State(b""), packed.head, number=1, view="v", based_position=0, position=1)
+    run = PlanRun(State(b""), packed.head, number=1, view="v", position=1)
     steps = list(run.prepare(open_piece(piece) for piece in packed.pieces))
     assert tuple(run.actions.values()) == plan.actions
     assert len(steps) == len(packed.pieces) + 1000 / STEP_ITEMS == 60

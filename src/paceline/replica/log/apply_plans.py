@@ -214,12 +214,7 @@ class PlanApplier:
         state.update_core(plans=core.plans + 1)
         follow_clock(state, entry.time_ms)
         run = PlanRun(
-            state,
-            entry.plan.head,
-            number=core.plans + 1,
-            view=view.id,
-            based_position=entry.based_position,
-            position=core.position,
+            state, entry.plan.head, number=core.plans + 1, view=view.id, position=core.position
         )
         yield from run.prepare(open_piece(piece) for piece in entry.plan.pieces)
         fenced = run.fenced_remotes if activations.has_strict_proofs(state) else ()

@@ -117,30 +117,17 @@ class PlanRun:
     snapshot, because a plan never outlives its view.
     """
 
-    def __init__(
-        self,
-        state: State,
-        head: Plan,
-        *,
-        number: int,
-        view: str,
-        based_position: int,
-        position: int,
-    ) -> None:
+    def __init__(self, state: State, head: Plan, *, number: int, view: str, position: int) -> None:
         """Create a run without actions. `head` is the plan without its actions."""
         undo = state.undo
         self._state = state
         self.head = head
         self.number = number
         self.view = view
-        self.based_position = based_position
-        """The position of the state from which the scheduler computed the plan."""
         self.position = position
         """The position at which the plan was delivered. Flights from before it are older work."""
         self.is_halted: Cell[bool] = Cell(undo, False)
         """Set by `halt`, and never cleared."""
-        self.has_failed: Cell[bool] = Cell(undo, False)
-        """Set by `take_result` when an action fails, and never cleared."""
         self.refused: Cell[int] = Cell(undo, 0)
         """How many refusals by the interlock `apply_plans` has reported for this plan."""
         self.fence_targets: set[NodeName] = set()
@@ -409,7 +396,6 @@ class PlanRun:
         self._in_flight_count.value -= 1
         if not is_done:
             self._states.put(action_id, ActionState.FAILED)
-            self.has_failed.value = True
             return self._queue_and_release([])
         return self._queue_and_release(self._finish(action_id))
 

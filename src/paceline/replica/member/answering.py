@@ -78,7 +78,7 @@ class Answering:
         self._safe_version = "" if core.lineage.forced else core.version
         """The last version that is known to be on enough disks. Set by `durability_moved`. The
         journal's version counts at first, unless it has forced changes."""
-        self._pending = PendingRequests(identity.node)
+        self._pending = PendingRequests()
         self._first_addresses: dict[str, str] | None = None
         """The remote nodes' addresses in this daemon's first view with quorum; None before that."""
         self._relay = FenceRelay(log, settings)

@@ -108,9 +108,8 @@ class PendingRequest(Struct, kw_only=True):
 class PendingRequests:
     """The unanswered requests of this node's clients."""
 
-    def __init__(self, node: NodeName) -> None:
+    def __init__(self) -> None:
         """Begin without requests."""
-        self._node = node
         self._requests: dict[RequestId, PendingRequest] = {}
         """Oldest first. Added by `ask`, and removed by `answered` and `overdue`."""
 
