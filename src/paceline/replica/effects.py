@@ -53,12 +53,11 @@ class KeepCib(Struct, frozen=True, gc=False, kw_only=True):
 
 
 class KeepStanding(Struct, frozen=True, gc=False, kw_only=True):
-    """Store until the next reboot whether this node's journal is *current*.
+    """Store until the next reboot whether this node's journal is current.
 
-    It is current if this boot has been in an opened view and has not left since, so that no
-    acknowledged change can have bypassed it. `promised` is the epoch that the journal had promised
-    by then. Both must be stored before any later effect. The next daemon of this boot gets them as
-    `Stored.was_current` and `Stored.promised`.
+    No acknowledged change can have bypassed a current journal (`member.disk`). `promised` is the
+    epoch that the journal had promised by then. Both must be stored before any later effect. The
+    next daemon of this boot gets them as `Stored.was_current` and `Stored.promised`.
     """
 
     is_current: bool
@@ -87,8 +86,8 @@ class FeedWatchdog(Struct, frozen=True, gc=False, kw_only=True):
 class Execute(Struct, frozen=True, gc=False, kw_only=True):
     """Start an operation. `OperationFinished` follows; for a recurring one, at each new result.
 
-    `at_once` sets how many non-recurring operations may run in parallel from now on. With 0, the
-    executor uses its own limit.
+    `at_once` sets how many non-recurring operations may run in parallel from now on. With 0,
+    `adapters.executor` uses its own limit.
     """
 
     operation: Operation

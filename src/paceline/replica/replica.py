@@ -8,9 +8,8 @@ One event is handled in three stages:
 
 1. `_dispatch` passes the event to the component that it concerns.
 2. If the event delivers an entry or changes the process group, `Log` applies it and returns
-   *happenings*, which are local notifications of what changed. Each goes to the methods that
-   `_subscribe_to_happenings` lists for it, in that order.
-3. Components that have asked for a *turn* do their deferred work, such as sending results or
+   happenings. Each goes to the methods that `_subscribe_to_happenings` lists for it, in that order.
+3. Components that have asked for a turn do their deferred work, such as sending results or
    requesting a plan. So that work is done once, however many happenings called for it.
 
 Work that must not rest on stale information, such as a start or a fence command, waits for the
@@ -425,7 +424,7 @@ class Replica:
     def _release(self) -> Steps[None]:
         """Launch the work that was waiting for an empty inbox.
 
-        A member that is barred after a stall launches nothing, because its view may be outdated.
+        A member that is barred after a stall launches none of it, because its view may be outdated.
         """
         if not self._membership.is_barred:
             is_quorate = self._membership.corosync.is_quorate
@@ -567,7 +566,7 @@ class Replica:
             self._answering.refused(happening)
 
     def _digest_heard(self, happening: happened.DigestHeard) -> None:
-        """Compare another member's state digest, and restart if only our own state differs."""
+        """Compare another member's state digest, and restart if ours is not the most common."""
         if self._membership.has_diverged(happening):
             text = "this node's cluster state differs from that of the other nodes"
             self._outlet.note("error", "state-differs", text)

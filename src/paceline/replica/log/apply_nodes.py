@@ -1,9 +1,12 @@
-"""Maintain the state of each cluster node: present, left, missing, lost or off (DESIGN 6, 7).
+"""Maintain the state of each cluster node, and end what a departed node was doing (DESIGN 6, 7).
 
 `tables.Presence` draws the states. They change when a view is established (`enter_view`), when a
 node leaves cleanly or its grace time ends (`apply_departure`), and when it is fenced
 (`mark_node_down`). The rule throughout is that unknown counts as running: a node that vanishes
-keeps its history and its activation records until it returns or is fenced.
+keeps its activation records and its history until it returns or is fenced. Where that history may
+have become untrue, it is removed, which makes the node's resources unknown, and never stopped.
+
+The module also stores the nodes' watchdog promises, and fails the fencings of a lost executor.
 """
 
 from msgspec.structs import replace
@@ -28,11 +31,13 @@ from paceline.replica.log.volatile_state import WITH_VOLATILE_STATE, is_unheard
 from paceline.replica.requests import Outcome, RequestAnswer
 
 WITH_ASKERS = 4
-"""From this feature level on, the fencing history names who set a node's `terminate` attribute."""
+"""From this feature level on, the fencing history names who set a node's `terminate` attribute,
+which asks for that node to be fenced."""
 WITH_ANSWERED_LEAVES = 5
 """From this feature level on, members confirm the `Left` of a node that leaves resources running,
-and those that leave earlier are its witnesses (`member.left_running`)."""
+and those that leave earlier are its custodians (`member.left_running`)."""
 SHUTDOWN_ATTRIBUTE = "shutdown"
+"""The node attribute by which a daemon asks to leave. It does not apply to the next incarnation."""
 EXECUTOR_RESTARTED = "the member that fenced began anew or was cut off"
 """This text is replicated state, so it cannot change. `member.answering` rewords it for users."""
 
@@ -43,8 +48,9 @@ def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list
     Each member becomes present, and its Hello replaces its owned state. Each node that was present
     and is no longer a member becomes missing or lost.
 
-    `is_continuing` means that no member's process group has changed. Owned state is then not taken
-    from the Hellos, because the log has applied newer results since those were sent.
+    `is_continuing` means that no member's process group has changed: the view is new only because
+    of the ring, quorum or an exclusion. Owned state is then not taken from the Hellos, because the
+    log has applied newer results since those were sent.
     """
     before = {row.name: row for row in state.nodes.values()}
     if state.core.value.level < WITH_ANSWERED_LEAVES:
@@ -128,9 +134,11 @@ def _is_unheard_and_gone(state: State, before: NodeRow) -> bool:
 
 
 def _mark_down_nodes_unseen(state: State) -> None:
-    """Treat all nodes that were down as never seen.
+    """Stop trusting that the nodes which had left or were off are still down: they are unseen.
 
-    They may have rejoined and started resources meanwhile, and no member is left that would know.
+    For example, C has left, and the daemon of A restarts. Meanwhile C rejoins B and starts a
+    resource, and then both are cut off. A never heard of that, and B cannot tell it. So C must be
+    treated as after a cold start.
     """
     for row in state.nodes.values():
         if row.presence in (Presence.LEFT, Presence.OFF):
@@ -143,14 +151,17 @@ def _mark_down_nodes_unseen(state: State) -> None:
 def mark_node_down(
     state: State, node: NodeName, presence: Presence, *, is_fenced: bool, is_awaited: bool = False
 ) -> None:
-    """Mark a node as left or off, and drop its flights, leases, attributes and history.
+    """Mark a node as left or off, and drop its flights, leases and attributes.
 
     A fencing also ends its activation records. A clean leave does not, because unmanaged resources
-    and those in maintenance keep running. Their history stays too.
+    and those in maintenance keep running. The history is dropped for all resources without a
+    record. A resource that the node was migrating away may have arrived, so it is probed on its
+    target.
 
     The node can no longer acknowledge changes by itself, so it is removed from the electorate, and
     the others need not wait for it. It stays there if it `is_awaited`: switching it off says
-    nothing about changes that it acknowledged earlier.
+    nothing about changes that it acknowledged earlier. The last node stays too, because an empty
+    electorate means that no view was ever opened.
     """
     row = state.nodes.get(node)
     if row is None:
@@ -159,6 +170,7 @@ def mark_node_down(
     if others and not is_awaited:
         state.update_core(electorate=others)
     forget_arrivals(state, node)
+    # All other nodes count as staying, so only this one loses its leases.
     lose_holders(state, [other.name for other in state.nodes.values() if other.name != node])
     state.drop_flights(node)
     if is_fenced:
@@ -184,7 +196,9 @@ def apply_departure(
     """Apply a clean leave, or the end of a missing daemon's grace time.
 
     Return the code of the refusal, or "" if the entry is accepted. `old-life` means that the entry
-    is about an earlier incarnation.
+    is about an earlier incarnation. A grace time ends without quorum only under
+    `no-quorum-policy=ignore`, and only from feature level 4 on (`has_activations`), because older
+    members would refuse the entry.
     """
     row = state.nodes.get(entry.node)
     if row is None or (row.boot_id, row.incarnation) != (entry.boot_id, entry.incarnation):
@@ -227,7 +241,10 @@ def note_guarded(state: State, entry: Guarded) -> None:
 
 
 def client_of(state: State, fencing: PlannedAction) -> str:
-    """Return who asked for a fencing: a client, whoever set `terminate`, or the cluster itself."""
+    """Return who asked for a fencing: a client, whoever set `terminate`, or the cluster itself.
+
+    A client's request puts its name into `meta`. The scheduler puts the other into `facts`.
+    """
     asker = dict(fencing.facts).get("asker") if state.core.value.level >= WITH_ASKERS else None
     return dict(fencing.meta).get("client", asker or "paceline")
 
@@ -293,7 +310,8 @@ def _forget_finished_results(state: State, node: NodeName) -> None:
     """Remove all but the pending rows from the history of a node that was out of the ring.
 
     Its Corosync is back, but its daemon has not reported. It may have started or stopped anything
-    meanwhile, so the old results no longer say what runs there.
+    meanwhile, so the old results no longer say what runs there. Without them its resources are
+    unknown. Its activation records stay.
     """
     table = state.history_of(node)
     for key, row in table.items():

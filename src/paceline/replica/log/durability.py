@@ -9,9 +9,10 @@ An acknowledged change must survive every later view. The rules follow Raft:
 3. A change is acknowledged when it is on enough disks, by the same rule.
 4. The next view continues from the member with the highest lineage (`pick_base`).
 
-Any two opened views have a disk in common, so the later one has the higher epoch. A member that
-went on alone could not open a view, and so never outranks an acknowledged change. Where less than a
-majority may open a view, `views.Hellos._find_awaited` makes it wait for the disks that it needs.
+Any two opened views have a disk in common, so the later one has the higher epoch. Members that go
+on without opening a view keep their old epoch, and so never outrank an acknowledged change. Where
+less than a majority may open a view, `views.Hellos._find_awaited` makes it wait for the disks that
+it needs.
 """
 
 from collections.abc import Sequence
@@ -48,8 +49,9 @@ def opening_epoch(lineage: Lineage, promised: int) -> int:
 def pick_base(hellos: Sequence[Hello]) -> Hello:
     """Return the member whose state all others continue from: the one with the highest lineage.
 
-    Ties go to an intact journal, then to the highest position, then to the lowest node id. A blank
-    configuration loses to any other, however many views it has been in.
+    Ties go to an intact journal, then to the highest position, which has followed the log longest,
+    then to the lowest node id. A blank configuration loses to any other, however many views it has
+    been in.
 
     A damaged journal still competes. Each record that was read from it has been verified, so it
     only lacks its end, and may be newer than an intact one. Usually a power loss tore that end

@@ -137,8 +137,8 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     ring_id: RingId
     ring_nodes: tuple[NodeId, ...]
     away: tuple[NodeId, ...] = ()
-    """The nodes that have dropped out of the ring since the sender's last view. They may be
-    back."""
+    """The nodes whose daemons the sender has seen drop out together with their Corosync, since its
+    last view. They may be back in the ring, but were out of sight meanwhile."""
     is_quorate: bool
     """What the sender's Corosync reports, as are the next four fields."""
     quorum_votes: int
@@ -159,8 +159,8 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     voters: tuple[NodeId, ...] = ()
     """The nodes that had votes when the sender's newest opened view was opened."""
     is_current: bool = False
-    """The sender was in an opened view during its present boot, and has not left cleanly since. So
-    no other node can have counted it as off."""
+    """The sender was in an opened view during its present boot. Since then it has neither left
+    cleanly nor fed its watchdog without quorum. So no other node can have counted it as off."""
     may_start_alone: bool = False
     """The sender has a quorum device's vote, and may run resources although a node is awaited."""
     may_waive_quorum: bool = False
@@ -503,8 +503,9 @@ class Left(Struct, frozen=True, gc=False, kw_only=True, tag="Left"):
     boot_id: str
     incarnation: int
     witness_of: tuple[NodeName, ...] = ()
-    """The members whose records the sender's journal keeps, because they may leave resources
-    running after it has gone. The sender is listed too if its journal records its own leave."""
+    """The members and remote nodes whose custodian the sender is: its journal keeps their records,
+    because they may leave resources running after it has gone. The sender is listed too if its
+    journal records its own leave."""
 
 
 class GraceOver(Struct, frozen=True, gc=False, kw_only=True, tag="GraceOver"):

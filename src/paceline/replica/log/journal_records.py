@@ -29,7 +29,8 @@ from paceline.replica.log.entries import BODY_BYTES_MAX, Lineage, Unedited
 from paceline.replica.log.tables import ANSWERS_MAX, Answered, NodeRow, Presence, RemoteRow, State
 
 DURABLE_ANSWERS_MAX = 50
-"""How many answers to changes survive a power loss. It is small because each record has them."""
+"""How many answers to changes survive a power loss. It is small because every write of the whole
+state repeats them."""
 
 
 class LeftRunning(Struct, frozen=True, gc=False, kw_only=True):

@@ -115,7 +115,11 @@ class Log:
     """One member's copy of the state, view and plan. Only Corosync's deliveries change them."""
 
     def __init__(self, state: State, node_id: NodeId) -> None:
-        """Start without a view. `node_id` decides only this member's part in a state transfer."""
+        """Start without a view.
+
+        `node_id` never affects how an entry of a view changes the state. It decides this member's
+        part in a state transfer, whether it is excluded from a view, and which happenings it gets.
+        """
         self.state = state
         self.node_id = node_id
         self.hellos = Hellos()

@@ -290,15 +290,16 @@ class Core(Struct, frozen=True, gc=False, kw_only=True):
     """The scalar values of the replicated state."""
 
     lineage: Lineage = Lineage()
-    """How recent the durable state is. It advances with each change of the configuration or of a
-    ticket, and when a view is opened."""
+    """How recent the durable state is, like the term and index of Raft's last entry. It advances
+    with each change of the configuration or of a ticket, and when a view is opened."""
     promised: int = 0
-    """The highest epoch that this state has promised. It is raised when a view with quorum is
-    established, and when an era is skipped. It never decreases."""
+    """The highest epoch that this state has promised, like Raft's `currentTerm`. It is raised when
+    a view with quorum is established, and when an era is skipped. It never decreases."""
     electorate: tuple[NodeId, ...] = ()
     """The nodes that may have acknowledged changes without the others, so that a minority must wait
     for them. The members of a view with quorum are added when it is established, and replace the
-    list when it is opened. A node is removed when it leaves cleanly or is off."""
+    list when it is opened. A node is removed when it leaves cleanly or is off, unless it is the
+    last one, or was fenced while it was awaited."""
     voters: tuple[NodeId, ...] = ()
     """The nodes that had votes when the newest view was opened; set at that moment. A majority must
     also be a majority of them, so that a node that was added later does not count."""
@@ -343,8 +344,9 @@ class Answered(Struct, frozen=True, gc=False, kw_only=True):
 class Photograph(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
     """A snapshot: the whole replicated state as one value, for a state transfer or a digest.
 
-    The fields are those of `State`. `owned` has each member's history and flights. A new field
-    needs an empty default, and must stay empty while a member runs an older release.
+    The fields are those of `State`, except that `owned` has the histories, flights and reporters,
+    and that `answers` is in the order of `answer_order`. A new field needs an empty default, and
+    must stay empty while a member runs an older release.
     """
 
     core: Core
@@ -412,8 +414,9 @@ class State:
         """Each node's operation history. Results add rows. A cleanup, a clean leave and a fencing
         remove them. A member's own history is owned state, which its Hello replaces."""
         self.reporters: Table[NodeName, NodeName] = Table(undo)
-        """For a node that is neither a member nor in `remotes`, the member that reports its
-        results, and so owns its history. Set by a result, and dropped when that member is down."""
+        """For a node whose results another member sends, that member, which then owns its history.
+        This is a fallback for a name that is not in `remotes`, and is normally empty. Set by a
+        result, and dropped when that member is down."""
         self.watchdogs: Table[NodeName, Watchdog] = Table(undo)
         """Each node's latest watchdog promise. Set by `Guarded`, and dropped when the node leaves
         with resources running."""
@@ -429,14 +432,15 @@ class State:
         self.refusals: Cell[tuple[Refusal, ...]] = Cell(undo, ())
         """The interlock's latest refusals. Added by `apply_plans`, and removed by a cleanup."""
         self.witnesses: Table[NodeName, tuple[NodeName, ...]] = Table(undo)
-        """For each member that has left, the members whose records its journal keeps. Set by
-        `Left`, and dropped when the member returns."""
+        """For each member that has left, the nodes whose custodian it is (`Left.witness_of`). Set
+        by `Left`, and dropped when the member returns."""
         self.ancestry: Cell[tuple[str, ...]] = Cell(undo, ())
         """The versions that the configuration descends from. Extended by each `Changed`, and
         cleared in a view below feature level 5 (`ancestry`)."""
         self.unedited: Cell[Unedited | None] = Cell(undo, None)
-        """Set when a view goes on without a node that may have a newer configuration. Cleared by
-        the first edit, or when all nodes are present (`descendants`)."""
+        """The version with which the members went on without a node that may have a newer one.
+        While it is set, they adopt that node's configuration when it returns (`descendants`). Set
+        by such a view, and cleared by a client's first edit, or when all nodes are present."""
 
     # Reading
 
@@ -591,7 +595,7 @@ class State:
         return sorted({*places, *executors, *self.reporters.values()})
 
     def adopt(self, photograph: Photograph) -> None:
-        """Replace the whole state by a snapshot."""
+        """Replace the whole state by a snapshot. Its flights get its position (`replace_owned`)."""
         self.core.value = photograph.core
         self.configuration.value = photograph.configuration
         for table in (self.nodes, self.attributes, self.tickets, self.answers):
@@ -638,8 +642,9 @@ class State:
         Owned state is left out, because each member's Hello replaces that anyway.
         """
         shared = msgspec.structs.replace(self.photograph(with_owned=False), configuration=b"")
-        # Encode a dict, because a struct with more than 15 fields gets a longer header than it had
-        # in older releases, even if the new fields are omitted.
+        # The bytes must be the same as in older releases, whose snapshot had fewer fields. msgspec
+        # gives a struct with more than 15 fields a longer header, even if the new ones are omitted.
+        # So encode a dict of the fields that are in use.
         fields = msgspec.structs.asdict(shared).items()
         given = {name: value for name, value in fields if value or name not in _OPTIONAL}
         summed = hashlib.sha256(_ENCODER.encode(given))

@@ -16,4 +16,13 @@ do no I/O; they add effects to the `outlet`. docs/internals/protocol.md defines 
     others      outlet, settings, engine_crashes, and the packages fencing and stateless
 
 Begin with `membership`, `coordinator` and `execution`.
+
+Terms of this package:
+
+- A *component* is one of the objects that `Replica` creates and connects, such as `Membership`.
+- A *stall* is a time in which the daemon's event loop did not run, as in a paused virtual machine.
+- The *standing* is the note in /run that says whether the journal is current.
+- A *checkpoint* replaces the journal by a file that begins with the whole durable state. It is not
+  the manual's checkpoint, which is a saved version of the configuration.
+- In names, `engine` is Corosync, `life` an incarnation, `hold` a lease, and `place` a node.
 """

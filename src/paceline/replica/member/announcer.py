@@ -142,7 +142,9 @@ class Announcer:
     def _may_keep(self, *, is_stateless: bool, is_quorate: bool) -> bool:
         """Return whether this node is going to keep its stateless addresses, or its other ones.
 
-        It is not without a view, if the plan fences it, or if `no-quorum-policy` will stop them.
+        It does not keep them if it has no view, if the plan fences it, or if `no-quorum-policy`
+        will stop them. Nor can it count on its other addresses while a lost node may have fenced
+        it.
         """
         view, run = self._log.view, self._log.plans.run
         if view is None or (run is not None and self._node in run.fence_targets):

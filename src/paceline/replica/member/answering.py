@@ -3,7 +3,7 @@
 A request is sent in each new view until the log has applied or refused it. `pending_requests` keeps
 the books, and draws the states. Most requests are answered as soon as they are applied.
 
-A change of the configuration or of a ticket takes effect at once too, but is *acknowledged* only
+A change of the configuration or of a ticket takes effect at once too, but is acknowledged only
 when enough members have reported it on their disks (`log.durability`). If that is not possible, or
 takes too long, the client is told "not yet safe", and what is missing.
 """
@@ -223,7 +223,10 @@ class Answering:
         return is_waiting
 
     def _refuse_confirmations(self) -> None:
-        """No view forms while another node is awaited, and the client may confirm that next."""
+        """Refuse the waiting confirmations, because there is no view in which to apply them.
+
+        Other nodes are still awaited. The answer names them, so that the client can confirm those.
+        """
         detail = f"waiting for {', '.join(self._log.awaited)}, which may have a newer configuration"
         for request_id in self._pending.waiting():
             is_unapplied = request_id not in self._log.state.answers
@@ -309,7 +312,7 @@ class Answering:
         - A request with `wants_durable` also waits for absent nodes to return or be fenced, unless
           waiting cannot make it any safer.
 
-        Each wait has a limit, after which the answer is "not yet safe".
+        The last two waits have a limit, after which the answer is "not yet safe".
         """
         view = self._log.view
         if view is None:

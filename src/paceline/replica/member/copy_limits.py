@@ -2,7 +2,7 @@
 
 The interlock (`log.interlock`) refuses a start or promotion beyond the allowed number of copies.
 The log does not read the configuration, so the coordinator computes the limits here, and sends them
-with each plan. They include the *leftovers*: activation records whose resource was deleted, renamed
+with each plan. They include the leftovers: activation records whose resource was deleted, renamed
 or redefined, or whose machine was replaced.
 
 This reader shares no logic with the scheduler, so that a bug there cannot also disable the check.

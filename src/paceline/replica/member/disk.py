@@ -2,15 +2,16 @@
 
 Three things are written:
 
-- The *journal* holds the configuration, the tickets and the epochs. When a write is confirmed, this
+- The journal holds the configuration, the tickets and the epochs. When a write is confirmed, this
   member sends `Durable`. The log counts those entries to open a view, and `answering` counts them
   to acknowledge a change. The journal also keeps the activation records that no probe would find
   after a restart of the cluster, such as those of a node that left with resources running.
 - *cib.xml* is a copy of the configuration for administrators and tools. It is read only if the
   journal is empty (`recovery`).
-- The *standing*, in /run, says whether the journal is *current*: this boot of the node was in an
-  opened view, and has not left it. Less than a majority needs such a member to continue without the
-  absent nodes (`log.views`).
+- The standing, in /run, says whether the journal is current. It becomes so in an opened view. That
+  ends with the boot, with a clean leave, or when the watchdog is fed without quorum
+  (`fencing.watchdog`). Less than a majority needs such a member to continue without the absent
+  nodes (`log.views`).
 
 This module decides when to write. `journal` turns the state into records.
 """
@@ -67,8 +68,7 @@ class Disk:
         recomputes it in a view, and uses the last value between views."""
         self._addresses = RemoteAddresses(log.state)
         self._witness_of: tuple[NodeName, ...] = ()
-        """The nodes whose records the journal keeps for this member's leave. Set by
-        `prepare_to_leave`."""
+        """The nodes whose custodian this member is after its leave. Set by `prepare_to_leave`."""
         found = recovered.state
         self._has_left = found is not None and found.has_left
         """Set by `prepare_to_leave`, cleared by `mark_current`, and stored in the journal."""
@@ -235,7 +235,7 @@ class Disk:
         """Return the records that the journal must keep: those of members, and of remote nodes.
 
         `log.journal_records` always includes the nodes that left or were not seen. This adds the
-        nodes that this member is a witness of, removed nodes if fencing is on, and remote nodes
+        nodes that this member is a custodian of, removed nodes if fencing is on, and remote nodes
         whose address has changed or may change.
         """
         state, view, settings = self._log.state, self._log.view, self._settings.read()

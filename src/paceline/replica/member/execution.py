@@ -14,9 +14,9 @@ address also waits until the network shows that the address is free.
 A recurring monitor completes its action with its first result. It then keeps running, and each
 change of its result is reported without an action.
 
-Operations for this node go to the executor as `Execute` effects. Those for a remote node, and for
-the connection to it, go to `remote_links`. `own_activations` chooses the parameters and finds the
-proofs, `results` makes the history rows, and `batches` queues them.
+Operations for this node become `Execute` effects, which `adapters.executor` runs. Those for a
+remote node, and for the connection to it, go to `remote_links`. `own_activations` chooses the
+parameters and finds the proofs, `results` makes the history rows, and `batches` queues them.
 """
 
 from collections.abc import Iterable
@@ -71,14 +71,14 @@ WAIT_MS_PER_PROBE, WAIT_MS_MAX = 20, 1000
 """How long an expected probe result waits for each probe that is still running, and at most.
 
 Every batch is an entry that every node must apply. When 200 resources started on 16 nodes, this
-rule needed half as many entries as a fixed wait of 200 ms.
+rule needed half as many entries as a fixed wait of 200 ms, by `position` in `status --internals`.
 """
 RecurringKey = tuple[NodeName, ResourceId, str, int]
 """Identifies a recurring operation: its node, resource, task and interval."""
 
 
 class Launched(Struct, frozen=True, gc=False, kw_only=True):
-    """An operation that was handed to the executor or to `remote_links`."""
+    """An operation that was handed to `adapters.executor` or to `remote_links`."""
 
     flight: Flight
     operation: Operation
@@ -289,7 +289,7 @@ class Execution:
             self._run(operation)
 
     def _run(self, operation: Operation) -> None:
-        """Hand an operation to the local executor, or to its remote node."""
+        """Hand an operation to `adapters.executor`, or to its remote node."""
         at_once = self._settings.read().node_action_limit
         if operation.node == self._identity.node:
             self._outlet.emit(Execute(operation=operation, at_once=at_once))
@@ -353,7 +353,7 @@ class Execution:
     # Results
 
     def finished(self, event: OperationFinished) -> None:
-        """Take a result from the local executor."""
+        """Take a result from `adapters.executor`."""
         self._take_result(event.result, None)
 
     def _take_result(self, result: OperationResult, change: HoldChange | None) -> None:

@@ -1,11 +1,14 @@
 """Report the changes of this member's state to the recorder behind `paceline history`.
 
-After each event the recorder calls `Witness.look`, which yields what has changed since the last
-call, as *sights*. Large changes come in portions, so that the daemon's loop can run between them. A
-`Glance` ends the sights of one moment. `history.builder` rebuilds the state from them.
+After each event the recorder (`adapters.history.recorder`) polls an observer, the class `Witness`.
+Its method `look` yields what has changed since the last call, as a series of deltas (`Sight`). The
+last delta of each call is a `Glance`, which marks a consistent state. `history.builder` rebuilds
+the past states from them.
 
-Looking affects no decision, and its cost depends on the size of the change, not of the state. This
-witness is unrelated to the witness of a leave (`left_running`) and to a quorum device.
+Large changes come in portions. Between two of them the daemon serves its sockets, but passes no
+event to the replica (`replica.steps`). Observing affects no decision. Of the large tables (the
+operation histories, flights and activation records) only the changed rows are read. The rest of the
+status, its *outline*, is built and compared as a whole.
 """
 
 from collections.abc import Callable, Iterator
@@ -24,7 +27,7 @@ from paceline.replica.member.status import RowsOf
 from paceline.replica.steps import in_portions
 
 PORTION = 200
-"""The most rows, flights or actions in one sight: less than a millisecond to gather or encode."""
+"""The most rows, flights or actions in one delta: less than a millisecond to gather or encode."""
 Records = tuple[tuple[str, tuple[Activation, ...]], ...]
 """Activation records without their parameters, by configured resource; empty if all have ended."""
 
@@ -49,14 +52,18 @@ class ActionsSeen(Struct, frozen=True, gc=False, kw_only=True, tag="ActionsSeen"
 
 
 class Outline(Struct, frozen=True, gc=False, kw_only=True):
-    """A status without its time and operation histories, and the nodes whose history it shows."""
+    """A status without its time and operation histories.
+
+    `with_history` are the nodes whose operation history belongs in it. The reader adds those from
+    the `RowsSeen` deltas.
+    """
 
     status: ClusterStatus
     with_history: tuple[NodeName, ...]
 
 
 class Glance(Struct, frozen=True, gc=False, kw_only=True, tag="Glance"):
-    """The last sight of a moment, with everything that is not sent in portions.
+    """The last delta of one call of `look`, with everything that is not sent in portions.
 
     An optional field is None if its value has not changed since the last glance.
     """
@@ -81,7 +88,10 @@ class Glance(Struct, frozen=True, gc=False, kw_only=True, tag="Glance"):
 
     @property
     def has_news(self) -> bool:
-        """Whether it reports more than the time, the position, the view and the planning state."""
+        """Whether it reports more than the time, the position, the view and the planning state.
+
+        The recorder uses this to tell a mere heartbeat from a change.
+        """
         told = (self.outline, self.configuration, self.based_position, self.cleanup, self.answering)
         return bool(self.records) or any(each is not None for each in told)
 
@@ -101,7 +111,7 @@ class Witness:
     ) -> None:
         """Begin with nothing reported.
 
-        An earlier witness of this member must not be used again, because each table tracks its
+        An earlier observer of this member must not be used again, because each table tracks its
         changes for only one reader.
         """
         self._log = log
@@ -117,13 +127,14 @@ class Witness:
         self._last_summary = ("", "", False)
         """`view`, `wanted` and `is_at_rest` of the last glance."""
         self._last_glance_ms = 0
-        """After `SIGN_MS` a glance is sent even without a change, to show that the daemon was up.
+        """When the last glance was sent. After `SIGN_MS` another is sent as a heartbeat, to show
+        that the daemon was up.
         """
         self._cleanup = log.last_cleanup
         self._answering: tuple[str, ...] = ()
 
     def look(self, wall_ms: int, answering: tuple[str, ...] = ()) -> Iterator[Sight]:
-        """Yield what has changed, if anything. No event may be handled before the last sight."""
+        """Yield what has changed, if anything. No event may be handled before the last delta."""
         log, is_at_rest = self._log, self._is_at_rest()
         core, view = log.state.core.value, log.view.id if log.view is not None else ""
         is_heartbeat_due = abs(wall_ms - self._last_glance_ms) >= SIGN_MS
@@ -196,7 +207,10 @@ class Witness:
         )
 
     def _find_new_outline(self) -> Outline | None:
-        """Return the outline if it has changed since the last look."""
+        """Return the outline if it has changed since the last look.
+
+        `note_node` is asked for each history that the status would show. It lists the node instead.
+        """
         with_history: list[NodeName] = []
 
         def note_node(node: NodeName) -> tuple[HistoryEntry, ...]:

@@ -1,11 +1,10 @@
 """Turn the durable state into journal writes, and track which of them are on disk (DESIGN 5).
 
 The journal is an append-only file. A record holds either the whole durable state, or only the new
-epoch (`log.journal_records`). A *checkpoint* replaces the file by one that begins with the whole
-state, which limits its size. Writes are asynchronous: each has a sequence number, and the driver
-confirms them in order.
+epoch (`log.journal_records`). Checkpoints limit its size. Writes are asynchronous: each has a
+sequence number, and the driver confirms them in order.
 
-The journal also keeps *superseded* states, which lost changes in a merge. They are never used
+The journal also keeps superseded states, which lost changes in a merge. They are never used
 again, and are only there for an administrator.
 """
 

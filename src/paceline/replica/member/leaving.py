@@ -55,7 +55,7 @@ from paceline.scheduler.state.nodes import remote_names
 NO_VIEW_MS = 30_000
 """How often a node that is shutting down checks for a view. If it has none then, it gives up."""
 DISK_MS = 2000
-"""How long it waits for its journal. After that it leaves without claiming to be a witness."""
+"""How long it waits for its journal. After that it leaves without claiming to be a custodian."""
 VOTE_MS_MAX = 25 * 60_000
 """The longest wait for other nodes, whatever `shutdown-escalation` says. After 30 minutes systemd
 kills the daemon, which would leave the watchdog armed."""
@@ -92,9 +92,10 @@ class Leaving:
         """The members that have answered this node's `Left`. It is None until that is delivered and
         needs answers, and again after a new view."""
         self._is_known_to_have_left = disk.has_left_running(identity.boot_id)
-        """An earlier daemon of this boot left with resources running, and this one has not had
-        quorum since. The others then know as much as they did before, so the exit may be clean.
-        Cleared by a view with quorum."""
+        """The journal says that an earlier daemon of this boot left with resources running, and no
+        view with quorum has seen this node since. That leave has already decided about the watchdog
+        and sbd, so this exit is clean even though absent nodes cannot answer. Cleared by a view
+        with quorum."""
         self._is_leaving = False
         """Set by a request, or when a plan reaches this node's shutdown. Never cleared."""
         self._allowed_to_leave: set[NodeName] = set()
@@ -245,9 +246,10 @@ class Leaving:
     def _find_witnessed(self, view: View) -> tuple[NodeName, ...]:
         """Return the members and remote nodes that may later leave with resources running.
 
-        This member journals their records, so that it knows of them if it returns first. They are
-        the nodes with unmanaged resources. In maintenance mode, or if this node leaves resources
-        running itself, they are all nodes with records: the whole cluster may be stopping that way.
+        This member becomes their custodian: it journals their records, so that it knows of them if
+        it returns first. They are the nodes with unmanaged resources. In maintenance mode, or if
+        this node leaves resources running itself, they are all nodes with records: the whole
+        cluster may be stopping that way.
         """
         state, me = self._log.state, self._identity.node
         is_for_all = self._settings.read().is_in_maintenance or activations_on(state, me)

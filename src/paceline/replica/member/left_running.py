@@ -6,8 +6,9 @@ copy of its resources. A member may therefore disarm them only if every partitio
 quorum without it knows its activation records. Otherwise they stay armed, and reset the node (ADR
 14).
 
-Another node knows the records if it has answered this member's `Left`. It also does if it is a
-*witness*: it left earlier, and kept this member's records in its journal.
+Another node knows the records if it has answered this member's `Left`. It also does if it is this
+member's custodian: it left earlier, and kept this member's records in its journal. The code's names
+for that are `State.witnesses` and `Left.witness_of`.
 """
 
 from collections.abc import Collection
@@ -58,13 +59,14 @@ def find_unaware(
     # A node of the electorate may still be running in another partition, with a current journal.
     if current := [row.name for row in unaware if row.node_id in state.core.value.electorate]:
         return current
-    # The rest can only start cold. They then rely on no watchdog of an unseen node, but on sbd.
+    # The rest can only start cold, and then have no watchdog promise of this node to rely on. But
+    # `fence_sbd` would seem to succeed, if they could gain quorum to run it.
     is_unsafe = has_sbd and _may_gain_quorum(state, unaware, view)
     return [row.name for row in unaware] if is_unsafe else []
 
 
 def _is_witness(state: State, row: NodeRow, node: NodeName) -> bool:
-    """Return whether the node of `row` has journaled the records of `node`.
+    """Return whether the node of `row` is a custodian of `node`: it has journaled its records.
 
     If both are the same, return whether it has journaled its own leave. An older release reports
     neither, and is trusted as it was in that release.

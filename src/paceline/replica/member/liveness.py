@@ -21,7 +21,8 @@ SILENT_MS = 20_000
 """A member is suspected after this long without an entry. That leaves systemd the time to restart a
 hung daemon first."""
 DIGESTS_MAX = 8
-"""The number of positions whose digests are kept. It limits memory if a member never sends its own.
+"""The number of positions whose digests are kept. Nothing else removes one within a view, and only
+the newest are still being compared.
 """
 
 

@@ -9,7 +9,7 @@
 - `Ping` as a heartbeat, and `Digest` to compare the members' states.
 
 A daemon whose event loop has stalled may have been dropped by the others without knowing it yet. So
-it is *barred*: it launches no start and no fencing until it knows that its view still exists.
+it is barred: it launches no start and no fencing until it knows that its view still exists.
 
     free --the loop stalls: send Ping--> barred --another member's Pong in this view--> free
                                          barred --a new view: send Ping again--> barred

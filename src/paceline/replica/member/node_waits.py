@@ -1,6 +1,6 @@
 """Time the waits for absent nodes, after which they may be fenced (DESIGN 3, 6).
 
-- A daemon that is lost while its Corosync runs has a *grace time* to return. Then the coordinator
+- A daemon that is gone while its Corosync runs has a grace time to return. Then the coordinator
   sends `GraceOver`, and the daemon counts as failed.
 - A node that has not been seen since the cluster started has `dc-deadtime` to appear. Then the
   coordinator sends `SeenDeadline`, and the log no longer holds back its fencing.

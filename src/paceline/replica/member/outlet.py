@@ -4,9 +4,9 @@ All components share one `Outlet`. While the replica handles an event they add e
 the driver then carries those out in the same order. The outlet also holds the time of the event, so
 no component reads a clock.
 
-While Corosync (the *engine*) is down, entries are queued here, and the replica delivers them to
-itself. The member then forms a view of one without quorum, and applies `no-quorum-policy` through
-the same log as always.
+While Corosync is down, entries are queued here, and the replica delivers them to itself. The member
+then forms a view of one without quorum, and applies `no-quorum-policy` through the same log as
+always.
 """
 
 from collections import deque
@@ -23,7 +23,7 @@ from paceline.replica.member.liveness import Liveness
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Timer:
-    """A named timer. `owner` is called when it fires."""
+    """A named timer. `owner` is the callback that runs when it fires."""
 
     name: str
     owner: Callable[[], None]
@@ -33,7 +33,8 @@ class Turn(IntEnum):
     """Work that a component defers to the end of an event. Turns run in this order.
 
     One event can give a component many reasons to act, such as a hundred results to send. With a
-    turn it acts once, on the final state.
+    turn it acts once, on the final state. The volatile state comes first, so that it is stored
+    before a `Hello` can let the others go on (`volatile_keeper`).
     """
 
     VOLATILE_STATE = 0
@@ -101,7 +102,10 @@ class Outlet:
     # Entries
 
     def send(self, entry: Entry) -> None:
-        """Multicast an entry, or queue it for this member alone while Corosync is down."""
+        """Multicast an entry, or queue it for this member alone while Corosync is down.
+
+        Every entry counts as a heartbeat, so it postpones the next `Ping` (`liveness`).
+        """
         payload = encode_entry(entry)
         self._liveness.sent(self.now_ms)
         if self.is_engine_up:
@@ -114,7 +118,10 @@ class Outlet:
         return self._to_self.popleft() if self._to_self else None
 
     def switch(self, *, is_engine_up: bool) -> None:
-        """Record that Corosync was connected or lost, and drop the queued entries."""
+        """Record that Corosync was connected or lost, and drop the queued entries.
+
+        Their view ends with this change, so the log would refuse them.
+        """
         self.is_engine_up = is_engine_up
         self._to_self.clear()
 
@@ -140,7 +147,10 @@ class Outlet:
         return timer.name in self._timers
 
     def fire(self, name: str) -> None:
-        """Call a timer's owner, unless the timer has been cancelled or postponed meanwhile."""
+        """Call a timer's owner, unless the timer has been cancelled or postponed meanwhile.
+
+        The driver must never fire a timer early, because that would look like a postponed one.
+        """
         timer, at_ms = self._timers.get(name, (None, 0))
         if timer is not None and at_ms <= self.now_ms:
             del self._timers[name]

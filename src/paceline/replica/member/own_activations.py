@@ -100,7 +100,7 @@ class OwnActivations:
         A proof that would change nothing is left out. `is_first` is what `begin` returned.
         """
         is_own = action.node == self._node
-        is_first &= action.task != "stop"  # Only the executor adds a record for a stop.
+        is_first &= action.task != "stop"  # A stop adds a record only in /run.
         before = self._own.find(action) if is_own else None
         proof = proven_by(action, result.outcome, result.rc, self._find(action), is_first=is_first)
         if is_own:

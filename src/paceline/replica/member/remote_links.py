@@ -5,7 +5,7 @@ so holds its lease (`Hold`). That resource has no agent. This module carries out
 and stop, and forwards the operations of the resources on the node. `remote.messages` has the
 protocol, and `log.apply_remotes` the replicated side.
 
-A lease outlasts a TCP connection, which the effects and events call a *line*:
+A lease outlasts a TCP connection, which the code calls a `line`:
 
     none   --start or migrate_from: send Take--> taking
     taking --Taken: the start succeeds---------> held
@@ -110,7 +110,7 @@ class Link:
 
 
 class RemoteLinks:
-    """Takes the executor's place for connection resources, and for operations on remote nodes."""
+    """Runs the operations of connection resources, and those on remote nodes."""
 
     def __init__(
         self,

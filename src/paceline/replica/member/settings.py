@@ -27,7 +27,7 @@ class Settings(Struct, frozen=True, gc=False, kw_only=True):
     has_startup_fencing: bool
     start_failure_is_fatal: bool
     node_action_limit: int
-    """How many actions may run on a node at once; 0 leaves that to its executor."""
+    """How many actions may run on a node at once; 0 leaves that to `adapters.executor`."""
     no_quorum_policy: str
     """stop, freeze, ignore, demote or fence; `suicide` reads as `fence`."""
     fence_action: str

@@ -70,7 +70,7 @@ def read_status(
 ) -> ClusterStatus:
     """Return the status at the current position.
 
-    With `rows_of`, the result is an *outline*, which is cheap enough to take after every entry
+    With `rows_of`, the result is an outline, which is cheap enough to take after every entry
     (`history_feed`). It gets its operation histories from that function. It has activation records
     only for unreachable nodes; the others change with every start and stop, and are sent
     separately.
@@ -270,8 +270,8 @@ def _member_status(
         never seen                              unclean           down
 
     A node that was never seen is unclean only with `startup-fencing`. Any node is unclean while it
-    is being fenced. If a node is left as is and is *unheard*, its resources are unknown, and the
-    scheduler starts nothing that could be running there until its daemon has reported.
+    is being fenced. If a node is unheard, and is pending or left as is, its resources are unknown,
+    and the scheduler starts nothing that could be running there until its daemon has reported.
     """
     presence = row.presence
     is_fencing_on = settings.is_fencing_on

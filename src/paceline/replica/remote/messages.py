@@ -2,7 +2,7 @@
 
 A `Hold` is a lease: one member's exclusive right to run operations on the node. It begins when that
 member starts the node's connection resource. It has no expiry, and survives the loss of a TCP
-connection (a *line* in the code). It ends when it is released or a newer lease replaces it.
+connection (a `line` in the code). It ends when it is released or a newer lease replaces it.
 
     member                                 remote node
     Take                 ------------->    ends the previous lease, and waits for its operations

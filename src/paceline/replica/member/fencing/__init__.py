@@ -19,9 +19,18 @@ is replicated. Begin with `orders` and `run`.
 
 Terms:
 
-- The *target* is the node to fence. A *level* is a set of devices that must all succeed.
+- The *target* is the node to fence. A *fencing level* is a set of devices that must all succeed. In
+  this package "level" means that, and not a feature level.
 - A *command* (`off`, `reboot`) acts on the target, and cannot be recalled once its agent has
   started. A *query* (`status`, `monitor`, `list`) changes nothing.
 - A fencing is *manual* if an administrator or a tool has requested it, and not a plan.
-- In a *fence race*, two nodes that have lost contact both have quorum and fence each other.
+- In a *fence race*, two nodes that have lost contact both have quorum and fence each other. The
+  *leader* is the one that is meant to win, and its *lead* is its head start. A node *gives way* if
+  it waits long enough for the other to fence first.
+- A *run* is one attempt of one member. An *incident* is all its attempts to fence one incarnation,
+  and an *age* is the time since the incident began.
+- The *gate* is the checks and delays before a fencing level of a lost node gets its command.
+- A *turn* at a device that answers no query is the time slot in which a node may send the command
+  anyway. It is unrelated to the turn of a component (`outlet.Turn`).
+- A *proof of quorum* is the delivery of a member's own `Ping` in a view with quorum (`watchdog`).
 """

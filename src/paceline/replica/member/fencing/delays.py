@@ -2,9 +2,9 @@
 
 Two nodes that lose contact both keep quorum, and each fences the other. A command that a device has
 received takes effect even if its sender is switched off. So a node survives only if its command
-takes effect before the other node sends one. The delays give one node, the *leader*, that head
-start (the *lead*). We assume that the lead is longer than a device needs to act. The nodes cannot
-talk, so each computes the other's delays from the configuration.
+takes effect before the other node sends one. The delays give one node, the leader, that lead. We
+assume that the lead is longer than a device needs to act. The nodes cannot talk, so each computes
+the other's delays from the configuration.
 
 An agent retries internally while its device is unreachable. A *gap* is the time between two of
 those retries.
@@ -12,7 +12,7 @@ those retries.
 1. A fixed delay gives no lead while the devices are unreachable: both agents retry, and both
    commands arrive when the network returns. So the delay counts from the moment when a device
    answers a query. A leader without a delay sends no query, so slow devices increase its lead.
-2. A node that has lost the clients' network *gives way*: it waits for the other node's delay plus a
+2. A node that has lost the clients' network gives way: it waits for the other node's delay plus a
    lead. So does a node that has just stalled, because it has probably caused the loss itself.
 3. A node also gives way after an outage, because the other node may not have noticed the outage, or
    may be about to rejoin. An outage is a failed network test, or queries that fail for longer than
@@ -20,9 +20,10 @@ those retries.
 4. If both nodes have noticed an outage, one's agent can get through a whole gap later than the
    other's. So the node that is to lose waits for one more gap.
 5. A device that answers no query may still be able to fence, so it gets the command anyway. For
-   that, the time since the loss is divided into *turns*, which alternate between the nodes and are
-   longer than a command's timeout. A node that does have an answer adds another gap if its wait
-   would reach the second turn, because the other node's command may be retrying by then.
+   that, the time since the loss is divided into turns, which alternate between the nodes and are
+   longer than a command's timeout. After an outage, a node that does have an answer adds another
+   gap if its wait ends near or after the start of the second turn. The other node's unanswered
+   command may be retrying by then, and can need a whole gap to arrive.
 6. A command that is sent into an outage would arrive just when the outage ends, and hit a node that
    is about to rejoin. So after a failed network test, a node takes no turn until the test has
    passed for the length of a turn.
@@ -187,8 +188,9 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
         """Return the age from which a device that has not answered may get the command.
 
         That is the start of this node's next turn (rules 5 and 6). It is in the past if that turn
-        has begun and a command may still start in it. The leader has the odd turns, and the other
-        node the even ones from 2. Without a race, every turn from 1 is this node's.
+        has begun and a command may still start in it. The node that `is_second` has the even turns
+        from 2, and the other the odd ones; priorities do not change that. Without a race, every
+        turn from 1 is this node's.
 
         `used_ms` is the age of the last such command, so that no turn is used twice.
         `failed_test_ms` is the age until which the network test has failed, or None if it never

@@ -6,8 +6,7 @@ of the resulting times. The usual path is:
 
     test the network --> query the devices --> wait for the delay --> test again --> go
 
-- A node that has lost the clients' network, or has just stalled, *gives way* before it queries: it
-  waits long enough for the other node to fence first.
+- A node that has lost the clients' network, or has just stalled, gives way before it queries.
 - If the devices report the target as off, it cannot fence anybody, so the delay is skipped.
 - A level that does not answer is skipped. The last level is queried until the backoff is over.
 - If the test fails after the delay, the gate gives way and queries again.
@@ -66,7 +65,7 @@ class Gate:
     """One run's attempt to get past the checks for one level.
 
     Each step starts a network test, a query or a pause, and sets `_next_step`. `handle` takes the
-    result, and `advance` then runs that next step. An *age* is the time since the incident began.
+    result, and `advance` then runs that next step.
     """
 
     def __init__(

@@ -1,7 +1,7 @@
 """Decide when this node's watchdog is fed, so that other nodes can rely on its reset (ADR 14).
 
 The others treat a lost node as fenced once `stonith-watchdog-timeout` has passed. That is safe only
-if the node stops feeding its watchdog when it is cut off. So the node feeds it only on *proof* of
+if the node stops feeding its watchdog when it is cut off. So the node feeds it only on proof of
 quorum: its own `Ping` was delivered in a view with quorum. With T as the watchdog's timeout, a
 proof allows feeding until T after the `Ping` was sent. So the reset follows within 2 T.
 
@@ -11,7 +11,7 @@ proof allows feeding until T after the `Ping` was sent. So the reset follows wit
 
 - *Free*: fed as long as the daemon handles events. No other node relies on the reset.
 - *Bound*: fed only on proof, or while the node runs nothing that needs fencing (`emptiness`). The
-  node *promises* this to the others in a `Guarded` entry, and then stays bound until it exits.
+  node makes that watchdog promise in a `Guarded` entry, and then stays bound until it exits.
 - *Condemned*: never fed again.
 
 If the property is set when the daemon starts, it starts bound, because the others may be relying on
@@ -36,8 +36,8 @@ from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.settings import SettingsReader
 
 ONCE_MS = 400
-"""How long a free watchdog may be fed after a tick. This is shorter than a tick, so that the
-feeding stops when the daemon stops handling events.
+"""How long a free watchdog may be fed after a tick. It is short, so that the feeding stops as soon
+as the daemon stops handling events.
 """
 TRUSTED_TICKS = 2
 """For this many ticks after a proof or a new view, the delivery of our own `Ping` is a proof.
@@ -194,7 +194,7 @@ class OwnWatchdog:
         """Feed without quorum, because nothing that needs fencing runs here.
 
         The others may count this node as off and acknowledge changes without it. So it must first
-        give up its record of being current. To keep that record through a short loss of quorum,
+        stop counting its journal as current. To stay current through a short loss of quorum,
         nothing is done until the watchdog really needs feeding.
         """
         if self._outlet.now_ms >= self._needs_feeding_ms:

@@ -7,8 +7,8 @@ A start that is waiting calls `admits` whenever the inbox is empty. Each address
     probing --an obstacle--> blocked --a pause, and the start is still waiting--> probing
     blocked --two pauses, and nothing asks--> unknown
 
-A *rival* is another cluster node that may hold the address. With one, silence alone proves nothing,
-because this node may be the one that is cut off. So the probe also tests this node's network.
+With a rival, silence alone proves nothing, because this node may be the one that is cut off. So the
+probe also tests this node's network.
 
 After a successful probe, the node *claims* the address: it keeps sending requests until the agent
 has added it. Another node's probe sees them and gives way, so two probes never both succeed.

@@ -1,6 +1,6 @@
 """Take over a stateless address from a silent holder, without waiting for a new ring (ADR 26).
 
-Each plan names a *successor* for such an address, and includes the start that it would run. This is
+Each plan names a successor for such an address, and includes the start that it would run. This is
 the only start that the log does not release: it cannot, because Corosync delivers nothing while a
 node is silent. Silence on a link is only the trigger. The evidence is the probe (`guard`).
 

@@ -1,17 +1,18 @@
 """Tell the scheduler about addresses that clients may be unable to reach on this node.
 
-An address is *unheard* while no host on its network has answered this node. A node attribute marks
-it, and the scheduler then prefers another node for it. That is needed in two cases:
+Such an address is in doubt here until a host on its network answers this node. A node attribute
+marks it, and the scheduler then prefers another node for it. That is needed in two cases:
 
-- On a network without a gateway, a standby that is cut off cannot tell this from a failure of the
-  holder. So it takes the address, but must be the one that gives it up when the nodes meet again.
+- A node that is cut off from the clients' network normally notices, because its gateway is silent.
+  Without a gateway, it cannot tell that from a failure of the holder. So it takes the address, but
+  must be the one that gives it up when the nodes meet again.
 - A node that gives the address up to another holder may have lost the network. The address must not
   return to it yet.
 
-The probe is repeated until the mark can be removed:
+`guard` sets the marks. The probe is then repeated until one can be removed:
 
-    started, and no host answered --> unheard --a host answers, but no other holder--> heard
-    stopped for another holder --> unheard --a host or that holder answers--> heard
+    started, and no host answered --> in doubt --a host answers, and no rival does--> clear
+    stopped for another holder --> in doubt --a host or that holder answers--> clear
 """
 
 from dataclasses import dataclass
@@ -36,7 +37,7 @@ reach this node appear right after a takeover.
 
 @dataclass(slots=True, kw_only=True)
 class _Unheard:
-    """One unheard address. `has_given_way` is set if it was stopped here for another holder."""
+    """One address in doubt. `has_given_way` is set if it was stopped here for another holder."""
 
     probe: AddressProbe
     has_given_way: bool
@@ -44,7 +45,7 @@ class _Unheard:
 
 
 class UnheardAddresses:
-    """This member's unheard addresses, and the node attributes that name them."""
+    """This member's addresses in doubt, and the node attributes that name them."""
 
     def __init__(self, node: NodeName, log: Log, outlet: Outlet) -> None:
         """Start with none, so that the previous daemon's attributes will be removed."""
@@ -58,7 +59,10 @@ class UnheardAddresses:
         """
 
     def add(self, resource: str, probe: AddressProbe, *, has_given_way: bool = False) -> None:
-        """Mark a resource's address as unheard, and repeat the probe until a host answers."""
+        """Mark a resource's address as in doubt, and repeat the probe until a host answers.
+
+        `is_held` makes it a probe that only asks who answers, and does not claim the address.
+        """
         probe = replace(probe, is_held=True)
         self._unheard[resource] = _Unheard(probe=probe, has_given_way=has_given_way)
         self._ask_later(resource)
@@ -68,7 +72,11 @@ class UnheardAddresses:
         self._unheard.pop(resource, None)
 
     def probed(self, event: AddressProbed) -> None:
-        """Take a probe's result: remove the mark, or schedule the next probe."""
+        """Take a probe's result: remove the mark, or schedule the next probe.
+
+        `is_heard` means that a host has answered for its own address, and none for this one.
+        `Obstacle.ANSWERED` means that another host has answered for this address.
+        """
         for resource in [name for name, x in self._unheard.items() if x.probe == event.probe]:
             has_given_way = self._unheard[resource].has_given_way
             if event.is_heard or (has_given_way and event.obstacle is Obstacle.ANSWERED):
