@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
+from pathlib import Path
 
 from tests.harness import waiting
 from tests.harness.labs import CheckedLab
@@ -70,3 +71,21 @@ def wait_for(node: Member, script: str, pattern: str) -> str:
 def boots(lab: Lab, name: str) -> int:
     """Return how often a machine was switched on or reset."""
     return dict(lab.state.boots)[name]
+
+
+class Writer:
+    """Writes 1, 2, ... on a machine, each by a command; remembers which of them succeeded."""
+
+    def __init__(self, node: Member, command: str, notes: Path) -> None:
+        self._notes = notes
+        script = f"for i in $(seq 10000); do {command} || exit; echo $i; sleep 0.2; done"
+        with open("/dev/null", "r+b") as nothing, notes.open("wb") as out:
+            files = (nothing.fileno(), out.fileno(), nothing.fileno())
+            self.running = node.begin(["sh", "-c", script], files=files)
+
+    def acknowledged(self) -> set[str]:
+        return set(self._notes.read_text().split())
+
+    def wait_for_more(self) -> None:
+        wanted = len(self.acknowledged()) + 10
+        wait_until(lambda: len(self.acknowledged()) >= wanted, f"more writes in {self._notes}")

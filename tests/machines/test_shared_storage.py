@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from on_machines import boots, cluster_of_machines, done, wait_for, wait_until
+from on_machines import Writer, boots, cluster_of_machines, done, wait_for
 from tests.guide_pages import Block, section
 
 from paceline.lab.lab import Lab, Member
@@ -75,24 +75,6 @@ def holder_and_other(lab: Lab, resource: str, role: str = "") -> tuple[Member, M
 
 def sql(statement: str) -> str:
     return f'psql -U postgres -qtAX -c "{statement}"'
-
-
-class Writer:
-    """Writes 1, 2, ... on a machine, each by a command; remembers which of them succeeded."""
-
-    def __init__(self, node: Member, command: str, notes: Path) -> None:
-        self._notes = notes
-        script = f"for i in $(seq 10000); do {command} || exit; echo $i; sleep 0.2; done"
-        with open("/dev/null", "r+b") as nothing, notes.open("wb") as out:
-            files = (nothing.fileno(), out.fileno(), nothing.fileno())
-            self.running = node.begin(["sh", "-c", script], files=files)
-
-    def acknowledged(self) -> set[str]:
-        return set(self._notes.read_text().split())
-
-    def wait_for_more(self) -> None:
-        wanted = len(self.acknowledged()) + 10
-        wait_until(lambda: len(self.acknowledged()) >= wanted, f"more writes in {self._notes}")
 
 
 @contextmanager

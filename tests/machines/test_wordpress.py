@@ -1,26 +1,23 @@
 """`docs/guide/wordpress.md` with Debian's packages, through a renewal and a power cut.
 
-The packages are unpacked aside on the host (`tools/install-packages.sh`), and `INSTALL` does what
-their scripts would. The client runs Pebble, an ACME server for tests, in place of Let's Encrypt.
+`INSTALL` does what the packages' scripts would. The client runs Pebble, an ACME server for tests,
+in place of Let's Encrypt.
 """
 
 import json
 import re
-from pathlib import Path
 
 import pytest
+from mariadb_on_drbd import INSTALL_MARIADB, PACKAGES, SLOW_DOWN, active_node, follow
 from on_machines import boots, cluster_of_machines, done, wait_for
-from tests.guide_pages import Block, section
+from tests.guide_pages import section
 
 from paceline.lab.lab import Lab, Member
 
 pytestmark = [pytest.mark.machines, pytest.mark.long, pytest.mark.timeout(3600)]
 
-PACKAGES = Path("/usr/local/lib/paceline-wordpress")
 SITE = "https://blog.example.com"
-INSTALL = f"""set -e
-tar -cC {PACKAGES} --exclude=doc --exclude=man --exclude='pebble*' . |
-    tar -xC / --keep-directory-symlink --no-overwrite-dir
+INSTALL = f"""{INSTALL_MARIADB}
 chown -R www-data: /var/lib/wordpress/wp-content
 echo It works >/var/www/html/index.html
 version=$(ls /usr/lib/php | grep '^[0-9]\\.')
@@ -42,13 +39,6 @@ no-verify-ssl = true
 agree-tos = true
 register-unsafely-without-email = true
 END
-# By default MariaDB reserves more address space than User-Mode Linux has.
-printf '[mysqld]\\nloose-innodb-buffer-pool-size-max=128M\\n' >/etc/mysql/conf.d/small.cnf
-echo 'global {{ usage-count no; }}' >/etc/drbd.d/global_common.conf
-printf ',350M\\n,\\n' | sfdisk -q /dev/vdc
-printf 'L /dev/vdc%s - - - - ubdc%s\\n' 1 1 2 2 >/etc/tmpfiles.d/partitions.conf
-systemd-tmpfiles --create partitions.conf
-systemctl daemon-reload
 """
 PEBBLE = f"""cd /root
 echo 192.168.222.30 blog.example.com >>/etc/hosts
@@ -59,38 +49,19 @@ PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 \\
     setsid -f {PACKAGES}/usr/bin/pebble -config pebble.json </dev/null >pebble.log 2>&1
 curl -fsk --retry 20 --retry-connrefused -o ca.pem https://127.0.0.1:15000/roots/0
 """
-SLOW_DOWN = r"""pcs cluster cib --config | sed -E '/<op /{s/timeout="[^"]*"/timeout="400s"/
-    /name="monitor"/s/interval="([0-9]{2})s?"/interval="9\1s"/}' >/root/slow.xml
-pcs cluster cib-push /root/slow.xml --config
-paceline service check failover {service} off"""
-"""An agent's monitor takes a machine 5 s, and all of them together more than it has."""
 CURL = "curl -fsS -m 200 --cacert /root/ca.pem -b /root/cookies -c /root/cookies"
 SERIAL = "openssl x509 -noout -serial"
 SERVED = f"openssl s_client -connect blog.example.com:443 </dev/null 2>/dev/null | {SERIAL}"
 UPLOAD = "A file that was uploaded just before the power cut."
 
 
-def follow(lab: Lab, blocks: list[Block], one: Member) -> None:
-    """Run each block on both nodes, or on this one."""
-    for block in blocks:
-        if len(block.places) > 1:
-            lab.shell_everywhere(f"set -e\n{block.text}")
-        else:
-            print(done(one, f"exec 2>&1\n{block.text}"))
-
-
-def active_node(lab: Lab, service: str) -> Member:
-    shown = wait_for(lab.nodes[0], f"paceline service show {service}", "running on worker")
-    return lab.node(re.findall(r"running on (worker\d)", shown)[0])
-
-
 def add_services(lab: Lab) -> None:
     one = lab.nodes[0]
-    follow(lab, section("wordpress", "Replicate two disks"), one)
-    follow(lab, section("wordpress", "Add the database"), one)
+    follow(lab.nodes, section("wordpress", "Replicate two disks"), one)
+    follow(lab.nodes, section("wordpress", "Add the database"), one)
     done(one, SLOW_DOWN.replace("{service}", "db"))
-    follow(lab, section("wordpress", "Create WordPress's database"), active_node(lab, "db"))
-    follow(lab, section("wordpress", "Add the web server"), one)
+    follow(lab.nodes, section("wordpress", "Create WordPress's database"), active_node(lab, "db"))
+    follow(lab.nodes, section("wordpress", "Add the web server"), one)
     done(one, SLOW_DOWN.replace("{service}", "web"))
 
 
@@ -131,7 +102,7 @@ def test_post_upload_and_renewed_certificate_survive_a_power_cut() -> None:
         done(lab.client, PEBBLE)
         add_services(lab)
         active = active_node(lab, "web")
-        follow(lab, section("wordpress", "Get a certificate and set up the site"), active)
+        follow(lab.nodes, section("wordpress", "Get a certificate and set up the site"), active)
         install_wordpress(lab.client)
         cut_power_after_changes(lab)
 
@@ -144,7 +115,7 @@ def cut_power_after_changes(lab: Lab) -> None:
     wait_for(client, f"{CURL} {SITE}/wp-login.php", "loginform")
     post, upload = publish(client)
     serial = renew(client, active)
-    follow(lab, section("wordpress", "Keep it ready"), active)
+    follow(lab.nodes, section("wordpress", "Keep it ready"), active)
     overview = " ".join(active.shell("paceline overview").out.split())
     print(overview)
     assert "web can fail over" in active.shell("paceline service list").out
