@@ -152,7 +152,16 @@ class Replica:
         emptiness = Emptiness(identity.node, log, settings, self._execution)
         self._watchdog = watchdog = OwnWatchdog(identity, log, outlet, settings, disk, emptiness)
         self._leaving = Leaving(
-            identity, log, outlet, settings, self._execution, self._fencing, disk, waits, watchdog
+            identity,
+            log,
+            outlet,
+            settings,
+            self._execution,
+            self._fencing,
+            disk,
+            waits,
+            watchdog,
+            kept=stored.volatile,
         )
         self._self_fencing = SelfFencing(identity, self._state, outlet, settings, self._end)
         self._has_begun = False

@@ -118,3 +118,16 @@ def test_last_of_two_nodes_may_enter_maintenance_and_stop(device):
         cluster.wait(120)
         assert cluster.fenced() == []
         assert cluster.events("R") == ["start R node1"]
+
+
+def test_second_stop_does_not_disarm_what_the_first_one_kept_armed():
+    with calm_cluster(is_empty=True) as cluster:
+        create(cluster, "node1")
+        cluster.change(USE_SBD, "pcs property set no-quorum-policy=ignore")
+        cluster.do("pcs cluster stop node2 node3 --force")
+        cluster.wait(5)
+        cluster.do("pcs resource unmanage R")
+        assert not stop(cluster, "node1")
+        cluster.do("pcs cluster start node1", on="node1")
+        cluster.wait(20)
+        assert not stop(cluster, "node1"), "the others still do not know what runs here"

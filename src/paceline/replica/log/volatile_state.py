@@ -91,6 +91,15 @@ def encode_volatile(
     )
 
 
+def encode_known_leave(boot_id: str) -> bytes:
+    """Return what replaces the state when a member leaves resources running, and the others know.
+
+    The journal cannot record that, because it is written before they have answered.
+    `restore_volatile` finds no state in these bytes.
+    """
+    return msgspec.msgpack.encode({"known_leave": boot_id})
+
+
 def restore_volatile(state: State, kept: bytes, me: NodeName, boot_id: str) -> Kept | None:
     """Load what an earlier daemon has saved into `state`, and return the failures that it kept.
 

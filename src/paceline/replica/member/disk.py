@@ -110,12 +110,6 @@ class Disk:
         core, view = self._log.state.core.value, self._log.view
         return core.promised > core.lineage.epoch and not (view and view.proposal.is_majority)
 
-    def has_left_running(self, boot_id: str) -> bool:
-        """Return whether an earlier daemon of this boot left the cluster with resources running."""
-        found = self._recovered.state.left_running if self._recovered.state is not None else ()
-        own = (record for left in found if left.node == self._node for record in left.records)
-        return any(record.boot_id == boot_id for record in own)
-
     @property
     def may_start_alone(self) -> bool:
         """Whether a quorum device's vote lets this node serve without the absent nodes (ADR 10).

@@ -39,6 +39,7 @@ from paceline.replica.log.happenings import (
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence
 from paceline.replica.log.views import View
+from paceline.replica.log.volatile_state import encode_known_leave
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.execution import Execution
 from paceline.replica.member.fencing.orders import FenceOrders
@@ -75,8 +76,10 @@ class Leaving:
         disk: Disk,
         waits: NodeWaits,
         watchdog: OwnWatchdog,
+        *,
+        kept: bytes,
     ) -> None:
-        """Begin with no shutdown requested."""
+        """Begin with no shutdown requested. `kept` is the previous daemon's volatile state."""
         self._identity = identity
         self._log = log
         self._outlet = outlet
@@ -91,11 +94,10 @@ class Leaving:
         self._answered: set[NodeId] | None = None
         """The members that have answered this node's `Left`. It is None until that is delivered and
         needs answers, and again after a new view."""
-        self._is_known_to_have_left = disk.has_left_running(identity.boot_id)
-        """The journal says that an earlier daemon of this boot left with resources running, and no
-        view with quorum has seen this node since. That leave has already decided about the watchdog
-        and sbd, so this exit is clean even though absent nodes cannot answer. Cleared by a view
-        with quorum."""
+        self._is_known_to_have_left = kept == encode_known_leave(identity.boot_id)
+        """The previous daemon of this boot left with resources running, and the others knew that.
+        They still do, so this exit is clean even though absent nodes cannot answer. Cleared by a
+        view with quorum, because the others then no longer count this node as having left."""
         self._is_leaving = False
         """Set by a request, or when a plan reaches this node's shutdown. Never cleared."""
         self._allowed_to_leave: set[NodeName] = set()
@@ -318,7 +320,8 @@ class Leaving:
             return
         unaware = find_unaware(state, view, me, answered, has_sbd=uses_sbd(self._settings))
         if not unaware or self._is_known_to_have_left:
-            self.leave("left the cluster", is_clean=True)
+            kept = encode_known_leave(self._identity.boot_id)
+            self.leave("left the cluster", is_clean=True, kept=kept)
             return
         running = ", ".join(record.resource for record in activations_on(state, me))
         text = (
@@ -373,10 +376,12 @@ class Leaving:
         self._outlet.note("error", "shutdown-without-view", text)
         self.leave("no agreed membership")
 
-    def leave(self, why: str, *, exit_status: int = 0, is_clean: bool = False) -> None:
+    def leave(
+        self, why: str, *, exit_status: int = 0, is_clean: bool = False, kept: bytes = b""
+    ) -> None:
         """End the daemon. Only with `is_clean` may its watchdog and sbd be disarmed."""
         self.is_over = True
         # The node may stay down for long, or its state may be wrong. So the next daemon must not
         # start from the volatile state.
-        self._outlet.emit(KeepVolatile(content=b""))
+        self._outlet.emit(KeepVolatile(content=kept))
         self._outlet.emit(Leave(exit_status=exit_status, is_clean=is_clean, why=why))
