@@ -2,7 +2,8 @@
 
 Nothing is crashed, and `--pause` only stalls a node, so every node that leaves a ring is a false
 alarm. They are counted in Corosync's own logs. Pacemaker has the same Corosync, and so the same
-alarms with the same timers. A run with `--only` or `--pause` prints its counts, and keeps nothing.
+alarms with the same timers. A run with `--only`, `--pause` or `--witness` prints its counts, and
+keeps nothing.
 """
 
 import argparse
@@ -47,6 +48,7 @@ CLUSTERS = {
 }
 SIGNS = {"false alarms": "Members left", "tokens lost": "token timed out", "links down": " is down"}
 CONF, LOG = "/etc/corosync/corosync.conf", "/var/log/corosync/corosync.log"
+DAEMON_LOG, STARTED = "/var/log/paceline/paceline.log", "operation-began: start data "
 SETTLE_SECONDS = 15
 """Until knet has its pings' time limits as they are set."""
 PAUSE_EVERY_SECONDS = 20
@@ -75,15 +77,23 @@ def main(words: list[str]) -> int:
     parser.add_argument(
         "--pause", type=positive, metavar="MS", help="freeze a node 3 times a minute"
     )
+    parser.add_argument(
+        "--witness", action="store_true", help="add a witness and watchdogs, and count the resets"
+    )
     given = parser.parse_args(words)
     clusters = [CLUSTERS[name] for name in dict.fromkeys(given.only or CLUSTERS)]
-    with Lab(LAB_NAME, nodes=2 * len(clusters)) as lab, ExitStack() as stack:
+    nodes = 2 * len(clusters) + given.witness
+    with Lab(LAB_NAME, nodes=nodes, watchdogs=given.witness) as lab, ExitStack() as stack:
         set_password(lab)
         pairs = {}
         for number, (title, step) in enumerate(clusters):
             pair = lab.nodes[2 * number : 2 * number + 2]
             lab.spoil(pair[1].name, loss_percent=given.loss, jitter_ms=given.jitter)
             pairs[f"{title} ({_set_up(pair, step)})"] = pair
+            if given.witness:
+                _add_witness(pair, lab.nodes[-1])
+        if given.witness:
+            lab.spoil(lab.nodes[-1].name, loss_percent=given.loss, jitter_ms=given.jitter)
         for _ in range(given.burners):
             burner = subprocess.Popen([sys.executable, "-c", "while 1: 0"], start_new_session=True)
             stack.callback(stack.enter_context(burner).kill)
@@ -97,7 +107,12 @@ def main(words: list[str]) -> int:
             f"of jitter each way, {load}, up to {given.disk} MiB synced to the disk each second, "
             f"Corosync {'with' if is_real_time else 'without'} real-time priority"
         )
-        if given.only or given.pause:
+        if given.witness:
+            print(f"Reset by their watchdogs: {', '.join(lab.watchdog_resets()) or 'none'}")
+            for title, pair in pairs.items():
+                starts = sum(node.read_text(DAEMON_LOG).count(STARTED) for node in pair)
+                print(f"{title}: the resource was started {starts} times")
+        if given.only or given.pause or given.witness:
             print(conditions, f"{', '.join(SIGNS)}: {counts}", sep="\n")
             return 0
         origin = msgspec.structs.asdict(origin_now("bench", "false_alarms", *words))
@@ -124,6 +139,19 @@ def _set_up(pair: "tuple[Member, ...]", step: Step | None) -> str:
     first.shell("pcs cluster start --all --wait && pcs property set stonith-enabled=false").check()
     timers = read_timers(parse_corosync_conf(first.read_text(CONF)))
     return f"{timers.token_ms} + {timers.consensus_ms}"
+
+
+def _add_witness(pair: "tuple[Member, ...]", witness: "Member") -> None:
+    """Give a running pair its witness and watchdogs, and a resource that needs quorum."""
+    from paceline.lab.cluster import PASSWORD
+
+    first, names = pair[0], " ".join(node.name for node in pair)
+    first.write_text("/root/password", PASSWORD)
+    script = f"""set -e
+    pcs property set stonith-enabled=
+    paceline init {names} --password-file /root/password --qdevice {witness.name} --fencing watchdog
+    pcs resource create data ocf:heartbeat:Dummy --wait"""
+    first.shell(script, timeout_s=600).check()
 
 
 def _pause(lab: "Lab", names: list[str], pause_ms: int) -> None:
