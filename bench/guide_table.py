@@ -15,6 +15,7 @@ HEAD = (
 )
 _WAITS = "until you confirm"
 _LIKE_KERNEL = "as if the kernel hung"
+_DATABASE_HANGS = "monitor + 10 s + start"
 
 
 def with_table(page: str) -> str:
@@ -64,26 +65,24 @@ def _postgresql() -> tuple[str, ...]:
         _WAITS,
         "not measured",
         _LIKE_KERNEL,
-        "monitor + 10 s + start",
+        _DATABASE_HANGS,
         database["switchover"],
     )
 
 
 def _with_witness() -> list[tuple[str, ...]]:
-    """These waits are not measured. docs/reference/timers.md derives them."""
-    return [
-        (
-            set_up,
-            *[f"{wait} + start"] * 3,
-            _LIKE_KERNEL,
-            "as in the fenced rows",
-            "as in the fenced rows",
-        )
-        for set_up, wait in (
-            ("[witness and watchdogs](witness.md), bare metal", "17 s"),
-            ("witness and watchdogs, virtual machines", "30 s"),
-        )
-    ]
+    """Without a BMC, a power cut is the same as a pulled plug."""
+    rows = []
+    for set_up, contender in (
+        ("[witness](witness.md), PostgreSQL, bare metal", "paceline-witness"),
+        ("witness and BMCs, PostgreSQL, bare metal", "paceline-witness-bmcs"),
+        ("witness, PostgreSQL, virtual machines", "paceline-witness-virtual"),
+    ):
+        database = _figures("patroni", contender)
+        power_cut = database.get("power_cut", database["plug"])
+        hangs = ("about as long as a power cut", _LIKE_KERNEL, _DATABASE_HANGS)
+        rows.append((set_up, power_cut, database["plug"], *hangs, database["switchover"]))
+    return rows
 
 
 def _figures(benchmark: str, contender: str) -> dict[str, str]:
