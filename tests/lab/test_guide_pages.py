@@ -245,7 +245,7 @@ def test_last_of_three_nodes_gets_quorum_and_a_dead_node_is_removed(
     assert not cluster.client.shell("curl -sm 2 http://192.168.222.30/").is_ok
     guide.follow(section("split-brain", "Lost quorum"))
     wait_for_page(cluster)
-    cluster.boot_fenced("worker2")
+    power_on(cluster, "worker2")
     wait_for_nodes(cluster)
     remove, destroy = section("nodes", "Remove a dead node")
     guide.follow([remove])

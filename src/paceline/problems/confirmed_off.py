@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from paceline.cib.fencing.devices import read_devices
-from paceline.model.health.problem import Problem, node, problem_id
+from paceline.model.health.problem import Problem, node, resource
 from paceline.problems.known import Known
 
 _OF_ITS_FENCING = ("unfenceable", "fence-device-unreachable", "fence-test-failed")
@@ -29,12 +29,12 @@ def without_confirmed_off(known: Known, problems: Sequence[Problem]) -> list[Pro
     off = {x.name for x in known.view.nodes if not x.is_online and is_confirmed_off(known, x.name)}
     if not off:
         return list(problems)
-    subjects = [node(each) for each in off]
-    devices = (x for x in read_devices(known.snapshot.configuration) if x.hosts)
-    failures = {problem_id("resource-failed", x.id) for x in devices if off.issuperset(x.hosts)}
+    nodes = [node(each) for each in off]
+    every = read_devices(known.snapshot.configuration)
+    devices = [resource(x.id) for x in every if x.hosts and off.issuperset(x.hosts)]
     return [
         each
         for each in problems
-        if each.id not in failures
-        and not (each.code in _OF_ITS_FENCING and each.subject in subjects)
+        if each.subject not in devices
+        and not (each.code in _OF_ITS_FENCING and each.subject in nodes)
     ]

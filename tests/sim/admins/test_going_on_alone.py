@@ -99,6 +99,16 @@ def test_one_confirmation_is_enough_after_a_power_cut(setup):
         check_alone(cluster)
 
 
+def test_device_that_has_died_with_the_node_is_no_problem():
+    with database_on_node1() as cluster:
+        cluster.change("pcs stonith update power pcmk_host_list=node1 --force")
+        power_cut(cluster)
+        follow_overview(cluster, "node1")
+        cluster.do("pcs constraint location power avoids node2", on="node2")
+        cluster.wait(5)
+        assert "# " not in said(cluster, "paceline overview")
+
+
 def test_one_confirmation_is_enough_if_the_witness_is_dead_too():
     with database_on_node1("watchdogs") as cluster:
         cluster.world.engine.device.suffer(Fault(0, "qdevice-down", (), 900_000), frozenset({1, 2}))

@@ -77,7 +77,7 @@ def _ask_services(ports: Ports, names: Sequence[str]) -> dict[str, ServicesRead]
 def regain_quorum(ports: Ports) -> None:
     """Let the members that are present have quorum. All others must be off.
 
-    Corosync expects the votes of the others again when they return.
+    Corosync raises the expected votes again with each node that returns.
     """
     tools = ports.open_engine_tools()
     if tools.is_waiting_for_all():
