@@ -1,4 +1,4 @@
-"""The guide's removal, with the real .deb and Apache on nodes with systemd."""
+"""The guide's removal, with the real .deb and nginx on nodes with systemd."""
 
 import pytest
 from real_things import need_programs
@@ -11,7 +11,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long]
 PREPARE = """set -e
 : >/var/lib/dpkg/triggers/File
 dpkg --force-unsafe-io --install {}
-systemctl enable --now paceline-api apache2
+systemctl enable --now paceline-api nginx
 echo hacluster:secret | chpasswd
 echo mine >/var/www/html/index.html
 """
@@ -24,7 +24,7 @@ STATES = "systemctl is-enabled {0}; systemctl is-active {0}; true"
 
 @pytest.mark.parametrize("follows_guide", [True, False], ids=["guide", "only-stopped"])
 def test_removal_leaves_the_application_and_no_secret(tmp_path_factory, package, follows_guide):  # noqa: F811 - the fixture
-    need_programs("/usr/sbin/apache2")
+    need_programs("/usr/sbin/nginx")
     blocks = (each for each in parse(read("install")) if each.heading == "Remove Paceline")
     hand_back, destroy, purge = (each.text for each in blocks)
     with two_nodes(tmp_path_factory) as nodes:
@@ -46,9 +46,9 @@ def test_removal_leaves_the_application_and_no_secret(tmp_path_factory, package,
             print(said)
             assert set(run(node, LEFT).split()) <= set(earlier.split())
             assert run(node, STATES.format("corosync")).split() == ["disabled", "inactive"]
-            assert ("stopped and disabled: apache2" in said) != follows_guide
+            assert ("stopped and disabled: nginx" in said) != follows_guide
             if not follows_guide:
-                run(node, "systemctl enable --now apache2")
-            assert run(node, STATES.format("apache2")).split() == ["enabled", "active"]
-            assert "paceline" not in run(node, "systemctl cat apache2")
+                run(node, "systemctl enable --now nginx")
+            assert run(node, STATES.format("nginx")).split() == ["enabled", "active"]
+            assert "paceline" not in run(node, "systemctl cat nginx")
             assert run(node, "curl -s http://127.0.0.1/") == "mine\n"
