@@ -38,6 +38,7 @@ LOOKS = {
     "a": Troubles(is_sender=False, problems=(A,)),
     "~": Troubles(is_busy=True),
     "A": Troubles(problems=(A,)),
+    "c": Troubles(problems=(A,), settling=(A.id,)),
     "B": Troubles(problems=(A, B)),
     "K": Troubles(problems=(replace(A, acknowledged=ACK),)),
     "D": Troubles(problems=(LOST, A), mishaps={"lost n1": "n1 was lost."}),
@@ -57,6 +58,9 @@ LOOKS = {
 }
 STORIES = {
     "planned work": (0, ".~~~" + "s" * 30, []),
+    "a check recovers after a planned move": (0, ".~ccccc......", []),
+    "it does not recover": (0, "c" * 20, ["PROBLEM 15"]),
+    "a node is lost meanwhile": (0, "ccD", ["PROBLEM 2"]),
     "a failover": (0, ".AA~.......", ["PROBLEM 1", "RESOLVED 8"]),
     "a short one, quietly": (9, ".AA~.......", ["RESOLVED 8"]),
     "one that hangs in a start": (4, ".A~~~~~......", ["PROBLEM 5", "RESOLVED 11"]),

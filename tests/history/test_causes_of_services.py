@@ -65,7 +65,9 @@ class WatchedPair(_World):
             configuration=read_configuration(replica.configuration), status=replica.status()
         )
         known = replace(known_from(now), episodes=tuple(episodes))
-        look = troubles_of(known.view, now.status, find_problems(known), self.entries())
+        look = troubles_of(
+            known.view, now.status, find_problems(known), self.entries(), now.configuration
+        )
         self.alerts += filter(None, [alarm.handle(look, quiet_ms=0, now_ms=self._clock.now_ms)])
 
     def fault(self, kind, lasts_ms=60_000):
@@ -124,6 +126,13 @@ def test_fence_device_that_stops_with_a_drained_node_sends_no_alert(line):
     pair._require(pair._site.machines[0], "pcs constraint location fence-node2 avoids node2")
     pair.play_out(pair.command(line), 5, with_alerts=True)
     assert pair.alerts == []
+
+
+def test_check_that_fails_after_a_planned_move_is_reported_once_it_lasts():
+    pair = WatchedPair()
+    pair._begin(Fault(kind=Kind.FIREWALL, node="node2", lasts_ms=90_000))
+    pair.play_out(pair.command("pcs node standby node1"), 30, with_alerts=True)
+    assert "PROBLEM: web is DOWN" in pair.alerts[0].title
 
 
 def test_stop_of_the_only_node_that_can_serve_is_an_outage():

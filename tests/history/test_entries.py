@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from tests.commands.service.test_add import WEB, Cluster
 
 from paceline.cib.access.history import Hidden
-from paceline.display.history_entries import entry_line
+from paceline.display.history_entries import entry_line, is_worth_listing
 from paceline.display.overview.happenings import happening_of
 from paceline.display.overview.records import Level
 from paceline.history.entries import own_entries
@@ -109,6 +109,22 @@ def test_stored_patch_run_is_one_entry():
 @pytest.mark.parametrize("other", [("node-lost", "a was lost"), changed("resource x removed")])
 def test_fault_or_other_change_during_a_patch_run_has_its_own_entry(other):
     assert lines(*PATCH[:3], other, *PATCH[3:]) == [*lines(*PATCH), *lines(other)]
+
+
+def test_nodes_that_one_command_stops_are_one_entry():
+    first, second = episodes(*(("node-leaving", f"{x} was asked to stop") for x in "ab"))
+    first, second = (
+        replace(each, causes=(replace(each.causes[0], node=node),))
+        for each, node in ((first, "a"), (second, "b"))
+    )
+    assert len(own_entries([first, replace(second, began_ms=first.ended_ms)])) == 1
+    assert len(own_entries([first, second])) == 2
+
+
+def test_records_of_the_database_agent_are_not_listed():
+    agent = changed("node a db-election set, master-db changed", "node b db-rejoined set")
+    found = own_entries(episodes(agent, changed("node a rack set")))
+    assert [is_worth_listing(each) for each in found] == [False, True]
 
 
 def test_stored_move_by_a_mark_is_worded_and_has_no_tick():

@@ -32,6 +32,7 @@ from paceline.model.identifiers import base_name
 from paceline.model.service.decision import AVOID_PREFIX
 from paceline.model.service.preference import FAILBACK_PREFIX, FailbackState
 from paceline.model.text.plain_text import one_line
+from paceline.services.databases import AGENT_RECORDS
 
 _FAILBACK = re.compile(rf"{FAILBACK_PREFIX}(\S+) of (\S+) changed to {FailbackState.DUE}")
 _MARK = re.compile(rf"{AVOID_PREFIX}(\S+) of (\S+) changed to (failed|no-carrier|cut-off)")
@@ -39,7 +40,7 @@ _STANDBY = re.compile(r"node (\S+) standby(?:=(?:on|true)|( unset|=off|=false))"
 _OWN_ATTRIBUTES = ("paceline-", "master-")
 _OWN_CHANGE = re.compile(
     r"properties (cluster-name (changed|set), )?dc-version \w+"
-    rf"|node \S+ ((master-\S+|{PATCH_PROGRESS}) \w+(, |$))+"
+    rf"|node \S+ ((master-\S+|{PATCH_PROGRESS}|\S+-({'|'.join(AGENT_RECORDS)})) \w+(, |$))+"
 )
 _CLEANUP = re.compile(
     r"removed the temporary constraint of .*|temporary constraint of \S+ removed"
@@ -162,11 +163,14 @@ def _plain_causes(episode: Episode) -> tuple[HistoryEvent, ...]:
     """Return the causes that the services' troubles do not tell already, in the user's terms."""
     names = {name: each.service for each in episode.effects for name in each.resources}
     troubled = {name for each in episode.effects if each.troubles for name in each.resources}
+    asked = {each.node for each in episode.causes if each.kind == "node-leaving" and names}
     is_added = False
     found = []
     for cause in episode.causes:
         is_of_trouble = cause.kind in ("resource-failed", "check-failed") and bool(cause.node)
         if is_of_trouble and base_name(cause.resource) in troubled:
+            continue
+        if cause.kind == "node-left" and cause.node in asked:
             continue
         if text := _attribute_text(cause, names):
             found.append(replace(cause, kind=episode.kind, text=text))

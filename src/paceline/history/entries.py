@@ -17,6 +17,8 @@ from paceline.model.history import Entry, Episode, HistoryEvent, Outage, Service
 
 PATCH_PAUSE_MS_MAX = 3_600_000
 """A patch run that is resumed after a longer pause gets a new entry."""
+ASKING_MS_MAX = 2_000
+"""Nodes that are asked to stop within this time are taken to be stopped by one command."""
 SEQUEL_MS_MAX = 60_000
 """Within this time a node leaves after it was asked to, or a database elects its primary."""
 _PATCH = re.compile(rf"node (\S+) (?:.*, )?{PATCH_PROGRESS} (set|changed|unset)")
@@ -105,7 +107,12 @@ def _is_sequel(group: Sequence[Named], episode: Episode) -> bool:
     told = [each for each in episode.causes if not is_internal(each)]
     if told:
         leaving = {x.node for _, each in group for x in each.causes if x.kind == "node-leaving"}
-        return all(each.kind == "node-left" and each.node in leaving for each in told)
+        # The nodes of one `cluster stop` are asked one after the other.
+        is_same_stop = bool(leaving) and episode.began_ms - last.began_ms <= ASKING_MS_MAX
+        leaving |= {each.node for each in told if each.kind == "node-leaving" and is_same_stop}
+        return all(
+            each.kind in ("node-leaving", "node-left") and each.node in leaving for each in told
+        )
     effects = {x.service: x for _, each in group for x in each.effects}
     return bool(episode.effects) and all(
         each.service in effects and not effects[each.service].is_up for each in episode.effects

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from paceline.display.overview.situation import Part
 from paceline.display.problems import names_text
 from paceline.display.reasons.causes import cause_text
+from paceline.display.reasons.services import BY_SCORES
 from paceline.display.reasons.stateless import start_condition
 from paceline.display.status.view import find_resources, places, primitives
 from paceline.model.health.problem import (
@@ -225,9 +226,10 @@ def _stopped(known: Known, part: Part) -> Blame:
     return Blame(title=title, cause=_reasons(part), caused_by=tuple(ids))
 
 
-def _reasons(part: Part) -> str:
+def _reasons(part: Part, without: Sequence[str] = ()) -> str:
     """Return the scheduler's reasons, without those that it repeats for every node."""
-    causes = (each for each in part.reasons.causes if each.code not in ("fail-count", "no-node"))
+    left_out = ("fail-count", "no-node", *without)
+    causes = (each for each in part.reasons.causes if each.code not in left_out)
     return " ".join(dict.fromkeys(cause_text(each, part.name) for each in causes))
 
 
@@ -255,7 +257,7 @@ def _changing(known: Known, top: ResourceState, part: Part, *, is_down: bool = F
         severity=Severity.OUTAGE if faults else Severity.BUSY,
         subject=resource(top.id),
         title=f"{part.name} is {f'waiting for {unfenced[0]}' if unfenced else _doing(part)}",
-        cause=_reasons(part),
+        cause=_reasons(part, without=BY_SCORES if faults else ()),
         affected=(Impact(service=top.id, state=state, since_ms=since_ms),) if is_down else (),
         since_ms=since_ms,
         caused_by=("corosync-down", *faults),

@@ -8,7 +8,14 @@ from msgspec import ValidationError, convert
 
 from paceline.model.configuration import Clone, Configuration, Primitive
 from paceline.model.identifiers import base_name
-from paceline.model.postgresql.attributes import AGENTS, ELECTION, GUARANTEE
+from paceline.model.postgresql.attributes import (
+    AGENTS,
+    ELECTION,
+    ERA,
+    FIRST_START,
+    GUARANTEE,
+    REJOINED,
+)
 from paceline.model.postgresql.election import Election, find_last_election
 from paceline.model.postgresql.guarantee import (
     MODE_VALUES,
@@ -192,6 +199,15 @@ class Database:
 def is_database(resource: Primitive) -> bool:
     """Say whether a resource has our agent for PostgreSQL."""
     return f"ocf:{resource.agent.provider}:{resource.agent.agent_type}" in AGENTS
+
+
+AGENT_RECORDS = (ELECTION, GUARANTEE, REJOINED, ERA)
+"""The permanent node attributes in which the agent keeps its state, each after "RESOURCE-"."""
+
+
+def is_first_start(configuration: Configuration, service: str) -> bool:
+    """Say whether `service add` is starting the first primary of a service's database."""
+    return any(each.id == f"{service}-{FIRST_START}" for each in configuration.constraints)
 
 
 def database_in(configuration: Configuration, clone: str) -> str:

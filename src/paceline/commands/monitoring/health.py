@@ -82,8 +82,8 @@ def troubles(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError
     known = gather(ports, ports.cib.read())
-    entries = own_entries(known.episodes)
-    found = troubles_of(known.view, known.snapshot.status, find_problems(known), entries)
+    now, entries = known.snapshot, own_entries(known.episodes)
+    found = troubles_of(known.view, now.status, find_problems(known), entries, now.configuration)
     if wants_json(request):
         return as_json(to_builtins(found))
     lines = (*found.broken.values(), *(f"Warning: {each}" for each in found.remarks))

@@ -12,7 +12,7 @@ node that has sent an alarm sends its end in any case.
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from paceline.display.alerts.troubles import Troubles, critical_of, warnings_of
+from paceline.display.alerts.troubles import Troubles, by_service_names, critical_of, warnings_of
 from paceline.display.alerts.wording import (
     LINES_MAX,
     downtime_text,
@@ -33,6 +33,8 @@ AGAIN_MS = 60_000
 """The least time between two alarms of one incident, unless it gets worse."""
 JOINING_MS = 120_000
 """A node that starts may be without quorum for this long."""
+SETTLE_MS = 15_000
+"""A service gets this long to answer after a planned start or move. Then it counts as down."""
 LOOK_MS = 2_000
 """An event is seen by a look at most this much later."""
 _GONE = ("node-lost", "node-unclean", "node-fenced", "node-assumed-down")
@@ -60,13 +62,11 @@ class _Incident:
         self._spans: dict[str, set[Span]] = {}
         self._open: dict[str, Span] = {}
         self._seen_down: set[str] = set()
-        self._services: dict[str, str] = {}
 
     def measure(self, look: Troubles, critical: Sequence[Problem], now_ms: int) -> None:
         """Note which services are down, and the outages that the history has measured."""
         down = {each.service: each for each in _down(critical)}
         self._seen_down.update(down)
-        self._services |= look.services
         for name in self._open.keys() - down.keys():
             self._spans.setdefault(name, set()).add(self._open.pop(name))
         for name, impact in down.items():
@@ -90,13 +90,10 @@ class _Incident:
         The history also measures planned stops. Unless something failed, only the services that a
         problem took down belong to the incident.
         """
-        found: dict[str, list[Span]] = {}
-        for name, spans in self._spans.items():
-            if self.story or name in self._seen_down:
-                found.setdefault(self._services.get(name, name), []).extend(spans)
         return {
             name: sum(ended_ms - began_ms for began_ms, ended_ms in joined_spans(spans))
-            for name, spans in found.items()
+            for name, spans in self._spans.items()
+            if self.story or name in self._seen_down
         }
 
     def cause_lines(self, look: Troubles) -> list[str]:
@@ -156,11 +153,13 @@ class Alarm:
         self._on_record: frozenset[str] | None = None
         self._incident: _Incident | None = None
         self._owes_end = False
+        self._settling_ms: dict[str, int] = {}
+        """When each problem was first seen that planned work may explain."""
 
     @property
     def is_waiting(self) -> bool:
         """Say whether time alone can lead to a message."""
-        return self._incident is not None
+        return self._incident is not None or bool(self._settling_ms)
 
     def pause(self, now_ms: int) -> None:
         """Note that no daemon answers here: the other nodes report what happens meanwhile."""
@@ -168,7 +167,7 @@ class Alarm:
 
     def handle(self, look: Troubles, *, quiet_ms: int, now_ms: int) -> AlertMessage | None:
         """Return what this node is to send after this look, if anything."""
-        message = self._follow(look, quiet_ms, now_ms)
+        message = self._follow(by_service_names(look), quiet_ms, now_ms)
         if message is None or not (look.is_sender or (message.is_over and self._owes_end)):
             return None
         self._owes_end = not message.is_over
@@ -181,7 +180,14 @@ class Alarm:
             return None
         known, self._on_record = self._on_record, frozenset(look.mishaps)
         new = {k: text for k, text in look.mishaps.items() if known is not None and k not in known}
-        critical = critical_of(look.problems)
+        self._settling_ms = {x: self._settling_ms.get(x, now_ms) for x in look.settling}
+        critical = [
+            each
+            for each in critical_of(look.problems)
+            if self._incident is not None
+            or each.id not in self._settling_ms
+            or now_ms - self._settling_ms[each.id] >= SETTLE_MS
+        ]
         if self._incident is None:
             if not (new or critical):
                 return None

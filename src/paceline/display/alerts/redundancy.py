@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from paceline.display.alerts.alarm import AGAIN_MS
-from paceline.display.alerts.troubles import Troubles, warnings_of
+from paceline.display.alerts.troubles import Troubles, by_service_names, warnings_of
 from paceline.display.alerts.wording import link_to, message_of, problem_lines, seconds_text
 from paceline.display.dates import date_text
 from paceline.model.health.alert_message import AlertMessage
@@ -61,6 +61,7 @@ class RedundancyAlarm:
         if not look.is_quorate:
             self.pause(now_ms)
             return []
+        look = by_service_names(look)
         self._told_ms = {name: ms for name, ms in self._told_ms.items() if now_ms - ms < AGAIN_MS}
         return [*self._follow_open(look, now_ms), *self._raise(look, quiet_ms, now_ms)]
 

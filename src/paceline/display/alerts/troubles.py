@@ -1,26 +1,32 @@
 """One look at the cluster for alerts: the finder's problems, and what happened between looks."""
 
 from collections.abc import Iterator, Sequence
+from typing import TypeVar
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from paceline.cib.features.fence_tests import TEST_CLIENT, is_fencing_a_test
 from paceline.cib.options.node_attributes import SHUTDOWN, WHOLE_STOP
-from paceline.display.history_entries import entry_line
+from paceline.display.history_entries import entry_line, is_planned
 from paceline.display.problems import advice_text, problem_line
 from paceline.display.status.history import task_text
 from paceline.display.status.view import StatusView, primitives
-from paceline.model.health.problem import Problem, Severity, flattened
+from paceline.model.configuration import Configuration
+from paceline.model.health.problem import Impact, Problem, Severity, flattened
 from paceline.model.history import Entry
 from paceline.model.identifiers import base_name
 from paceline.model.status import ClusterStatus, NodeKind
 from paceline.model.values.numbers import clamped_int
+from paceline.services.databases import is_first_start
+from paceline.services.records import read_services
 
 RECENT_ENTRIES = 20
 """An incident's downtime and cause are looked up in this many entries of the history."""
 WHOLE_STOP_S_MAX = 120
 """A node's shutdown belongs to a stop of the whole cluster if it began this close to that."""
+CHECK_LAG_MS = 1_000
+"""A request that begins this close to a planned outage may fail because of it."""
 _OF_A_STOP = (
     "service-down",
     "resource-stopped",
@@ -40,6 +46,9 @@ class Downtime(Struct, frozen=True, kw_only=True):
     ended_ms: int
 
 
+_Named = TypeVar("_Named", Impact, Downtime)
+
+
 class Story(Struct, frozen=True, kw_only=True):
     """A fault that affected services, in the history's words. It has ended."""
 
@@ -53,7 +62,8 @@ class Troubles(Struct, frozen=True, kw_only=True):
     `broken` and `remarks` repeat the critical `problems` and the warnings as text, followed by
     their consequences. `mishaps` are on record, and show what healed between two looks.
     `unreported` are the members whose hosts nothing is known about. `services` has the name of the
-    service to which a resource belongs, for those in the recent history.
+    service to which a top-level resource belongs. `settling` are the ids of the problems that may
+    be only the last moments of a planned start or move.
     """
 
     cluster: str = ""
@@ -71,6 +81,17 @@ class Troubles(Struct, frozen=True, kw_only=True):
     unreported: tuple[str, ...] = ()
     stories: tuple[Story, ...] = ()
     services: dict[str, str] = {}
+    settling: tuple[str, ...] = ()
+
+
+def by_service_names(look: Troubles) -> Troubles:
+    """Return a look that speaks of services, and not of the resources that they consist of."""
+
+    def renamed(each: _Named) -> _Named:
+        return replace(each, service=look.services.get(each.service, each.service))
+
+    problems = tuple(replace(x, affected=tuple(map(renamed, x.affected))) for x in look.problems)
+    return replace(look, problems=problems, downtimes=tuple(map(renamed, look.downtimes)))
 
 
 def critical_of(problems: Sequence[Problem]) -> list[Problem]:
@@ -89,11 +110,15 @@ def troubles_of(
     status: ClusterStatus,
     problems: Sequence[Problem],
     entries: Sequence[Entry] = (),
+    configuration: Configuration | None = None,
 ) -> Troubles:
     """Return the look, with the problems that the finder found."""
     here, entries = view.node(status.local_node), entries[-RECENT_ENTRIES:]
     if _is_stopped_as_whole(status):
         problems = [_as_planned(each) for each in problems]
+    records = read_services(configuration).values() if configuration else ()
+    services = {top: each.name for each in records for top in each.resources}
+    new = {x.name for x in records if configuration and is_first_start(configuration, x.name)}
     broken: dict[str, str] = {}
     consequences = (x for root in problems if not root.acknowledged for x in root.consequences)
     listed = [*problems, *flattened(consequences)]
@@ -116,17 +141,38 @@ def troubles_of(
         problems=tuple(problems),
         downtimes=tuple(_downtimes(view, entries)),
         unreported=tuple(name for name in members if name not in reporting),
-        stories=tuple(
-            Story(ended_ms=each.whole.ended_ms, text=entry_line(each))
-            for each in entries
-            if each.whole.has_fault and each.whole.effects and each.whole.ended_ms
+        stories=tuple(_stories(entries, status.now_ms)),
+        services=services,
+        settling=tuple(
+            each.id
+            for each in problems
+            if (each.code == "service-down" and services.get(each.subject.name) in new)
+            or _is_of_planned_outage(each, entries)
         ),
-        services={
-            name: one.service
-            for each in entries
-            for one in each.whole.effects
-            for name in one.resources
-        },
+    )
+
+
+def _stories(entries: Sequence[Entry], now_ms: int) -> Iterator[Story]:
+    """The last look of an incident may come just before the history has stored its end."""
+    for each in (one for one in entries if one.whole.has_fault and one.whole.effects):
+        whole = each.whole
+        if not (whole.ended_ms or whole.is_cut) and all(x.is_up for x in whole.effects):
+            whole = replace(whole, ended_ms=now_ms)
+        if whole.ended_ms:
+            yield Story(ended_ms=whole.ended_ms, text=entry_line(replace(each, whole=whole)))
+
+
+def _is_of_planned_outage(problem: Problem, entries: Sequence[Entry]) -> bool:
+    """Say whether a check began to fail while its service was moved, and nothing else is wrong."""
+    return all(each.code == "check-failed" for each in flattened((problem,))) and any(
+        outage.began_ms - CHECK_LAG_MS <= problem.since_ms
+        and (not outage.ended_ms or problem.since_ms <= outage.ended_ms + CHECK_LAG_MS)
+        for entry in entries
+        if is_planned(entry.whole)
+        for effect in entry.whole.effects
+        if problem.subject.name in effect.resources
+        for outage in entry.whole.outages
+        if effect.has(outage) and (outage.ended_ms or entry is entries[-1])
     )
 
 

@@ -19,13 +19,13 @@ from paceline.model.values.scores import MINUS_INFINITY
 from paceline.services.checks.results import verdict_of
 from paceline.services.readiness import find_obstacles
 
-_BY_SCORES = ("better", "less-loaded", "promoted", "outranked")
+BY_SCORES = ("better", "less-loaded", "promoted", "outranked")
 _WAITS = ("awaits-network", "awaits-server", "leaves-after-server")
 
 
 def without_scores(explanation: Explanation) -> Explanation:
     """Leave out the comparison of the nodes that could run a resource."""
-    causes = tuple(each for each in explanation.causes if each.code not in _BY_SCORES)
+    causes = tuple(each for each in explanation.causes if each.code not in BY_SCORES)
     verdicts = () if explanation.node_next else explanation.verdicts
     return replace(explanation, causes=causes, verdicts=verdicts)
 
