@@ -50,6 +50,7 @@ def test_survivor_goes_on_reboots_and_its_partner_catches_up() -> None:
 
         lab.crash("worker2")
         lab.boot("worker2")
+        wait_for(lab, "worker2", OVERVIEW, "1. DANGER")
         confirm(lab, CONFIRM)
         check_alone(lab)
 

@@ -20,7 +20,7 @@ from paceline.model.identifiers import base_name
 from paceline.model.secrecy.remote_key_attribute import NO_REMOTE_KEY
 from paceline.model.status import EngineOutage
 from paceline.model.values.booleans import is_true
-from paceline.problems.confirmed_off import is_last_confirmed
+from paceline.problems.confirmed_off import was_confirmed_off
 from paceline.problems.known import Known
 from paceline.problems.services import services
 
@@ -167,7 +167,7 @@ def _no_quorum(known: Known) -> Problem:
             f" configuration and files, which may be older than those of {names_text(missing)}."
         )
     # The confirmation has ended with this node's restart, and they are probably still off.
-    was_confirmed = all(is_last_confirmed(known, each) for each in missing)
+    was_confirmed = all(was_confirmed_off(known, each) for each in missing)
     remedies = (
         Remedy(
             text="Power on the missing nodes or repair their network, then start them",

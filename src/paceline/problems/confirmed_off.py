@@ -9,16 +9,19 @@ from paceline.problems.known import Known
 _OF_ITS_FENCING = ("unfenceable", "fence-device-unreachable", "fence-test-failed")
 
 
-def is_last_confirmed(known: Known, name: str) -> bool:
-    """Say whether the last successful fencing of a node was an administrator's confirmation."""
-    done = [x for x in known.view.fencing if x.target == name and x.state == "done"]
-    return bool(done) and done[-1].is_confirmation
-
-
 def is_confirmed_off(known: Known, name: str) -> bool:
     """Say whether a node has not been seen since it was confirmed to be off."""
     nodes = (each for each in known.snapshot.status.nodes if each.name == name)
-    return any(x.is_fenced and not x.is_member for x in nodes) and is_last_confirmed(known, name)
+    done = [x for x in known.view.fencing if x.target == name and x.state == "done"]
+    is_fenced = any(each.is_fenced and not each.is_member for each in nodes)
+    return is_fenced and bool(done) and done[-1].is_confirmation
+
+
+def was_confirmed_off(known: Known, name: str) -> bool:
+    """Say the same by the history, which outlasts this node's reboot."""
+    events = (event for each in known.episodes for event in each.causes if event.node == name)
+    kinds = [each.kind for each in events if each.kind in ("node-confirmed", "node-joined")]
+    return kinds[-1:] == ["node-confirmed"]
 
 
 def without_confirmed_off(known: Known, problems: Sequence[Problem]) -> list[Problem]:

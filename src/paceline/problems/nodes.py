@@ -257,7 +257,7 @@ def _confirmed_off(known: Known, state: NodeState) -> Problem:
     if len(others) == 1:
         cause = (
             f"Everything runs on {others[0]}, without a standby. If {others[0]} restarts before"
-            f" {name} is back, you have to confirm again."
+            f" {name} is back, you may have to confirm again."
         )
     back = Remedy(
         text=f"When {name} is repaired, power it on, and start the cluster there if needed"

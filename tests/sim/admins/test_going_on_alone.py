@@ -1,5 +1,6 @@
 """One confirmation lets a cluster go on without its dead nodes, and the overview proposes it."""
 
+import dataclasses
 import re
 from contextlib import contextmanager
 
@@ -9,9 +10,11 @@ from msgspec.structs import replace
 from test_address_waits import ADDRESSES, ANSWERED
 from test_lone_boot import boot
 from test_stateless import web
-from test_stateless_shown import said
+from test_stateless_shown import said, snapshot
 
 from paceline.model.health.node_report import NodeReport
+from paceline.model.history import Episode, HistoryEvent
+from paceline.problems.finder import find_problems, known_from
 from paceline.sim.faults import Fault
 from paceline.sim.forecasts.corosync import quorum_report
 
@@ -133,6 +136,18 @@ def test_last_of_three_nodes_goes_on_only_if_both_others_are_confirmed(has_reboo
             boot(cluster, name)
             cluster.wait(30)
         assert "note=accepted" in cluster.do("pcs resource config db")
+
+
+@pytest.mark.parametrize(
+    ("kinds", "first"), [(("joined", "confirmed"), "confirm"), (("confirmed", "joined"), "start")]
+)
+def test_confirmation_comes_first_if_the_node_was_not_seen_since_the_last_one(kinds, first):
+    with database_on_node1() as cluster:
+        power_cut(cluster)
+        events = (HistoryEvent(time_ms=1, kind=f"node-{x}", text="", node="node1") for x in kinds)
+        episode = Episode(number=1, kind="node-lost", began_ms=1, causes=tuple(events))
+        known = dataclasses.replace(known_from(snapshot(cluster)), episodes=(episode,))
+        assert find_problems(known)[0].remedies[0].command.endswith(f"{first} node1")
 
 
 def test_unblock_needs_no_confirmation_after_it():
