@@ -38,7 +38,7 @@ def impact_text(problem: Problem) -> str:
     if not problem.affected:
         return ""
     state = problem.affected[0].state
-    names = [each.service for each in problem.affected if each.state is state]
+    names = [each.name or each.service for each in problem.affected if each.state is state]
     return f"{names_are(names)} {_STATES[state]}"
 
 

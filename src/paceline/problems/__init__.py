@@ -5,6 +5,7 @@ Begin with `finder`. The result has a `model.health.problem.Problem` for each ro
     known        the input: everything that is known about the cluster
     finder       `find_problems`, and the list of checks
     incidents    group problems by root cause, the worst first
+    service_terms   word the problems of services without clones and scores
     cluster, nodes, fencing, failures, resources    checks of the status
     hosts, network, past_fencing                    checks for lost redundancy
     checks, design                                  end-to-end checks, and design mistakes
@@ -19,5 +20,5 @@ Begin with `finder`. The result has a `model.health.problem.Problem` for each ro
 
 To add problems, write a function from `Known` to problems in a module of its own, list it in
 `finder.CHECKS`, declare its codes in `model.health.problem_kinds`, and describe them in
-docs/reference/problems.md.
+docs/reference/problems.md. Add a test to tests/problems/advice that follows their first step.
 """

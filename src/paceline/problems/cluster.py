@@ -146,7 +146,7 @@ def _no_quorum(known: Known) -> Problem:
     missing = [each.name for each in members if not each.is_online]
     present = corosync.present_votes or len(members) - len(missing)
     if corosync.waits_for_all and corosync.present_votes >= corosync.needed_votes:
-        cause = "There is no quorum until all nodes have been seen once (wait_for_all)."
+        cause = "There is no quorum until all nodes have been seen once since this one started."
     elif known.view.awaited and known.view.without_quorum:
         cause = "There is no quorum until the Paceline daemons of both nodes have met."
     elif known.view.awaited:

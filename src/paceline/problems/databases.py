@@ -177,7 +177,7 @@ def _stream_remedy(known: Known, database: Database, node: str) -> Remedy:
     if database.address in virtual_ips(known.snapshot.configuration.resources).values():
         return Remedy(text=f"Check PostgreSQL's log on {node}, the network and the firewall")
     return Remedy(
-        text="If the virtual IP was changed with pcs, let the standbys follow it",
+        text="If the virtual IP was changed by hand, let the standbys follow it",
         command=f"paceline service update {database.name}",
     )
 

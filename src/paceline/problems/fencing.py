@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from difflib import get_close_matches
-from shlex import join, quote
+from shlex import join
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -211,10 +211,14 @@ def cannot_be_fenced(known: Known, target: NodeState) -> FencingObstacle | None:
         why = f"{fault.device} reports it as powered off"
         why = why if fault.is_off else f"{fault.device} does not work from {member}"
         return FencingObstacle(why, _reach_device(member, fault.device), (fault.reason,))
-    test = Remedy(
-        text="Fix the device, then test it", command=join(("pcs", "stonith", "test", target.name))
-    )
+    test = _test(known, "Fix the device, then test it", target.name)
     return FencingObstacle(f"{names_text(found.devices)} failed", (test,))
+
+
+def _test(known: Known, text: str, name: str) -> Remedy:
+    """A node cannot test its own fencing."""
+    where = " on another node" * (name == known.view.local_node)
+    return Remedy(text=f"{text}{where}", command=join(("pcs", "stonith", "test", name)))
 
 
 def _banned(known: Known, target: str, names: Sequence[str]) -> FencingObstacle:
@@ -315,9 +319,10 @@ def _tests(known: Known) -> Iterator[Problem]:
                 title=f"the fencing test of {each.node} has not passed",
                 cause=f"The fencing test of {each.node} has not passed: {each.problem}.",
                 remedies=(
-                    Remedy(
-                        text="Scheduled tests are suspended until you repeat it (or add --cancel)",
-                        command=f"pcs stonith test {quote(each.node)}",
+                    _test(
+                        known,
+                        "Scheduled tests are suspended until you repeat it (or add --cancel)",
+                        each.node,
                     ),
                 ),
                 caused_by=(
@@ -327,10 +332,11 @@ def _tests(known: Known) -> Iterator[Problem]:
             )
     overdue = [each.node for each in fenced if each.is_overdue]
     if overdue and known.view.option(FENCE_TESTS):
+        first = min(overdue, key=lambda each: each == known.view.local_node)
         yield Problem(
             code="fence-test-overdue",
             severity=Severity.WARNING,
             title=f"fencing of {names_text(overdue)} has not been tested recently",
             cause=overdue_text(fenced, known.now_ms),
-            remedies=(Remedy(text="To test it, run", command=f"pcs stonith test {overdue[0]}"),),
+            remedies=(_test(known, "To test it, run", first),),
         )

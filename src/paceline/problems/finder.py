@@ -23,6 +23,7 @@ from paceline.problems.incidents import group_by_cause
 from paceline.problems.known import Check, Known
 from paceline.problems.maintenance import with_maintenance
 from paceline.problems.past_fencing import past_fencing_problems
+from paceline.problems.service_terms import in_service_terms
 from paceline.problems.stateless import stateless_problems
 from paceline.problems.user_commands import hook_problems
 
@@ -58,7 +59,8 @@ def find_problems(known: Known) -> tuple[Problem, ...]:
     found = without_confirmed_off(known, found)
     # The checks name causes. If they know none, the forecast still decides whether all is well.
     found = with_maintenance(known, found) or list(readiness.failover_problems(known))
-    return group_by_cause(found, known.acknowledgements, known.now_ms)
+    roots = group_by_cause(found, known.acknowledgements, known.now_ms)
+    return in_service_terms(known.snapshot.configuration, roots)
 
 
 def known_from(snapshot: Snapshot) -> Known:

@@ -7,6 +7,7 @@ from paceline.model.service.decision import Prospect, Reason, State, find_decisi
 from paceline.problems.known import Known
 from paceline.services.databases import database_in
 from paceline.services.failover.rule import find_failover_rules, why_check_cannot_move
+from paceline.services.records import read_services
 
 
 def is_managed(known: Known, name: str) -> bool:
@@ -40,7 +41,12 @@ def _moves_by_hand(known: Known, name: str) -> tuple[Remedy, ...]:
     if sum(each.has_joined and each.name not in unfit for each in status.nodes) < 2:
         return ()
     database = database_in(known.snapshot.configuration, name)
-    command = f"paceline service switchover {database}" if database else f"pcs resource move {name}"
+    services = read_services(known.snapshot.configuration).values()
+    command = f"pcs resource move {name}"
+    if service := next((each.name for each in services if each.resources[0] == name), ""):
+        command = f"paceline service move {service}"
+    if database:
+        command = f"paceline service switchover {database}"
     return (
         Remedy(text="Try it on another node", command=command),
         Remedy(

@@ -314,7 +314,7 @@ def _unclean(known: Known, state: NodeState) -> Problem:
         code, what = "node-lost", "has not been seen since the cluster started"
     if is_fencing_a_test(known.snapshot.status, name):
         return _about(state, code, "is being fenced for a test", Severity.BUSY)
-    told = [cause_text(each) for each in causes if each.code != "unclean"]
+    told = [cause_text(each) for each in causes if each.code not in ("unclean", "failure")]
     waiting = f"Its resources cannot be recovered until {name} is fenced"
     cause = " ".join((f"{waiting}{exception_text(known, name)}.", *told))
     found = _about(state, code, what, Severity.ERROR, cause)

@@ -311,6 +311,12 @@ class ExampleCluster(Daemon):
 
     def run(self, line: str, expected: int = 0, *, is_terminal: bool = True) -> str:
         """Run a command line, with `< FILE` or `> FILE`; check its status, return its output."""
+        status, screen = self.attempt(line, is_terminal=is_terminal)
+        assert status == expected, f"{line}\n{screen}"
+        return screen
+
+    def attempt(self, line: str, *, is_terminal: bool = True) -> tuple[int, str]:
+        """Run a command line; return its status and its output."""
         program, *words = shlex.split(line)
         redirection, path = words[-2:] if words[-2:-1] in (["<"], [">"]) else ("", "")
         words = words[:-2] if redirection else words
@@ -331,10 +337,9 @@ class ExampleCluster(Daemon):
                 is_terminal=is_terminal,
             )
             status = run_words(words, session=session, terminal=terminal, make_ports=self._ports)
-        assert status == expected, f"{line}\n{terminal.screen}"
         if redirection == ">":
             self.files.write(path, terminal.shown_out)
-        return terminal.screen
+        return status, terminal.screen
 
     def _now_ms(self) -> int:
         return self.replicas.wall_ms if "replicas" in vars(self) else WALL_MS

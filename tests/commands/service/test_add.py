@@ -311,7 +311,7 @@ def test_drbd_is_promoted_before_the_group_and_probed_below_its_device(cluster: 
     assert "+ pcs constraint order promote nfs-drbd-clone then start nfs" in said
     said = cluster.run(line.removesuffix(" --dry-run"), 1)  # These agents set no promotion score.
     assert "is configured, but is not running" in said
-    assert "nfs-drbd-clone has no promoted instance" in said
+    assert "nfs-drbd has no primary" in said
     assert "Deprecation" not in said
     assert mistakes(cluster) == []
     cluster.run("paceline service remove nfs")

@@ -152,7 +152,7 @@ def test_standby_that_does_not_stream_is_an_error_and_waiting_commits_are_an_out
     assert "commits wait" in cluster.run("paceline node standby node2 --dry-run")
     assert "node3 does not follow" in cluster.run("paceline cluster patch --yes -- true", 1)
     as_primary(cluster, standbys_per_commit=1)
-    assert "pg-clone is DOWN" in cluster.run("paceline overview")
+    assert "pg is DOWN" in cluster.run("paceline overview")
     assert 'commits_waiting{resource="pg"} 1' in cluster.run("paceline monitoring metrics")
 
 

@@ -54,13 +54,15 @@ def new(name: str) -> str:
     return f"pcs resource create {name} ocf:heartbeat:Dummy"
 
 
-TROUBLES: dict[str, tuple[list[Step], str, str]] = {
+TROUBLES: dict[str, tuple[str, list[Step], str, str]] = {
     "leftover ban": (
+        "leftover-constraint",
         ["pcs resource ban grp node1", "pcs resource ban grp node2", "pcs node standby node3"],
         "grp, c are DOWN: grp still has a constraint from a ban or a move",
         "pcs resource clear grp",
     ),
     "colocations that contradict each other": (
+        "service-down",
         [
             new("x"),
             "pcs constraint colocation add x with grp",
@@ -70,6 +72,7 @@ TROUBLES: dict[str, tuple[list[Step], str, str]] = {
         "pcs constraint delete apart",
     ),
     "colocation against a ban": (
+        "service-down",
         [
             new("x"),
             "pcs constraint location m avoids node2 node3",
@@ -80,36 +83,43 @@ TROUBLES: dict[str, tuple[list[Step], str, str]] = {
         "pcs constraint delete together",
     ),
     "only allowed node in standby": (
+        "node-standby",
         ["pcs constraint location m avoids node1 node2", "pcs node standby node3"],
         "m is DOWN: node3 is in standby",
         "pcs node unstandby node3",
     ),
     "only allowed node stopped": (
+        "node-offline",
         ["pcs constraint location m avoids node1 node2", "pcs cluster stop node3"],
         "m is DOWN: node3 is offline",
         "pcs cluster start node3",
     ),
     "dependency disabled": (
+        "dependency-disabled",
         ["pcs resource disable grp"],
         "c is DOWN: grp is disabled, and other resources need it",
         "pcs resource enable grp",
     ),
     "first member of a group disabled": (
+        "dependency-disabled",
         ["pcs resource disable a"],
         "(grp, c|c, grp) are DOWN: a is disabled, and other resources need it",
         "pcs resource enable a",
     ),
     "start fails everywhere": (
+        "resource-failed",
         [fails("a", "start", *NODES), "pcs resource disable grp --wait", "pcs resource enable grp"],
         r"grp, c are DOWN: a failed to start \(.*",
         ".*",
     ),
     "promotion banned everywhere": (
+        "leftover-constraint",
         [f"pcs resource ban p-clone {node} --promoted" for node in NODES],
         "p-clone is DOWN: p-clone still has a constraint from a ban or a move",
         "pcs resource clear p-clone",
     ),
     "address of a database that is promoted nowhere": (
+        "leftover-constraint",
         [
             new("x"),
             "pcs constraint colocation add x with Promoted p-clone",
@@ -119,61 +129,73 @@ TROUBLES: dict[str, tuple[list[Step], str, str]] = {
         "pcs resource clear p-clone",
     ),
     "partner's last member disabled": (
+        "dependency-disabled",
         ["pcs constraint delete ord-grp-c", "pcs resource disable b"],
         "c is DOWN: b is disabled, and other resources need it",
         "pcs resource enable b",
     ),
     "stopped and unmanaged": (
+        "unmanaged",
         [f"{new('x')} meta is-managed=false"],
         "x is DOWN: x is unmanaged",
         "pcs resource manage x",
     ),
     "no quorum": (
+        "no-quorum",
         ["pcs cluster stop node2 node3 --force"],
         ".* are DOWN: no quorum, because node2, node3 are missing",
         "pcs cluster start node2 node3",
     ),
     "fenced and off": (
+        "node-fenced",
         ["pcs stonith fence node3 --off"],
         "node3 was fenced and is powered off",
         "pcs stonith unfence node3",
     ),
     "typo in the host list": (
+        "unfenceable",
         ["pcs stonith update power pcmk_host_list=node1,nod2,node3 --force"],
         r"grp, c.* at risk: node2 cannot be fenced \(pcmk_host_list of power has 'nod2', .*",
         "pcs stonith update power pcmk_host_list=node1,node2,node3",
     ),
     "device banned from the other nodes": (
+        "unfenceable",
         ["pcs constraint location power avoids node1 node3"],
         r".* at risk: node2 cannot be fenced \(power is banned from node1, node3\)",
         "pcs constraint delete location-power-node3--INFINITY",
     ),
     "device disabled": (
+        "unfenceable",
         ["pcs stonith disable power --force"],
         r".* at risk: node1, node2, node3 cannot be fenced \(power is disabled\)",
         "pcs stonith enable power",
     ),
     "fencing disabled": (
+        "fencing-disabled",
         ["pcs property set stonith-enabled=false --force"],
         "fencing is disabled",
         "pcs property set stonith-enabled=true",
     ),
     "misspelt boolean": (
+        "invalid-property",
         ["crm_attribute -n stonith-enabled -v ture"],
         "stonith-enabled has the invalid value 'ture'",
         "pcs property set stonith-enabled=true",
     ),
     "all nodes in maintenance": (
+        "all-in-maintenance",
         ["pcs node maintenance --all"],
         "all nodes are in maintenance",
         "pcs node unmaintenance --all",
     ),
     "all nodes in standby": (
+        "all-in-standby",
         ["pcs node standby --all"],
         ".* are DOWN: all nodes are in standby",
         "pcs node unstandby --all",
     ),
     "only allowed node unhealthy": (
+        "node-unhealthy",
         [
             "pcs property set node-health-strategy=migrate-on-red",
             "pcs constraint location m avoids node1 node2",
@@ -183,16 +205,19 @@ TROUBLES: dict[str, tuple[list[Step], str, str]] = {
         "attrd_updater --node node3 --name '#health-disk' --update green",
     ),
     "opt-in cluster without constraints": (
+        "opt-in-cluster",
         ["pcs property set symmetric-cluster=false"],
         ".* are DOWN: symmetric-cluster is false, and no location constraint allows a node",
         "pcs property set symmetric-cluster=true",
     ),
     "stopped by a default": (
+        "stopped-by-default",
         ["pcs resource defaults update target-role=Stopped"],
         "grp, .* are kept stopped by the default target-role=Stopped",
         "pcs resource defaults set update .* meta target-role=",
     ),
     "attribute of a rule changed": (
+        "service-down",
         [
             "pcs node attribute node3 site=b",
             "pcs constraint location m rule id=r constraint-id=site score=-INFINITY site ne a",
@@ -201,21 +226,24 @@ TROUBLES: dict[str, tuple[list[Step], str, str]] = {
         "pcs node attribute node3 site=a",
     ),
     "typo in a rule's node": (
+        "service-down",
         ["pcs constraint location m rule score=-INFINITY #uname ne nod2"],
         r"m is DOWN: .* allows m only on 'nod2', which is not a node \(did you mean node2\?\)",
         "pcs constraint delete location-m",
     ),
     "declared as failed": (
+        "resource-failed",
         [
             "pcs resource meta m migration-threshold=1",
             "pcs constraint location m avoids node1 node2",
             "crm_resource --wait",
             "crm_resource --fail -r m -N node3",
         ],
-        r"m is DOWN: m has failed \(it was reported as failed on node3, .*",
+        r"m is DOWN: m has failed \(it was reported as failed on node3 by .*",
         "pcs resource cleanup m",
     ),
     "maintenance mode": (
+        "maintenance-mode",
         ["pcs property set maintenance-mode=true"],
         "the cluster is in maintenance mode",
         "pcs property set maintenance-mode=false",
@@ -225,13 +253,13 @@ TROUBLES: dict[str, tuple[list[Step], str, str]] = {
 
 @pytest.mark.parametrize("trouble", TROUBLES)
 def test_headline_names_the_cause_and_the_first_command_cures_it(cluster, trouble):
-    steps, headline, command = TROUBLES[trouble]
+    code, steps, headline, command = TROUBLES[trouble]
     for step in steps:
         cluster.do(step) if isinstance(step, str) else step(cluster)
     cluster.wait(30)
     screen, found = first_screen(cluster), look(cluster)
     first = found["concerns"][0]
-    assert re.fullmatch(headline, found["headline"])
+    assert first["code"] == code and re.fullmatch(headline, found["headline"])
     shown = with_program(first["command"], "paceline")
     assert re.fullmatch(command, first["command"]) and f"# {shown}" in screen
     others = [each["id"] for each in found["concerns"][1:]]

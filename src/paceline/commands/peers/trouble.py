@@ -74,7 +74,7 @@ def explain(
     """
     here = f"on {observer}" if observer else "on this node"
     where = f"{problem.address} port {problem.port}/tcp"
-    ping = f"check that {name} is running; {here}:  ping -c 1 {problem.address}"
+    ping = f"check that {name} is running; {here}:  ping -c 1 {problem.address or name}"
     opening = firewall_lines(name, ((problem.port, "tcp"),)) if suspects_firewall else ()
     if_running = f"if it answers, check that its firewall allows port {problem.port}/tcp"
     lines: tuple[str, ...]

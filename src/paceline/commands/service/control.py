@@ -30,6 +30,7 @@ from paceline.model.rights import Right
 from paceline.model.service.readiness import SERVER_SILENT, Obstacle
 from paceline.model.service.services import ADDRESS_KIND, Service
 from paceline.model.temporary_change import Purpose
+from paceline.model.values.node_name import find_name
 from paceline.services.checks.configured import read_checks
 from paceline.services.failover.marks import BONUS, Mark
 from paceline.services.failover.rule import find_failover_rules
@@ -75,7 +76,13 @@ def restart(request: Request, ports: Ports) -> Outcome:
 
     A service without either is held there by a temporary constraint.
     """
-    service = find_service(request, ports)
+    service = find_service(request, ports, more=1)
+    if request.arguments[1:] and not service.is_warm:
+        raise refusal(
+            "not-warm",
+            f"only a warm service has a server on each node, and '{service.name}' is not warm",
+            advice=f"  To restart it where it runs:  pcs service restart {service.name}",
+        )
     if service.built_in_kind == ADDRESS_KIND:
         raise refusal(
             "no-server",
@@ -91,8 +98,12 @@ def restart(request: Request, ports: Ports) -> Outcome:
         return Outcome(text=recipe.restart(find_job(request, ports, service.name)[0]))
     view = view_of_snapshot(ports.cib.read(), ports.now_ms())
     (main, *_) = find_resources(view.resources, service.resources[0])
+    running = serving_nodes(view, service.resources[-1:])
+    chosen = [find_name(each, running) or each for each in request.arguments[1:]]
     if not request.is_forced:
-        _check_can_start(request, ports, service, serving_nodes(view, service.resources[-1:]))
+        _check_can_start(request, ports, service, chosen or running)
+    if chosen:
+        return _run(request, ports, service, "resource", "restart", service.resources[-1], *chosen)
     if service.is_warm:
         return _restart_warm(request, ports, service, view)
     members = main.children if main.kind == "group" else ()
@@ -275,12 +286,15 @@ COMMANDS = (
     _command(stop, "Stop a service, and keep it stopped."),
     replace(
         _command(
-            restart, "Restart a service's server where it runs; a database one node at a time."
+            restart,
+            "Restart a service's server where it runs; a database one node at a time.",
+            " [<node>]",
         ),
         options=("dry-run", "force"),
         details="It first examines the node, and refuses if the server would not start again. A "
         "warm service keeps its last server if a restarted one does not answer. --force skips both "
-        "checks, and is not for a database.",
+        "checks, and is not for a database. With a node, only a warm service's server on that node "
+        "is restarted.",
     ),
     _command(move, "Move a service to another node.", " [<node>]"),
 )

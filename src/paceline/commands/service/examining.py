@@ -4,6 +4,7 @@ The recipe plans the service for that node alone, and what it would refuse is an
 node is judged by the same code as in `service add`.
 """
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from ipaddress import ip_interface
@@ -134,11 +135,14 @@ def _with_facts(result: Readiness, job: Job, plan: Plan, host: HostInspected) ->
 def _obstacle(report: Report) -> Obstacle:
     message = masked_output(report.message)
     text, *lines = (each.strip()[:LINE_LENGTH_MAX] for each in message.splitlines())
+    advice = report.advice.strip().removesuffix(".")
+    step = re.fullmatch(r"(.*?):  (pcs .*)", advice)
     return Obstacle(
         code=report.code,
         text=text.removesuffix(":"),
         evidence=tuple(lines[:LINES_MAX]),
-        advice=report.advice.strip().removesuffix("."),
+        advice=step[1] if step else advice,
+        command=step[2] if step else "",
     )
 
 

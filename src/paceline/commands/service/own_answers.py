@@ -71,7 +71,8 @@ def _is_silent(answer: Answer) -> bool:
 
 
 def _report(job: Job, node: str, problem: str, clone: str) -> None:
-    advice = "See its log, or restart it" + f": pcs resource restart {clone} {node}" * bool(clone)
+    restart = f":  pcs service restart {job.name} {node}" * bool(clone)
+    advice = f"See its log on {node}, or restart it{restart}"
     job.error(SERVER_SILENT, f"the server on {node} does not answer ({problem})", advice)
 
 

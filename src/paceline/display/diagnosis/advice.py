@@ -289,7 +289,7 @@ def _timeout_ms(configured: str, exec_ms: int) -> int:
 
 def _process_died(case: Case) -> Advice:
     if case.failure.task == "asyncmon":
-        return f"it was reported as failed on {case.where}, as with crm_resource --fail", ()
+        return f"it was reported as failed on {case.where} by a program or a user", ()
     other = "stopped working" if case.failure.rc == 1 else "was stopped outside the cluster"
     return f"it died or {other} on {case.where}", ()
 

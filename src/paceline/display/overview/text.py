@@ -110,6 +110,8 @@ def overview_lines(
     """
     first = _in_headline(overview)
     columns = [replace(each, items=_unfolded(each.items, shown)) for each in overview.columns]
+    if overview.services:  # Users of `service add` need not know Pacemaker's term.
+        columns = [replace(x, state=x.state.replace("unclean", "must be fenced")) for x in columns]
     table, notes = list(_services(overview)), list(_service_notes(overview, width))
     # A long table would push the cure off the screen, and the headline names what is down.
     leads = shown.is_watched and overview.roots and len(table) <= height // 2

@@ -282,7 +282,9 @@ def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> Sta
         options=tuple(options.items()),
         levels=_levels(configuration),
         tags=configuration.tags,
-        has_devices=any(each.agent_class == "stonith" for each in primitives(resources)),
+        has_devices=any(
+            each.agent_class == "stonith" and not each.is_removed for each in primitives(resources)
+        ),
         has_watchdogs=bool(status.local_node) and status.has_watchdog_fencing,
         awaited=status.awaited,
         blocking_records=_blocking(status, now),

@@ -70,11 +70,15 @@ class ServiceState(StrEnum):
 
 
 class Impact(Struct, frozen=True, kw_only=True):
-    """One affected service: a top-level resource (group, clone, bundle or primitive)."""
+    """One affected service: a top-level resource (group, clone, bundle or primitive).
+
+    `name` is what people call it, if that is not its id.
+    """
 
     service: str
     state: ServiceState = ServiceState.DOWN
     since_ms: int = 0
+    name: str = ""
 
     @property
     def is_down(self) -> bool:

@@ -1,0 +1,182 @@
+"""Follow the advice about files, units and databases, which the simulator's machines lack.
+
+The replicas and the commands are real, and the nodes' operating systems are in memory. The
+database's agents there never report that they could take over, so `no-successor` is always left.
+"""
+
+from pathlib import Path
+
+import pytest
+from tests.commands.examples.example_cluster import ExampleCluster
+from tests.commands.service import test_postgresql as database
+from tests.commands.service import test_renewals as renewals
+from tests.commands.service.test_add import NODES, STATUS_PAGE, WEB
+from tests.commands.service.test_site_layouts import RELEASE, ROOT, SYNC, cluster_with
+from tests.commands.service.test_unit_timeouts import ADD as UNIT
+from tests.commands.service.test_unit_timeouts import set_unit
+from tests.commands.service.test_verify import fail_start
+from tests.problems.advice.following import Case, Step, follow
+
+from paceline.model.postgresql.report import Fault
+from paceline.model.service.readiness import READINESS_PREFIX
+from paceline.ports.host_calls import HostChanged
+
+SITE = {"site": "DocumentRoot /srv/www\n", "layout": "srv/www/index"}
+DATABASE = {"is_database": True}
+
+
+class Shell:
+    def __init__(self, cluster: ExampleCluster) -> None:
+        self.cluster = cluster
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self.cluster, name)
+
+    def type(self, line: str, on: str) -> tuple[int, str]:
+        self.cluster.log_in(on)
+        self.cluster.replicas.local = on
+        return self.cluster.attempt(line)
+
+    def wait(self, seconds: float) -> None:
+        """Let the nodes examine themselves, as their API services do regularly."""
+        if seconds:
+            self.cluster.attempt("paceline service verify")
+
+
+def writes(node: str, path: str) -> Step:
+    return lambda x: (x.system(node).folder / f"root{path}").write_text("changed")
+
+
+def patch_fails(shell: Shell) -> None:
+    shell.system("node2").run = lambda x: HostChanged(status=int("apt-get" in " ".join(x.argv)))
+    assert shell.attempt("paceline cluster patch --yes -- apt-get")[0] == 1
+
+
+def misses_sync(shell: Shell) -> None:
+    shell.network.silent.add("node2")
+    shell.cluster.attempt(SYNC)
+    shell.network.silent.clear()
+
+
+def renews(shell: Shell) -> None:
+    for more, node in enumerate(NODES[::-1]):
+        shell.system(node).certificates[renewals.CERTIFICATE] = renewals.FAR_MS + more
+    writes("node1", renewals.CERTIFICATE)(shell)
+
+
+def primary(*streaming: str, **fields: object) -> Step:
+    return lambda x: database.as_primary(x, *streaming, **fields)
+
+
+CASES = {
+    "file of the service deleted": Case(
+        "not-ready", [WEB, lambda x: x.system("node2").paths.pop(STATUS_PAGE)], options=SITE
+    ),
+    "not examined": Case(
+        "readiness-unknown",
+        [
+            WEB,
+            lambda x: x.set_attributes(
+                {f"{READINESS_PREFIX}web": None}, node="node2", private=True
+            ),
+        ],
+        options=SITE,
+    ),
+    "failure has expired": Case(
+        "failed-earlier", [WEB, fail_start], shows="web-ip.*node2", options=SITE
+    ),
+    "unit is slow": Case(
+        "unit-timeout", [UNIT, lambda x: set_unit(x, TimeoutStopUSec="1h")], options=SITE
+    ),
+    "page edited": Case(
+        "files-differ", [WEB, SYNC, writes("node2", "/srv/www/index")], options=SITE
+    ),
+    "sync missed": Case(
+        "files-behind",
+        [WEB, SYNC, writes("node1", "/srv/www/index"), misses_sync],
+        run_on="node2",
+        options=SITE,
+    ),
+    "release folder left out": Case(
+        "files-left-out",
+        [WEB],
+        options={"site": f"DocumentRoot {ROOT}\n", "layout": RELEASE.format(1)},
+    ),
+    "certificate renewed": Case(
+        "certificate-not-delivered",
+        [WEB, SYNC, renews],
+        fix=[lambda x: x.system("node2").certificates.update(x.system("node1").certificates)],
+        options={
+            "site": f"SSLCertificateFile {renewals.CERTIFICATE}\n",
+            "layout": renewals.CERTIFICATE[1:],
+        },
+    ),
+    "check broken by hand": Case(
+        "check-invalid",
+        [WEB, "paceline resource meta web paceline-check=ftp://192.0.2.10 --force"],
+        options=SITE,
+    ),
+    "address changed by hand": Case(
+        "check-invalid",
+        [WEB, "paceline resource update web-ip ip=192.168.222.77 --force"],
+        options=SITE,
+    ),
+    "no fence device": Case(
+        "no-fence-device",
+        ["paceline stonith delete power --force"],
+        shows="fence_",
+        options=SITE,
+    ),
+    "patch run has failed": Case(
+        "patch-stopped", [WEB, patch_fails], shows="node2.*failed", options=SITE
+    ),
+    "database's address changed by hand": Case(
+        "standby-not-streaming",
+        [
+            database.ADD,
+            "paceline resource update pg-ip ip=192.168.222.77 --force",
+            primary("node3"),
+        ],
+        then="no-successor",
+        options=DATABASE,
+    ),
+    "commits wait": Case(
+        "commits-wait",
+        [f"{database.ADD} --synchronous", primary(standbys_per_commit=1)],
+        shows="node2",
+        options=DATABASE,
+    ),
+    "no standby streams": Case(
+        "no-successor", [database.ADD, primary()], shows="node2", options=DATABASE
+    ),
+    "agent reports a fault": Case(
+        "database-fault",
+        [
+            database.ADD,
+            primary("node2", "node3", faults=(Fault(code="unobserved", text="no login"),)),
+        ],
+        shows="no login",
+        options=DATABASE,
+    ),
+    "setting needs a restart": Case(
+        "pending-restart",
+        [database.ADD, primary("node2", "node3", pending_restart=("max_connections",))],
+        then="no-successor",
+        options=DATABASE,
+    ),
+}
+
+
+def make(folder: Path, *, site: str = "", layout: str = "", is_database: bool = False):
+    if is_database:
+        return database.Cluster(folder)
+    cluster = cluster_with(folder, site, layout)
+    cluster.run("paceline stonith create power fence_dummy pcmk_host_list=node1,node2")
+    cluster.run("paceline constraint location power prefers node2")
+    cluster.run("paceline property set stonith-enabled=true")
+    return cluster
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_first_step_works(tmp_path: Path, name: str) -> None:
+    follow(Shell(make(tmp_path, **CASES[name].options)), CASES[name], is_of_service=True)
