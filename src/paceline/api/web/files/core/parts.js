@@ -42,14 +42,17 @@ export function sign(level) {
  * Return advice with its commands under the name `paceline`. The API gives them as `pcs`.
  * @param {string} text
  */
-const withProgram = (text) => text.replace(/(?<=^|[`'(]|: +|[;&] |\b(?:run|see) )pcs /g, "paceline ");
+const withProgram = (text) =>
+  text.replace(/(?<=^|[`'(]|: +|[;&] |\b(?:run|see) )pcs /g, "paceline ");
 
 /**
  * Return a sentence in which text in `backticks` is code.
  * @param {string} text
  */
 export function sentence(text) {
-  return withProgram(text).split(/`([^`]+)`/).map((piece, at) => (at % 2 ? make("code", piece) : piece));
+  return withProgram(text)
+    .split(/`([^`]+)`/)
+    .map((piece, at) => (at % 2 ? make("code", piece) : piece));
 }
 
 /**
