@@ -20,9 +20,10 @@ pytestmark = [
 ]
 
 SAMPLE = "1..8"
-ACCEPTED = [("4: seconds down while a node could serve", "the switch is down for 5.232 s")]
+ACCEPTED = {("4: seconds down while a node could serve", "the switch is down for 5.232 s")}
 """Each is in the changelog. With a witness, a node now notices the loss of its vote within seconds,
-so a short outage of the switch restarts its services."""
+so a short outage of the switch restarts its services. That costs this seed 1 to 3 s, which is not
+always enough to be reported."""
 SEEDS = range(5001, 5151)
 BUGS = {
     "an address starts although it answers": (
@@ -95,13 +96,12 @@ def with_bug(tmp_path, name):
 
 def test_only_accepted_stories_of_the_sample_are_worse_than_with_the_last_release(tmp_path, capsys):
     old_release(RELEASES[-1])
-    assert regress(tmp_path, "--seeds", SAMPLE) == bool(ACCEPTED)
+    status = regress(tmp_path, "--seeds", SAMPLE)
     report = capsys.readouterr().out
-    assert (
-        re.findall(r"(?m)^Worse in seed (.*)\n.*\n.*\n +\S+ s  (.*)\n  timelines", report)
-        == ACCEPTED
-    )
-    assert len(re.findall(r"(?m)^(?:Worse in seed|Seed \d+:)", report)) == len(ACCEPTED)
+    worse = re.findall(r"(?m)^Worse in seed (.*)\n.*\n.*\n +\S+ s  (.*)\n  timelines", report)
+    assert set(worse) <= ACCEPTED
+    assert len(re.findall(r"(?m)^(?:Worse in seed|Seed \d+:)", report)) == len(worse)
+    assert status == bool(worse)
     assert not re.search(r"(?m)  worse$", report)
     assert "healthy nodes reset" in report
     assert "not compared" not in report

@@ -177,7 +177,7 @@ def test_fail_counts_that_leave_no_node_are_a_mistake(cluster: CalmCluster) -> N
     end = cluster.run("paceline foresee --only node3")
     assert end is not None
     assert "If node3 crashes: m stays down" in end.out
-    assert "`pcs resource cleanup m`" in end.out
+    assert "`paceline resource cleanup m`" in end.out
 
 
 def test_foresee_fences_a_lost_node_of_a_running_cluster_once(cluster: CalmCluster) -> None:

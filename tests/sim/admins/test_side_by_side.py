@@ -70,7 +70,9 @@ def test_neighbour_that_was_stopped_before_the_edit_starts(cluster):
 def test_neighbour_is_remembered_when_all_daemons_restart(cluster, is_clean):
     cluster.change(*EDIT, "pcs resource disable R")
     if is_clean:
-        cluster.do("pcs cluster stop --all", "pcs cluster start --all --wait=60")
+        # Only the other nodes' journals have node1's records.
+        cluster.do("pcs cluster stop --all", "pcs cluster start node2 node3 --wait=60")
+        cluster.do("pcs cluster start node1 --wait=60")
     else:
         for machine in cluster.world.machines:
             machine.kill_daemon()
