@@ -150,4 +150,4 @@ def test_overview_calls_a_move_a_move_and_leaves_out_the_bookkeeping(cluster: Cl
     cluster.run("crm_attribute --node node1 --name master-db --update 990")
     cluster.replicas.rest()
     newest = json.loads(cluster.run("paceline overview --json"))["happenings"][0]
-    assert newest["what"].endswith(" asked to move web to node2")
+    assert newest["what"].endswith(" asked to move web to node2. web moved from node1 to node2.")

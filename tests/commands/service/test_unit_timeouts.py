@@ -98,7 +98,7 @@ def test_existing_service_is_kept_and_warned_until_the_advice_is_followed(cluste
 
     (found,) = warnings(cluster)
     command = found["remedies"][0]["command"]
-    assert command in cluster.run("paceline service verify db")
+    assert command.replace("pcs", "paceline", 1) in cluster.run("paceline service verify db")
     cluster.run(command)
     assert timeouts(cluster) == ("990s", "990s")
     assert "on-fail=block" in cluster.run("pcs resource config db-unit")

@@ -71,7 +71,8 @@ def test_neighbour_is_remembered_when_all_daemons_restart(cluster, is_clean):
     cluster.change(*EDIT, "pcs resource disable R")
     if is_clean:
         # Only the other nodes' journals have node1's records.
-        cluster.do("pcs cluster stop --all", "pcs cluster start node2 node3 --wait=60")
+        cluster.do("pcs cluster stop --all")
+        cluster.do("pcs cluster start node2 node3 --wait=60", on="node2")
         cluster.do("pcs cluster start node1 --wait=60")
     else:
         for machine in cluster.world.machines:

@@ -28,7 +28,7 @@ from paceline.cib.options.cluster_options import (
     MONITORING_TOKENS,
     SYNCED,
 )
-from paceline.cib.options.node_attributes import PATCH_PROGRESS
+from paceline.cib.options.node_attributes import PATCH_PROGRESS, WHOLE_STOP
 from paceline.cib.parse.option_names import FENCE_TESTS, HOLD
 from paceline.model.health.node_report import REPORT_ATTRIBUTE, NodeReport
 from paceline.model.postgresql import attributes as postgresql
@@ -240,6 +240,12 @@ FEATURES = (
         effect="shows a daemon that is not responding as being upgraded",
         need=Need.EVERYTHING,
         names=(OwnName(Place.NODE, RESTART_ATTRIBUTE, WORD),),
+    ),
+    Feature(
+        write="change the node attribute `paceline-stop-all`",
+        effect="keeps the shutdown of all nodes from sending an alert",
+        need=Need.EVERYTHING,
+        names=(OwnName(Place.NODE, WHOLE_STOP, WORD),),
     ),
     Feature(
         write="change the node attribute `paceline-avoid-NAME`",
