@@ -83,7 +83,7 @@ CASES = {
         options=SITE,
     ),
     "failure has expired": Case(
-        "failed-earlier", [WEB, fail_start], shows="web-ip.*node2", options=SITE
+        "failed-earlier", [WEB, fail_start], shows="web failed to start on node2", options=SITE
     ),
     "unit is slow": Case(
         "unit-timeout", [UNIT, lambda x: set_unit(x, TimeoutStopUSec="1h")], options=SITE
