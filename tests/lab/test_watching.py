@@ -104,7 +104,7 @@ def test_page_shows_what_runs_where_and_moves_it(shop: Lab, page: Browser) -> No
     page.sees(column("worker2"), "Shop.*Address.*started.*Web.*started")
     page.sees("#inactive", "Backup.*disabled")
     command = do(page, "Web", "Move", r"Move\s+Web.*worker2 -> worker1.*at most \d+")
-    assert command == "pcs resource move Shop worker1"
+    assert command == "paceline resource move Shop worker1"
     page.sees(column("worker1"), "Address.*started.*Web.*started")
     assert "192.168.222.30" in run(shop, "ip address")
     assert "by hacluster" in run(shop, "pcs status")
@@ -176,11 +176,11 @@ def test_page_tells_each_state_of_a_fail_over(shop: Lab, page: Browser) -> None:
 @pytest.mark.long
 @pytest.mark.expects("node loss")
 def test_page_does_every_action(shop: Lab, page: Browser) -> None:
-    assert do(page, "Backup", "Start", r"Start\s+Backup") == "pcs resource enable Backup"
+    assert do(page, "Backup", "Start", r"Start\s+Backup") == "paceline resource enable Backup"
     page.sees("#nodes .item", "Backup.*started")
-    assert do(page, "Backup", "Stop", r"Stop\s+Backup") == "pcs resource disable Backup"
+    assert do(page, "Backup", "Stop", r"Stop\s+Backup") == "paceline resource disable Backup"
     page.sees("#inactive", "Backup")
-    assert do(page, "worker2", "Maintenance", "") == "pcs node maintenance worker2 lifetime=1h"
+    assert do(page, "worker2", "Maintenance", "") == "paceline node maintenance worker2 lifetime=1h"
     page.sees(column("worker2"), r"in maintenance.*until .*\(in (59|60) min\).*unmanaged")
     page.picture("maintenance")
     do(page, "worker2", "End maintenance", "")
@@ -194,7 +194,7 @@ def test_page_does_every_action(shop: Lab, page: Browser) -> None:
     do(page, "Web", "Clean up", "Would clear")
     page.sees("#verdict", WELL)
     boots = dict(shop.state.boots)["worker2"]
-    assert do(page, "worker2", "Fence", "Fence") == "pcs stonith fence worker2"
+    assert do(page, "worker2", "Fence", "Fence") == "paceline stonith fence worker2"
     forget_fencing(shop, page)
     assert dict(shop.state.boots)["worker2"] == boots + 1
 
