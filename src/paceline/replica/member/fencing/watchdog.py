@@ -31,7 +31,7 @@ from paceline.replica.log.tables import Presence, Watchdog
 from paceline.replica.log.views import View
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.fencing.emptiness import Emptiness
-from paceline.replica.member.fencing.watchdog_fencing import is_long_enough
+from paceline.replica.member.fencing.watchdog_fencing import has_lowered_quorum, is_long_enough
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.settings import SettingsReader
 
@@ -245,7 +245,8 @@ class OwnWatchdog:
 
         This is decided only in a view with quorum. There the others know this incarnation, and no
         longer rely on its predecessor's promise. A daemon that has promised stays bound. If its
-        watchdog then fails, it withdraws the promise with a timeout of 0.
+        watchdog then fails, or the expected votes are lowered, it withdraws the promise with a
+        timeout of 0.
         """
         view = self._log.view
         if view is None or not view.is_quorate or not self._is_armed or self._is_condemned:
@@ -261,7 +262,7 @@ class OwnWatchdog:
             self._promise(view, self._reset_ms)
         elif not self._has_promised:
             self._is_bound = False
-        elif not self._reset_ms:
+        elif not self._reset_ms or has_lowered_quorum(view):
             self._promise(view, 0)
 
     def _has_on_disk(self) -> bool:
@@ -297,6 +298,8 @@ class OwnWatchdog:
                 "without a quorum device, both nodes of a two-node cluster keep quorum in a split "
                 "brain"
             )
+        if has_lowered_quorum(view):
+            return "the expected votes are lowered, so two partitions could have quorum"
         if not reset_ms:
             return "it does not report its timeout, or it stops when the process that feeds it dies"
         if not is_long_enough(Watchdog(boot_id="", incarnation=0, reset_ms=reset_ms), settings):

@@ -7,7 +7,7 @@ treat it as fenced after `stonith-watchdog-timeout`, if it cannot have had quoru
 
 from paceline.model.identifiers import NodeName
 from paceline.replica.log.tables import State, Watchdog
-from paceline.replica.log.views import View
+from paceline.replica.log.views import View, votes_of
 from paceline.replica.member.settings import Settings
 
 TIMES_MIN = 2
@@ -58,6 +58,17 @@ def excludes_others(view: View) -> bool:
     return view.is_quorate and 2 * (held + hello.device_votes) > total + hello.device_votes
 
 
+def has_lowered_quorum(view: View) -> bool:
+    """Return whether some members could keep quorum while the others gain a majority.
+
+    That is so after the expected votes were lowered, until enough nodes have returned. These
+    members would then go on feeding their watchdogs, so they must not promise a reset.
+    """
+    hello = view.proposal.hellos[0]
+    total = sum(count for _, count in votes_of(view.proposal.hellos)) + hello.device_votes
+    return any(0 < 2 * each.quorum_votes < total for each in view.proposal.hellos)
+
+
 def has_watchdog_fencing(state: State, view: View | None, settings: Settings) -> bool:
     """Return whether the cluster can fence by watchdog: some node's would count if it were lost.
 
@@ -69,5 +80,7 @@ def has_watchdog_fencing(state: State, view: View | None, settings: Settings) ->
         return False
     if view is not None and not view.is_quorate and settings.no_quorum_policy != "ignore":
         return True  # A node that has booted can announce its watchdog only with quorum.
+    if view is not None and has_lowered_quorum(view):
+        return True  # The nodes announce their watchdogs again when enough of them are back.
     found = (find_watchdog(state, name) for name, _ in state.watchdogs.items())
     return any(watchdog is not None and is_long_enough(watchdog, settings) for watchdog in found)
