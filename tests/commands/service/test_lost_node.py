@@ -234,6 +234,11 @@ def test_disk_is_not_given_to_a_node_that_was_not_checked(tmp_path):
     admin.run(f"{NFS} files --format xfs --nodes node1")
 
 
+def test_update_does_not_add_a_node_that_was_not_checked(tmp_path):
+    admin = confirmed(pair(tmp_path, f"{WEB} --nodes node1", None))
+    assert "node2" in admin.refused("service update web --nodes node1,node2")
+
+
 def test_update_does_not_leave_an_absent_node_with_an_outdated_status_page(tmp_path):
     admin = confirmed(pair(tmp_path, WEB))
     assert "--nodes node1" in admin.refused("service update web --port 81 --force")

@@ -131,3 +131,16 @@ def test_second_stop_does_not_disarm_what_the_first_one_kept_armed():
         cluster.do("pcs cluster start node1", on="node1")
         cluster.wait(20)
         assert not stop(cluster, "node1"), "the others still do not know what runs here"
+
+
+def test_known_leave_no_longer_counts_after_the_node_has_rejoined():
+    with calm_cluster(is_empty=True) as cluster:
+        create(cluster, "node1")
+        cluster.change(USE_SBD, "pcs property set no-quorum-policy=ignore")
+        cluster.change("pcs resource unmanage R")
+        assert stop(cluster, "node1")
+        cluster.change("pcs cluster start node1 --wait", "pcs resource manage R")
+        cluster.do("pcs cluster stop node2 node3 --force")
+        cluster.wait(5)
+        cluster.do("pcs resource unmanage R")
+        assert not stop(cluster, "node1")
