@@ -6,7 +6,7 @@ from test_first_pages import FETCH, OVERVIEW, wait_for
 from tests.harness.labs import CheckedLab
 from tests.harness.waiting import wait_until
 
-from paceline.lab.cluster import set_up
+from paceline.lab.cluster import PASSWORD, Shape, set_up
 from paceline.lab.layout import BmcSpec
 from paceline.lab.machines.controller import fence_options
 
@@ -79,3 +79,22 @@ def test_one_of_three_nodes_returns_after_a_power_cut() -> None:
         assert "Quorum: 2" in " ".join(run(two, "pcs quorum status").split())
         assert "note=kept" in run(lab.node("worker1"), "pcs resource config data")
         assert [each for each in lab.ledger() if each.verb in ("off", "reboot")] == []
+
+
+def test_advice_works_if_the_witness_is_dead_too() -> None:
+    need_programs("/usr/bin/corosync-qnetd", "/usr/sbin/corosync-qdevice")
+    with CheckedLab("both", nodes=3) as lab:
+        set_up(lab, print, Shape(names={"worker1": "worker1", "worker2": "worker2"}))
+        _, two, witness = lab.nodes
+        run(witness, "pcs qdevice setup model net --enable --start")
+        run(two, f"pcs cluster enable --all; pcs host auth worker3 -u hacluster -p {PASSWORD}")
+        run(two, "pcs quorum device add model net host=worker3 algorithm=ffsplit")
+        run(two, "pcs stonith create power fence_lab")
+        run(two, "pcs resource create data ocf:heartbeat:Dummy --wait")
+        wait_for(lab, "worker2", "pcs quorum status", "Total votes:      3")
+        lab.crash("worker3")
+        lab.crash("worker1")
+        wait_for(lab, "worker2", OVERVIEW, "# paceline quorum device status")
+        advice = two.shell(f"{CONFIRM} --yes").err.splitlines()[-1]
+        run(two, f"{advice} --yes")
+        wait_for(lab, "worker2", WHERE, "worker2")

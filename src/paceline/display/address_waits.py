@@ -33,4 +33,4 @@ def confirmations(view: StatusView, wait: AddressWait) -> tuple[Remedy, ...]:
     """Return the commands that end the wait of an address that does not answer."""
     if wait.is_answered or will_fence(view):
         return ()
-    return (confirm_remedy(*wait.holders),)
+    return (confirm_remedy(*wait.holders, has_quorum=view.is_quorate),)

@@ -18,7 +18,7 @@ def possible_losses(now: Snapshot, absent: Sequence[str]) -> Iterator[str]:
     if is_uninformed:
         yield (
             f"Changes of the configuration that only {names} had seen are set aside once you change"
-            f" anything here. Do not start {names} alone after that."
+            f" anything here. After that, start {names} only with a connection to this node."
         )
     for database in read_databases(now.configuration, status):
         yield from loss_without(database, absent, is_uninformed=is_uninformed)

@@ -168,19 +168,24 @@ def _no_quorum(known: Known) -> Problem:
         )
     # The confirmation has ended with this node's restart, and they are probably still off.
     was_confirmed = all(was_confirmed_off(known, each) for each in missing)
-    remedies = (
+    remedies = [
         Remedy(
             text="Power on the missing nodes or repair their network, then start them",
             command=join(("pcs", "cluster", "start", *missing)),
-        ),
-        confirm_remedy(*missing, is_first=was_confirmed),
-    )
+        )
+    ]
+    if corosync.without_device:
+        text = "Or get the vote of the quorum device back. To see its state"
+        remedies.append(Remedy(text=text, command="pcs quorum device status"))
+    if present:
+        is_first = was_confirmed and not corosync.without_device
+        remedies.append(confirm_remedy(*missing, is_first=is_first, has_quorum=False))
     return Problem(
         code="no-quorum",
         severity=Severity.ERROR,
         title=f"no quorum, because {names_are(missing)} missing" if missing else "no quorum",
         cause=cause,
-        remedies=remedies[: 2 if present else 1]
+        remedies=tuple(remedies)
         if missing
         else (Remedy(text="Check the votes", command="pcs quorum status"),),
     )

@@ -19,7 +19,7 @@ class Voter:
     ) -> None:
         """Know the node list; nothing is quorate yet."""
         self._always_waits = waits_for_all
-        self._present = self._expected = 0
+        self._present = 0
         self.configure(node_ids, device_votes)
         self.must_wait = self._waits
         self.is_quorate = False
@@ -31,22 +31,26 @@ class Voter:
         self._node_ids = node_ids
         self._device_votes = device_votes
         self._is_two_node = len(node_ids) == 2 and not device_votes
-        self._quorum = 1 if self._is_two_node else (len(node_ids) + device_votes) // 2 + 1
+        self._expected = self._votes = len(node_ids) + device_votes
         self._waits = self._always_waits or self._is_two_node
         if self._present == len(node_ids):
             self.must_wait = False
 
     def expect(self, votes: int) -> None:
-        """Expect so many votes, until a node joins that expects more."""
-        self._expected = votes
+        """Expect so many votes, but never fewer than the members and the quorum device have.
+
+        The device counts even if it does not vote. Source: `recalculate_quorum` in votequorum.c.
+        """
+        self._expected = max(votes, self._present + self._device_votes)
 
     def meet(self, ring_id: RingId, present: Iterable["Voter"]) -> None:
         """Take in a new membership; `present` are the voters in it, this one too."""
         voters = list(present)
         self.ring_id = ring_id
-        if len(voters) > self._present:
-            self._expected = 0
         self._present = len(voters)
+        # A node that joins takes over what the quorate ones expect, even if that is less.
+        quorate = [voter._expected for voter in voters if voter.is_quorate]
+        self.expect(min(max(quorate, default=self._expected), self._votes))
         if self._present == len(self._node_ids) or any(
             voter.is_quorate and not voter.must_wait for voter in voters if voter is not self
         ):
@@ -56,7 +60,7 @@ class Voter:
         """Decide anew and return the callback; who loses quorum waits for all again."""
         was_quorate = self.is_quorate
         votes = self._present + (self._device_votes if has_device else 0)
-        quorum = self._expected // 2 + 1 if self._expected else self._quorum
+        quorum = 1 if self._is_two_node else self._expected // 2 + 1
         self.is_quorate = votes >= quorum and not self.must_wait and not self.is_vetoed
         if was_quorate and not self.is_quorate and not self.is_vetoed:
             self.must_wait = self._waits

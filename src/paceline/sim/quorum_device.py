@@ -67,6 +67,10 @@ class QuorumDevice:
     def _heartbeat_ms(self) -> int:
         return self.timeout_ms * 8 // 10
 
+    def is_connected(self, node: NodeId) -> bool:
+        """Say whether a node takes its connection for working."""
+        return node not in self._unreachable or node in self._unaware
+
     def report(self, members: Members, answered: Act) -> None:
         """Take the report of a new ring; `answered` is called when Corosync may go on."""
         self.holders -= members

@@ -91,7 +91,7 @@ def test_proposed_command_ends_a_wait_that_no_fencing_will_end():
 
         boot_node2_alone(cluster)
         root = find_problems(known_with(cluster, UNHEARD, UNHEARD))[0]
-        assert root.remedies[-1].command == "pcs stonith confirm node1"
+        assert root.remedies[-1].command == "paceline stonith confirm node1"
 
 
 def test_dead_corosync_is_the_cause_and_not_the_missing_node():

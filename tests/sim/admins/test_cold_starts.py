@@ -88,7 +88,7 @@ def test_changes_after_a_confirmation_win_and_the_others_are_set_aside(alone):
 
 def test_later_changes_of_the_confirmed_node_are_reported_and_stay_on_its_disk(alone):
     confirm = Line(argv=("pcs", "stonith", "confirm", "node2", "--force"), vouches_off="node2")
-    assert "Do not start node2 alone" in alone.run(confirm).err
+    assert "start node2 only with a connection" in alone.run(confirm).err
     alone.do(f"pcs resource create Mine {SERVICE}")
     unplug(alone, "node1")
     plug_in(alone, "node2")

@@ -15,8 +15,9 @@ from test_stateless_shown import said, snapshot
 from paceline.model.health.node_report import NodeReport
 from paceline.model.history import Episode, HistoryEvent
 from paceline.problems.finder import find_problems, known_from
+from paceline.sim.admins.host import COROSYNC_CONF
 from paceline.sim.faults import Fault
-from paceline.sim.forecasts.corosync import quorum_report
+from paceline.sim.forecasts.corosync import conf_with_device, quorum_report
 
 CONFIRM = "paceline stonith confirm node1"
 SETUPS = {
@@ -29,9 +30,11 @@ SETUPS = {
 
 
 @contextmanager
-def database_on_node1(setup="bmcs", nodes=2):
-    with calm_cluster(nodes=nodes, is_empty=True, **SETUPS[setup]) as cluster:
+def database_on_node1(setup="bmcs", nodes=2, **options):
+    with calm_cluster(nodes=nodes, is_empty=True, **SETUPS[setup], **options) as cluster:
         world = cluster.world
+        for host in world.operators.network.hosts.values() if world.engine.device else ():
+            host.content[COROSYNC_CONF] = conf_with_device(host.machine, world.engine)
         world.operators.network.quorum_report = lambda each: quorum_report(each, world.engine)
         cluster.push(
             "pcs resource create disk ocf:heartbeat:Dummy --group db",
@@ -55,7 +58,7 @@ def follow_overview(cluster, *dead, on="node2"):
     """Run the only confirmation that the overview has, and return what that has said."""
     shown = said(cluster, "paceline overview", on)
     command = f"paceline stonith confirm {' '.join(dead)}"
-    assert re.findall(r"# \w+ (?:stonith confirm|quorum \w+)", shown) == [
+    assert re.findall(r"# \w+ (?:stonith confirm|quorum unblock|quorum expected)", shown) == [
         "# paceline stonith confirm"
     ], shown
     assert f"# {command}" in shown and "about to start" not in shown, shown
@@ -73,7 +76,7 @@ def check_alone(cluster):
     cluster.wait(70)
     shown = said(cluster, "paceline overview")
     assert "node1 is off, as you confirmed" in shown and "without a standby" in shown, shown
-    assert not re.search("unfence|be fenced|power is|cluster start", shown), shown
+    assert not re.search("unfence|node1 .{,9}be fenced|power is|cluster start", shown), shown
 
 
 @pytest.mark.parametrize("setup", ["bmcs", "stateless", "witness"])
@@ -112,12 +115,75 @@ def test_device_that_has_died_with_the_node_is_no_problem():
         assert "# " not in said(cluster, "paceline overview")
 
 
-def test_one_confirmation_is_enough_if_the_witness_is_dead_too():
-    with database_on_node1("watchdogs") as cluster:
-        cluster.world.engine.device.suffer(Fault(0, "qdevice-down", (), 900_000), frozenset({1, 2}))
+def test_device_that_also_fences_the_survivor_is_still_a_problem():
+    with database_on_node1() as cluster:
+        cluster.change("pcs stonith update power pcmk_host_list=node1,node2 --force")
         power_cut(cluster)
         follow_overview(cluster, "node1")
-        check_alone(cluster)
+        cluster.do("pcs constraint location power avoids node2", on="node2")
+        cluster.wait(5)
+        assert "resource-stopped:power" in said(cluster, "paceline overview --json")
+
+
+def test_fenced_node_is_not_called_confirmed():
+    with database_on_node1() as cluster:
+        cluster.do("pcs stonith fence node1 --off", on="node2")
+        cluster.wait(10)
+        assert "# paceline stonith unfence node1" in said(cluster, "paceline overview")
+
+
+def test_survivor_of_a_pair_is_told_that_it_needs_the_witness():
+    with database_on_node1("watchdogs") as cluster:
+        device = cluster.world.engine.device
+        device.suffer(Fault(0, "qdevice-down", (), 900_000), frozenset({1, 2}))
+        power_cut(cluster)
+        assert "# paceline quorum device status" in said(cluster, "paceline overview")
+        end = cluster.run(f"{CONFIRM} --yes", "node2")
+        assert end.status == 1 and "quorum device remove --skip-offline" in end.err
+        device.repair()
+        cluster.wait(20)
+        follow_overview(cluster, "node1")
+
+
+@pytest.mark.parametrize("program", ["paceline", "pcs"])
+def test_node_that_has_the_vote_of_the_witness_is_refused(program):
+    with database_on_node1("witness") as cluster:
+        cluster.world.devices.unplugged.update(("node1", "node2"))
+        cluster.world.engine.cut([frozenset({1})])
+        cluster.wait(60)
+        end = cluster.run(f"{program} stonith confirm node1 --force", "node2")
+        assert end.status == 1 and "votes for another partition" in end.err
+        cluster.wait(30)
+        assert cluster.nodes_of("server") == ["node1"]
+
+
+def test_half_of_four_nodes_goes_on_without_the_witness():
+    with database_on_node1("witness", nodes=4) as cluster:
+        cluster.world.engine.device.cut_off(frozenset({1, 2, 3, 4}))
+        cluster.unplug("node3")
+        cluster.unplug("node4")
+        cluster.wait(60)
+        follow_overview(cluster, "node3", "node4", on="node1")
+
+
+def test_last_of_four_nodes_is_not_told_that_the_witness_votes_for_others():
+    with database_on_node1("witness", nodes=4) as cluster:
+        power_cut(cluster)
+        assert "device remove" in said(cluster, f"{CONFIRM} node3 node4 --yes")
+
+
+def test_script_for_pcs_does_not_overrule_the_majority():
+    with database_on_node1(nodes=3) as cluster:
+        cluster.unplug("node3")
+        cluster.unplug("node1")
+        cluster.wait(20)
+        end = cluster.run("pcs stonith confirm node1 node3 --force", "node2")
+        assert end.status == 1 and f"{CONFIRM} node3" in end.err
+        assert f"# {CONFIRM} node3" in said(cluster, "pcs overview")
+        cluster.do("pcs property set no-quorum-policy=ignore --force", on="node2")
+        for name in ("node1", "node3"):
+            cluster.world.judge.saw_confirmed_off(name)
+        cluster.do("pcs stonith confirm node1 node3 --force", on="node2")
 
 
 @pytest.mark.parametrize("has_rebooted", [False, True])
@@ -160,6 +226,15 @@ def test_unblock_needs_no_confirmation_after_it():
             assert cluster.nodes_of("server") == ["node2"]
 
 
+def test_unblock_does_not_confirm_a_node_that_answers():
+    with database_on_node1() as cluster:
+        cluster.do("pcs cluster stop node1", "pcs cluster stop", "pcs cluster start", on="node2")
+        cluster.wait(20)
+        cluster.do("pcs quorum unblock --yes", on="node2")
+        cluster.wait(10)
+        assert "a human" not in cluster.do("pcs stonith history", on="node2")
+
+
 def test_confirmation_ends_with_a_reboot_because_the_other_node_may_have_got_one_too():
     with database_on_node1() as cluster:
         power_cut(cluster)
@@ -196,6 +271,17 @@ def test_node_that_answers_without_a_cluster_needs_force_except_with_pcs():
         cluster.do(f"{CONFIRM} --force", "pcs stonith confirm node1 --yes", on="node2")
 
 
+def test_node_whose_corosync_answers_is_refused():
+    with database_on_node1() as cluster:
+        cluster.unplug("node1")
+        cluster.wait(20)
+        cluster.world.operators.network.distort = lambda status: replace(
+            status, nodes=tuple(replace(each, is_member=True) for each in status.nodes)
+        )
+        end = cluster.run(f"{CONFIRM} --yes", "node2")
+        assert end.status == 1 and "its Corosync answers" in end.err
+
+
 def test_node_whose_address_still_answers_is_refused():
     with web() as cluster:
         cluster.world.devices.unplugged.update(("node1", "node2"))
@@ -206,3 +292,28 @@ def test_node_whose_address_still_answers_is_refused():
         cluster.world.operators.network.distort = lambda status: replace(status, reports=(report,))
         end = cluster.run(f"{CONFIRM} --yes", "node2")
         assert end.status == 1 and "the address of v still answers" in end.err
+
+
+@pytest.mark.parametrize("has_rebooted", [False, True])
+def test_watchdogs_do_not_count_while_two_sides_can_have_quorum(has_rebooted):
+    with database_on_node1(nodes=5, has_watchdogs=True) as cluster:
+        dead = ("node2", "node3", "node4", "node5")
+        for name in dead:
+            cluster.unplug(name)
+        power_cut(cluster, returning="node1") if has_rebooted else cluster.wait(60)
+        follow_overview(cluster, *dead, on="node1")
+        for name in ("node2", "node3"):
+            boot(cluster, name)
+            cluster.wait(30)
+        cluster.world.devices.unplugged.update(("node1", "node2", "node3"))
+        cluster.world.engine.cut([frozenset({1, 2})])
+        boot(cluster, "node4")
+        boot(cluster, "node5")
+        cluster.wait(300)
+        assert cluster.nodes_of("server") == ["node1"]
+        cluster.world.engine.heal()
+        cluster.wait(120)
+        (active,) = cluster.nodes_of("server")
+        cluster.unplug(active)
+        cluster.wait(120)
+        assert cluster.nodes_of("server"), "the watchdogs count again"

@@ -11,11 +11,13 @@ from contextlib import suppress
 from paceline.commands.peers.members import cluster_names, read_cluster_conf
 from paceline.commands.peers.running_votes import find_running_here, votes_of
 from paceline.commands.request.contract import Ports, Request
-from paceline.commands.request.snapshots import cluster_of, status_of
+from paceline.commands.request.snapshots import cluster_of, status_of, view_of_snapshot
 from paceline.display.problems import names_are
+from paceline.model.corosync.votes import Votes
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.stateless import find_address_waits
 from paceline.model.status import NodeKind
+from paceline.model.text.tool_output import read_fields
 from paceline.ports.node_calls import ReadServices, Service, ServicesRead
 from paceline.ports.peers import CONNECT_MS_MAX
 
@@ -74,19 +76,60 @@ def _ask_services(ports: Ports, names: Sequence[str]) -> dict[str, ServicesRead]
     return {}
 
 
-def regain_quorum(ports: Ports) -> None:
+def regain_quorum(request: Request, ports: Ports) -> None:
     """Let the members that are present have quorum. All others must be off.
 
     Corosync raises the expected votes again with each node that returns.
+    Raises InvalidRequestError.
     """
-    tools = ports.open_engine_tools()
+    tools, conf = ports.open_engine_tools(), read_cluster_conf(ports)
+    votes = find_running_here(ports, votes_of(conf), conf)
+    held = votes.held(votes.members, has_device=True) if votes else 0
+    policy = view_of_snapshot(ports.cib.read(), ports.now_ms()).option("no-quorum-policy")
+    if votes and not votes.has_quorum and 0 < held < votes.needed_votes and policy != "ignore":
+        _check_may_lower(request, ports, votes)
+        tools.set_expected_votes(held)
     if tools.is_waiting_for_all():
         tools.cancel_waiting_for_all()
-    conf = read_cluster_conf(ports)
-    votes = find_running_here(ports, votes_of(conf), conf)
-    if votes and not votes.has_quorum and 0 < votes.held(votes.members) < votes.needed_votes:
-        tools.set_expected_votes(votes.held(votes.members))
     wait_for_quorum(ports)
+
+
+def _check_may_lower(request: Request, ports: Ports, votes: Votes) -> None:
+    """Raise InvalidRequestError if lowering the expected votes is unsafe, or would not help."""
+    missing, held = [x for x in votes.votes if x not in votes.members], votes.held(votes.members)
+    again = f"paceline stonith confirm {' '.join(missing)}"
+    # The device denies its vote to less than half of the nodes even if there are no others.
+    if votes.without_device and held >= votes.held(missing) and _is_device_connected(ports):
+        raise refusal(
+            "node-alive",
+            f"the quorum device votes for another partition, so {' or '.join(missing)} is still "
+            "running. Nothing was changed, because both sides would run the services",
+            advice=f"  To see why the nodes have lost contact:  {request.program} doctor",
+        )
+    # Corosync expects the votes of a configured device, whatever it is told.
+    if votes.without_device and held <= votes.device_votes:
+        raise refusal(
+            "fencing-failed",
+            "there is no quorum without the quorum device, which does not vote; nothing was "
+            "changed",
+            advice="  Bring the device back if you can. To see its state:  pcs quorum device status"
+            "\n  Otherwise remove it. A pair then has no fencing by watchdogs:\n"
+            f"  pcs quorum device remove --skip-offline && {again}",
+        )
+    # A script may run this on both sides of a partition, and rely on quorum to stop one of them.
+    if request.program == "pcs":
+        raise refusal(
+            "fencing-failed",
+            f"unable to fence '{missing[0]}': this node has no quorum, and nothing was changed",
+            advice=f"  To go on with fewer votes than quorum needs:  {again}",
+        )
+
+
+def _is_device_connected(ports: Ports) -> bool:
+    with suppress(UnreachableError):
+        text = ports.open_node().quorum_device.device_text(is_full=False)
+        return read_fields(text).get("state") == "Connected"
+    return False
 
 
 def wait_for_quorum(ports: Ports) -> None:
@@ -108,15 +151,15 @@ def confirm_off(request: Request, ports: Ports, names: Sequence[str]) -> None:
         elif not answer.is_ok:
             message = f"unable to fence '{name}': {answer.message}"
             is_short = answer.code in ("no-quorum", "copy-awaited")
-            advice = _advice_for_others(request, ports, names) if is_short else ""
+            advice = _advice_for_others(ports, names) if is_short else ""
             raise refusal("fencing-failed", message, advice=advice)
 
 
-def _advice_for_others(request: Request, ports: Ports, names: Sequence[str]) -> str:
+def _advice_for_others(ports: Ports, names: Sequence[str]) -> str:
     missing = missing_nodes(ports)
     if not (others := [each for each in missing if each not in names]):
         return ""
     return (
         f"  {names_are(others)} missing too. If all of them are off, confirm them together:\n"
-        f"  {request.program} stonith confirm {' '.join(missing)}"
+        f"  paceline stonith confirm {' '.join(missing)}"
     )

@@ -76,7 +76,7 @@ def confirm(request: Request, ports: Ports) -> Outcome:
             raise refusal("not-confirmed", "canceled")
     is_quorate = status_of(ports.cib.read(), ports.now_ms()).is_quorate
     if not is_quorate and (missing := missing_nodes(ports)) and {*missing} <= {*names}:
-        regain_quorum(ports)
+        regain_quorum(request, ports)
     confirm_off(request, ports, names)
     return Outcome(text="\n".join(f"Node: {name} confirmed fenced" for name in names))
 
@@ -179,8 +179,9 @@ COMMANDS = (
         details="Check the node first. If it is still running, this can corrupt data. The command "
         "says what may be lost, and then does all that is needed: it stands in for the fencing, "
         "and ends the wait for that node's vote and configuration. Without quorum, name all "
-        "missing nodes. Repeat it if this node restarts before they are back. It refuses a node "
-        "that answers; --force overrides that if the cluster is not running there.",
+        "missing nodes; only 'paceline' lowers the expected votes, and 'pcs' does not. Repeat it "
+        "if this node restarts before they are back. It refuses a node that answers; --force "
+        "overrides that if the cluster is not running there.",
     ),
     Command(
         words="stonith history show",

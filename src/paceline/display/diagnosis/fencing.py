@@ -76,12 +76,15 @@ def diagnose_fencing(
     return with_change(found, case, find_change(device), 0)
 
 
-def confirm_remedy(*targets: str, is_first: bool = False) -> Remedy:
-    """Return the one command with which the cluster goes on without nodes that are off."""
+def confirm_remedy(*targets: str, is_first: bool = False, has_quorum: bool = True) -> Remedy:
+    """Return the one command with which the cluster goes on without nodes that are off.
+
+    Under the name `pcs` it does not lower the expected votes.
+    """
     who = targets[0] if len(targets) == 1 else f"each of {', '.join(targets)}"
     return Remedy(
         text=f"{make_sure_off_text(who)}. Only then confirm that it is off",
-        command=join(("pcs", "stonith", "confirm", *targets)),
+        command=join(("pcs" if has_quorum else "paceline", "stonith", "confirm", *targets)),
         warning=f"If {' or '.join(targets)} is still running, this can corrupt data",
         is_first=is_first,
     )

@@ -73,7 +73,7 @@ class Host:
             look=cast(Any, _Look(self, services)),
             tokens=keys,
             certificates=keys,
-            quorum_device=keys,
+            quorum_device=cast(Any, _DeviceClient(self)),
             login=absent,
             random_bytes=absent,
             sbd=cast(Any, _NoSbd()),
@@ -308,6 +308,15 @@ class _NoSbd:
 
     def is_installed(self) -> bool:
         return False
+
+
+class _DeviceClient:
+    def __init__(self, host: Host) -> None:
+        self._device, self._node_id = host.engine.device, host.machine.node_id
+
+    def device_text(self, *, is_full: bool) -> str:
+        is_connected = self._device is not None and self._device.is_connected(self._node_id)
+        return f"State: {'Connected' if is_connected else 'Connect failed'}"
 
 
 class _Keys:
