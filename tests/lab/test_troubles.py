@@ -14,6 +14,7 @@ from tests.harness.labs import CheckedLab
 from tests.harness.waiting import wait_until
 from troubles import ALL_ONLINE, TROUBLES, Step, Trouble
 
+from paceline.commands.dispatch.rendering import with_program
 from paceline.lab.cluster import fence_device_command, set_up
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
@@ -80,7 +81,9 @@ class Cluster:
         return "\n".join(self.run("paceline overview").splitlines()[:SCREEN_LINES])
 
     def concerns(self) -> list[Concern]:
-        return list(json.loads(self.run("paceline overview --json"))["concerns"])
+        """Return the problems, with their commands as the screen names them."""
+        overview = with_program(self.run("paceline overview --json"), "paceline")
+        return list(json.loads(overview)["concerns"])
 
     def wait(self, find: Callable[[], T | None], what: str) -> T:
         return wait_until(find, lambda: f"{what}\n{self.screen()}")

@@ -154,11 +154,11 @@ def test_resource_form_sends_only_changes_and_keeps_text_as_text(bare: Lab, page
     fill(page, {"parameter/fake": "", "meta/priority": "7", "op/2/timeout": "33s"})
     press(page, "Remove operation 4")
     assert commands(page) == [
-        "pcs resource update App fake=",
-        "pcs resource op delete App-monitor-interval-45s",
-        "pcs resource op delete App-reload-interval-0s",
-        "pcs resource op add App monitor interval=45s timeout=33s",
-        "pcs resource meta App priority=7",
+        "paceline resource update App fake=",
+        "paceline resource op delete App-monitor-interval-45s",
+        "paceline resource op delete App-reload-interval-0s",
+        "paceline resource op add App monitor interval=45s timeout=33s",
+        "paceline resource meta App priority=7",
     ]
     unfold(page, "More parameters")
     add_row(page, "parameter", "other-parameter/0", name="colour", value="red")
@@ -192,7 +192,7 @@ def test_password_is_never_shown_and_changes_only_if_typed(bare: Lab, page: Brow
 
     open_form(page, "Fencing", "power")
     fill(page, {"parameter/password": "second-s3cret"})
-    assert commands(page) == ["pcs stonith update power 'password=********'"]
+    assert commands(page) == ["paceline stonith update power 'password=********'"]
     add_to_changes(page)
     open_form(page, "Fencing", "Add fencing level")
     fill(page, {"target": "worker2", "level": "2"})
@@ -234,10 +234,10 @@ def test_groups_clones_and_tags(bare: Lab, page: Browser) -> None:
     unfold(page, "Operations")
     press(page, *(f"Remove operation {number}" for number in range(2, 7)))
     assert commands(page) == [
-        f"pcs resource create D {DUMMY} op start interval=0s timeout=20s"
+        f"paceline resource create D {DUMMY} op start interval=0s timeout=20s"
         " --no-default-ops --disabled",
-        "pcs resource op delete D monitor",
-        "pcs resource group add Shop D",
+        "paceline resource op delete D monitor",
+        "paceline resource group add Shop D",
     ]
     add_to_changes(page)
     open_form(page, "Resources", "Add clone")
@@ -374,7 +374,7 @@ def test_properties_defaults_and_nodes(bare: Lab, page: Browser) -> None:
     assert "not a valid batch-limit" in error_at_focus(page, "property/batch-limit")
     page.click(".editor label", "Do it anyway")
     fill(page, {"property/batch-limit": "9"})
-    assert commands(page) == ["pcs property set batch-limit=9"]
+    assert commands(page) == ["paceline property set batch-limit=9"]
     page.check_view("properties-form")
     add_to_changes(page)
     for name, values in (
@@ -524,7 +524,7 @@ def test_long_list_is_filtered_and_what_has_no_form_is_listed(bare: Lab, page: B
     page.sees("#view", "Bundles have no form")
     open_form(page, "Resources", "Gone")
     fill(page, {"other-parameter/0/value": "blue"})
-    assert commands(page) == ["pcs resource update Gone colour=blue"]
+    assert commands(page) == ["paceline resource update Gone colour=blue"]
     page.go("#configure/constraints")
     page.sees(".filter", "50 of 500")
     page.click("#view button", "^Show more")
@@ -588,7 +588,7 @@ def test_cluster_is_built_by_clicks_and_a_crash_is_explained(bare: Lab, page: Br
     add_to_changes(page)
     open_form(page, "Constraints", "Add location")
     fill(page, {"resource": "WebService", "node": "worker2", "score": "50"})
-    assert commands(page) == ["pcs constraint location WebService prefers worker2=50"]
+    assert commands(page) == ["paceline constraint location WebService prefers worker2=50"]
     assert "VirtualIP" not in configured(bare)
     page.click(".editor button", "^Review and apply")
     page.wait("location.hash === '#changes'")

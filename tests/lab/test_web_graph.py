@@ -120,7 +120,7 @@ def test_browser_trusts_the_users_certificate_while_others_keep_the_clusters(
                 document.querySelector("[name={name}]").files = chosen.files;
             }}""")
         browser.click(".certificate button", "Install")
-        browser.sees("dialog", "pcs pcsd certkey import --all")
+        browser.sees("dialog", "paceline pcsd certkey import --all")
         browser.click("dialog button", "^Install")
         browser.sees("dialog", "worker2: installed")
         browser.press("Escape")

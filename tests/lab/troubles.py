@@ -131,7 +131,7 @@ TROUBLES = (
         service=DUMMY,
         after=("pcs resource ban shop worker2",),
         cause=r"\bban(ned)?\b",
-        advice="pcs resource clear shop",
+        advice="paceline resource clear shop",
     ),
     Trouble(
         name="busy mount, blocked",
@@ -163,28 +163,28 @@ TROUBLES = (
         name="malformed address",
         service="IPaddr2 ip=192.168.222.300 cidr_netmask=24",
         cause="ip=192.168.222.300",
-        advice="pcs resource update shop ip=",
+        advice="paceline resource update shop ip=",
         by_hand="pcs resource update shop ip=192.168.222.30",
     ),
     Trouble(
         name="no such interface",
         service="IPaddr2 ip=192.168.222.30 cidr_netmask=24 nic=eth7",
         cause="interface nic=eth7 does not exist on worker2",
-        advice="pcs resource update shop nic=",
+        advice="paceline resource update shop nic=",
         by_hand="pcs resource update shop nic=ens33",
     ),
     Trouble(
         name="address outside every subnet",
         service="IPaddr2 ip=192.168.22.30",
         cause="no network interface of worker2 is in the subnet of ip=192.168.22.30",
-        advice="pcs resource update shop ip=",
+        advice="paceline resource update shop ip=",
         by_hand="pcs resource update shop ip=192.168.222.30",
     ),
     Trouble(
         name="wrong mount option",
         service=f"{TMPFS} options=sise=1m",
         cause="cannot be mounted with fstype=tmpfs options=sise=1m",
-        advice="pcs resource update shop fstype=TYPE options=",
+        advice="paceline resource update shop fstype=TYPE options=",
         by_hand="pcs resource update shop options=size=1m",
     ),
     Trouble(
@@ -242,7 +242,7 @@ TROUBLES = (
         service=DUMMY,
         after=("pcs node standby worker2",),
         cause="worker2 is in standby",
-        advice="pcs node unstandby worker2",
+        advice="paceline node unstandby worker2",
     ),
     Trouble(
         name="fencing disabled",
@@ -301,7 +301,7 @@ TROUBLES = (
         after=("pcs cluster disable worker2",),
         impact="worker2 will not",
         cause="boot",
-        advice="pcs cluster enable worker2",
+        advice="paceline cluster enable worker2",
         works="systemctl is-enabled corosync paceline",
     ),
     Trouble(
@@ -313,7 +313,7 @@ TROUBLES = (
         service=APACHE,
         after=("pcs resource enable vip",),
         cause="nothing keeps the address vip on the same node as shop",
-        advice="pcs constraint colocation add shop with vip",
+        advice="paceline constraint colocation add shop with vip",
         works="curl -s -o /dev/null http://192.168.222.30/",
     ),
     Trouble(
@@ -428,7 +428,7 @@ TROUBLES = (
         service=DUMMY,
         after=(on("worker1", "pcs cluster stop worker2 worker3 --force"),),
         cause="no quorum",
-        advice="pcs cluster start",
+        advice="paceline cluster start",
     ),
     Trouble(
         name="node crashed, and its fence password is wrong",
