@@ -255,6 +255,7 @@ def test_request_is_refused_at_once_when_too_many_wait(monkeypatch):
     [(["worker1", "worker2"], Outcome.ACKNOWLEDGED), (["worker1"], Outcome.UNKNOWN)],
 )
 def test_request_that_was_lost_is_sent_again_only_in_a_view_with_quorum(members, outcome):
+    """Without quorum it is answered at once, or an agent would hold up its resource's stop."""
     bus = Script()
     bus.dropped = lambda *_: True
     bus.request(SET, request_id="lost")
@@ -264,7 +265,6 @@ def test_request_that_was_lost_is_sent_again_only_in_a_view_with_quorum(members,
     for name in set(NAMES) - set(members):
         bus[name].replica = None
     bus.split(members)
-    bus.tick(REQUEST_WAIT_MS)
     assert bus["worker1"].replies["lost"].outcome is outcome
 
 

@@ -11,7 +11,7 @@ def test_fencing_under_way_has_no_deadline_that_would_be_over_again_and_again() 
     request = FenceNode(target=NodeName("worker2"), task="reboot", client="pcs")
     clients.ask(RequestId("1"), request, 0)
     assert clients.next_deadline_ms() == REQUEST_WAIT_MS, "there may never be a view"
-    assert clients.unsent("view", is_quorate=True)
+    assert clients.unsent("view")
     assert clients.next_deadline_ms() is None
     assert clients.overdue(10 * REQUEST_WAIT_MS) == ()
     assert clients.waiting()

@@ -1,7 +1,8 @@
 """Send the requests of this node's clients to the log, and answer them (DESIGN 5).
 
-A request is sent in each new view until the log has applied or refused it. `pending_requests` keeps
-the books, and draws the states. Most requests are answered as soon as they are applied.
+A request is sent again in each view with quorum until the log has applied or refused it.
+`pending_requests` keeps the books, and draws the states. Most requests are answered as soon as they
+are applied.
 
 A change of the configuration or of a ticket takes effect at once too, but is acknowledged only
 when enough members have reported it on their disks (`log.durability`). If that is not possible, or
@@ -38,6 +39,7 @@ from paceline.replica.member.pending_requests import (
     make_entry,
     refusal_of,
     refused,
+    unknown,
     wants_durable,
 )
 from paceline.replica.member.remote_addresses import (
@@ -156,9 +158,15 @@ class Answering:
         settings = self._settings.read()
         policy = settings.no_quorum_policy
         state = self._log.state
-        for request_id, request in self._pending.unsent(view.id, is_quorate=view.is_quorate):
+        for request_id, request, was_sent in self._pending.unsent(view.id):
             if request_id in state.answers:
                 continue  # It was applied earlier, and waits for disks or a fence device.
+            if was_sent and not view.is_quorate:
+                # Another partition may have applied it, so a refusal could be wrong. It must not
+                # wait for quorum either: its client may be an agent that holds up a stop.
+                self._pending.answered(request_id)
+                self.reply(request_id, unknown("this node lost quorum after it sent the request"))
+                continue
             fencers = (
                 self._relay.begin(request_id, request.target)
                 if isinstance(request, FenceNode)

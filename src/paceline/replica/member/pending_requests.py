@@ -2,6 +2,7 @@
 
     submitted --there is a view: send the entry--> sent --the log applies it--> applied
     sent      --a new view with quorum: send it again--> sent
+    sent      --a new view without quorum--> answered "unknown"
     sent      --the log refuses it--> answered "refused"
     applied   --enough disks have it, or it needs none--> answered "acknowledged"
     applied   --the disks take too long, or too few are present--> answered "not yet safe"
@@ -135,17 +136,16 @@ class PendingRequests:
         """Return the ids of the unanswered requests, oldest first."""
         return tuple(self._requests)
 
-    def unsent(self, view: str, *, is_quorate: bool) -> tuple[tuple[RequestId, Request], ...]:
+    def unsent(self, view: str) -> tuple[tuple[RequestId, Request, bool], ...]:
         """Return the requests to send in this view, and mark them as sent.
 
-        A request that was sent in an earlier view waits for a view with quorum. It may have been
-        applied in another partition, so a refusal by this one could be wrong.
+        The third value says whether the request was sent in an earlier view.
         """
-        found: list[tuple[RequestId, Request]] = []
+        found: list[tuple[RequestId, Request, bool]] = []
         for request_id, pending in self._requests.items():
-            if pending.sent_in != view and (is_quorate or not pending.was_sent):
+            if pending.sent_in != view:
+                found.append((request_id, pending.request, pending.was_sent))
                 pending.sent_in, pending.was_sent = view, True
-                found.append((request_id, pending.request))
         return tuple(found)
 
     def answered(self, request_id: RequestId) -> bool:
