@@ -94,6 +94,9 @@ def run(words: argparse.Namespace) -> int:
             for node in database.nodes:
                 with suppress(LabError):
                     (folder / f"{node.name}.log").write_text(node.shell(_EVIDENCE).out)
+                with suppress(LabError):
+                    for path, log in lab.logs(node.name).items():
+                        (folder / f"{node.name}-{path.replace('/', '-')}").write_text(log)
     for violation in violations:
         _say(f"VIOLATION: {violation}")
     return 1 if violations else 0
