@@ -1,5 +1,6 @@
 """The script that purges Paceline, with its paths moved into a folder, and without systemd."""
 
+import os
 import re
 import shutil
 import subprocess
@@ -57,6 +58,7 @@ def root(tmp_path: Path) -> Path:
     root, programs = tmp_path / "root", tmp_path / "bin"
     for name, text in (OURS | COROSYNC | THEIRS).items():
         put(root, name, text)
+    os.utime(root / "etc/corosync/corosync.conf", (0, 0))
     (root / "var/lib/pcsd").mkdir()
     write_copy(root / "var/lib/pcsd/known-hosts", ())
     put(programs, "on/corosync.service", "")
@@ -120,6 +122,43 @@ def test_corosync_of_a_node_that_never_joined_a_cluster_is_left_alone(root: Path
     shutil.rmtree(root / "var/lib/paceline/cluster")
     purge(root)
     assert files(root) == {*THEIRS, *COROSYNC}
+
+
+def test_corosync_that_was_configured_after_the_removal_is_left_alone(root: Path) -> None:
+    os.utime(root / "var/lib/paceline", (1, 1))
+    (root / "etc/corosync/corosync.conf").write_text("another program's cluster")
+    assert "Kept Corosync" in purge(root)
+    assert files(root) == {*THEIRS, *COROSYNC}
+    assert files(root.parent / "bin/on") == {"corosync.service"}
+
+
+def test_units_of_a_release_without_a_record_are_named(root: Path) -> None:
+    (root / earlier_units.PATH[1:]).unlink()
+    assert "stopped and disabled: mariadb\n" in purge(root)
+
+
+@pytest.mark.parametrize(("target", "is_kept"), [("var/data", True), ("var/paceline", False)])
+def test_link_is_followed_only_to_a_folder_of_paceline(
+    root: Path, target: str, *, is_kept: bool
+) -> None:
+    (root / "var/log/paceline").rename(root / target)
+    (root / "var/log/paceline").symlink_to(root / target)
+    assert (f"Kept {root}/{target}" in purge(root)) == is_kept
+    assert (root / target / "paceline.log").exists() == is_kept
+
+
+def test_state_in_another_folder_is_named(root: Path) -> None:
+    put(root, "etc/paceline/paceline.conf", f'PACELINE_STATE_DIR="{root}/var/www"\n')
+    assert f"Kept {root}/var/www, which" in purge(root)
+    assert files(root) == THEIRS.keys()
+
+
+def test_nothing_is_deleted_while_a_daemon_runs(root: Path) -> None:
+    (root / "run/systemd/system").mkdir(parents=True)
+    put(root.parent / "bin", "on/paceline-remote.service", "")
+    before = files(root)
+    assert "Paceline is running" in purge(root, 1)
+    assert files(root) == before
 
 
 def test_nothing_is_deleted_while_paceline_is_installed(root: Path) -> None:

@@ -42,7 +42,7 @@ remove_marked() {{
 # The units that services took over. Releases before 0.7.0 kept no record of them.
 find_stopped_units() {{
     {{
-        sed -n '/ disabled stopped$/!s/ .*//p' /etc/paceline/taken-over
+        sed -n '/ disabled stopped$/!s/ .*//p' /etc/paceline/taken-over || true
         sed -n '/<primitive .*class="systemd"/s/.* type="\([^"]*\)".*/\1/p' $state/cib.xml
     }} 2>/dev/null | sort -u | while read -r unit; do
         case $unit in paceline-*) ;; *) is_on "$unit" || printf ' %s' "$unit" ;; esac
@@ -53,9 +53,30 @@ purge_corosync() {{
         echo "Kept Corosync and its key as they are, because Pacemaker has a cluster on this node."
         return 0
     fi
+    # The removal was the last change to $state, which had the list of installed files.
+    if [ /etc/corosync/corosync.conf -nt $state ]; then
+        echo "Kept Corosync and its key, because it was configured after Paceline was removed."
+        return 0
+    fi
     for unit in corosync-qdevice.service corosync.service; do turn_off $unit; done
     rm -f /etc/corosync/corosync.conf /etc/corosync/authkey
     rm -rf /etc/corosync/qdevice/net/nssdb
+}}
+# empty FOLDER: a link may lead to a folder that other programs use too.
+empty() {{
+    [ -d "$1" ] || return 0
+    target=$(readlink -f "$1")
+    case ${{target##*/}} in
+        *paceline*) find "$target" -xdev -mindepth 1 -delete || true ;;
+        *) echo "Kept $target, to which $1 links. Delete Paceline's files there." ;;
+    esac
+}}
+name_moved_folders() {{
+    sed -nE 's/"//g; s/^PACELINE_(STATE|LOG)_DIR=//p' /etc/paceline/paceline.conf 2>/dev/null |
+        while read -r folder; do
+            [ ! -d "$folder" ] ||
+                echo "Kept $folder, which paceline.conf named. Delete Paceline's files there."
+        done
 }}
 purge_password() {{
     case $(getent shadow hacluster | cut -d: -f2) in '' | '!' | '!!' | '*' | '!*') return 0 ;; esac
@@ -100,12 +121,13 @@ purge() {{
         rm -f /var/lib/pcsd/known-hosts
 
     for folder in $state /var/log/paceline /var/cache/paceline /run/paceline; do
-        [ ! -d $folder ] || find $folder/ -xdev -mindepth 1 -delete || true
+        empty $folder
+        rmdir $folder 2>/dev/null || true
     done
+    name_moved_folders
     rm -f /etc/paceline/paceline.conf /etc/paceline/taken-over {PURGE_FILE} \
         /var/log/paceline-patch.log /var/log/paceline-patch-run.log
-    rmdir $state /var/log/paceline /var/cache/paceline /run/paceline /etc/paceline \
-        /etc/systemd/system/paceline.service.requires 2>/dev/null || true
+    rmdir /etc/paceline /etc/systemd/system/paceline.service.requires 2>/dev/null || true
     ! has_systemd || systemctl daemon-reload || true
 
     echo "Deleted Paceline's configuration, state, logs, passwords, keys and drop-ins."
@@ -121,6 +143,7 @@ purge() {{
         echo "The cluster ran these units, which are now stopped and disabled:$stopped"
         echo "To run one again: systemctl enable --now UNIT. If its data is on a shared disk or is"
         echo "replicated, do that on one node only, once the latest data is mounted there."
+        echo "Do not start a unit here while the cluster still runs it on another node."
     fi
 }}"""
 """Defines the function `purge`, which fails only if it refuses."""
