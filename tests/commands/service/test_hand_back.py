@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+from msgspec import structs
 from tests.commands.service.hosts_with_postgresql import install_postgresql
 from tests.commands.service.hosts_with_servers import DISK, RUNNING
 from tests.commands.service.pairs import DNS, Pair
@@ -80,6 +81,41 @@ def test_timer_of_a_web_server_returns_to_one_node(pair: Pair):
     pair.run(f"{WEB} --timer cron")
     hand_back(pair, "web")
     assert started(pair) == [[f"{each} cron.timer" for each in APACHE], APACHE]
+
+
+def test_unit_of_an_earlier_service_with_the_same_name_stays_off(pair: Pair):
+    disk = f"--device {DISK} --directory /srv/x --format xfs"
+    pair.run(f"paceline service add unit dns --unit redis-server {disk}")
+    pair.run("paceline service remove dns --yes")
+    pair.run(f"{DNS} --warm")
+    hand_back(pair, "dns")
+    assert started(pair) == [UNBOUND, UNBOUND]
+
+
+def test_timer_that_the_service_no_longer_has_returns_too(pair: Pair):
+    pair.run(DNS)
+    for system in pair.systems:
+        text = system.paths[earlier_units.PATH].text
+        system.write(earlier_units.PATH, f"{text}keys.timer dns enabled stopped\n")
+    hand_back(pair, "dns")
+    assert started(pair) == [["systemctl enable unbound keys.timer", UNBOUND[1]], []]
+
+
+@pytest.mark.parametrize(
+    ("options", "state"),
+    [
+        ("", UnitState(is_active=True)),
+        (f"--device {DISK} --directory /srv/x --format xfs", UnitState(is_enabled=True)),
+    ],
+)
+def test_unit_that_is_in_use_on_the_standby_is_refused(pair: Pair, options: str, state: UnitState):
+    pair.run(f"{DNS} {options}")
+    pair.system("node1").units["unbound"] = RUNNING
+    pair.system("node2").units["unbound"] = structs.replace(state, is_installed=True)
+    said = pair.refused("paceline service remove dns --hand-back --yes")
+    assert "Run on node2: systemctl disable --now unbound" in said
+    pair.system("node2").units["unbound"] = UnitState(is_installed=True)
+    hand_back(pair, "dns")
 
 
 FILESYSTEM = f"pcs resource create data Filesystem device={DISK} directory=/srv fstype=xfs"

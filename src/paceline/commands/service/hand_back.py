@@ -11,21 +11,22 @@ from dataclasses import dataclass
 
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.service.answers import plan_recorded
-from paceline.commands.service.earlier_units import forget_earlier, read_earlier
+from paceline.commands.service.earlier_units import Earlier, forget_earlier, read_earlier
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.recipe import Job, Plan, Recipe, addresses_in
 from paceline.commands.service.take_over import in_use, put_back
 from paceline.display.services import serving_nodes
 from paceline.model.configuration import ColocationConstraint, Configuration, OrderConstraint
-from paceline.model.errors import InvalidRequestError
+from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.service.services import Service
-from paceline.ports.host_calls import UnitState
+from paceline.ports.host_calls import InspectHost, UnitState
 from paceline.services.records import read_services
 
 _WITHOUT_DATA = ("IPaddr2", "apache", "nginx")
 """The OCF agents that are known to provide no data."""
+_TRIGGERS = (".socket", ".timer", ".path")
 _AS_IN_THE_CLUSTER = UnitState(is_enabled=True, is_active=True)
 """For a unit without a record: releases before 0.7.0 kept none."""
 
@@ -49,10 +50,12 @@ def plan_hand_back(recipe: Recipe, job: Job, service: Service) -> HandBack:
     used = {node: in_use(units) for node, units in earlier.items()}
     anywhere = {name: unit for units in used.values() for name, unit in units.items()}
     if holder := _find_data_holder(read_configured(job), service):
+        _check_not_elsewhere(job, service, earlier, last)
         advice = _advise_on_data(job, plan, holder, last) if plan else ()
         return HandBack(units={}, notes=(*advice, *notes))
     may_repeat = recipe.may_run_everywhere or service.is_warm
     single = {n: x for n, x in anywhere.items() if not may_repeat or n.endswith(".timer")}
+    _check_not_elsewhere(job, service, dict.fromkeys(earlier, single), last)
     units = {
         node: {name: x for name, x in own.items() if name not in single}
         | (single if node == last else {})
@@ -102,15 +105,45 @@ def _read_nodes(
             why = "; ".join(x.message for x in (*one.request.findings.reports, *error.reports))
             notes.append(f"The units on {node} stay disabled: {why}")
             continue
-        # The record also has the sockets and timers that systemd no longer names.
-        own = (name for name, each in record.items() if each.service == job.name)
         found[node] = {
             name: UnitState(is_enabled=record[name].was_enabled, is_active=record[name].was_running)
             if name in record
             else _AS_IN_THE_CLUSTER
-            for name in (*own, *plan.units, *plan.timers)
+            for name in (*_recorded_units(job, plan, record), *plan.units, *plan.timers)
         }
     return plan, found
+
+
+def _recorded_units(job: Job, plan: Plan, record: Mapping[str, Earlier]) -> list[str]:
+    """Return the service's units in a record, with sockets and timers that systemd no longer names.
+
+    If the record has another server, it is also from an earlier service of the same name.
+    """
+    own = [name for name, each in record.items() if each.service == job.name]
+    return own if all(each in plan.units or each.endswith(_TRIGGERS) for each in own) else []
+
+
+def _check_not_elsewhere(job: Job, service: Service, units: Mapping[str, Units], last: str) -> None:
+    """Raise InvalidRequestError if units that may not run twice would be in use on two nodes.
+
+    Someone may have enabled one since the take-over, or its node was down then.
+    """
+    found = {}
+    for node in (each for each in units if each != last and units[each]):
+        now = job.on(node).inspect(InspectHost(units=tuple(units[node])))[node].units
+        # The cluster itself runs a warm server on every node.
+        if on := [
+            n for n, x in now.items() if x.is_enabled or (x.is_active and not service.is_warm)
+        ]:
+            found[node] = on
+    if len(found) + bool(last) > 1:
+        node, names = next(iter(found.items()))
+        raise refusal(
+            "unit-enabled",
+            f"{', '.join(names)} is running or enabled outside the cluster on {node}, so it could "
+            "end up on two nodes; nothing was changed",
+            advice=f"  Run on {node}: {shlex.join(('systemctl', 'disable', '--now', *names))}",
+        )
 
 
 def _enabling(units: Iterable[str]) -> str:
