@@ -36,13 +36,14 @@ def converge(pair: Pair, line: str) -> None:
         "--stateless --prefer node2 --prefer-after 90s",
         "--warm --more-addresses 192.168.222.28",
         "--nodes node1",
+        "--stateless=y",
     ],
 )
 def test_options_are_applied_and_taken_back_when_they_are_left_out(pair: Pair, options: str):
     converge(pair, DNS)
     plain = pair.shown("dns")["options"], pair.run("pcs constraint")
     converge(pair, f"{DNS} {options}")
-    given = {word[2:] for word in options.split() if word.startswith("--")}
+    given = {word[2:].partition("=")[0] for word in options.split() if word.startswith("--")}
     assert given <= pair.shown("dns")["options"].keys()
     converge(pair, DNS)
     found = pair.shown("dns")["options"]
@@ -59,6 +60,31 @@ def test_detected_options_stay_while_the_address_and_the_check_change(pair: Pair
     said = pair.run(f"{moved} --update")
     assert "keep their values: --server apache, --port 80" in said
     assert pair.shown("web")["check"]["url"] == "http://192.168.222.29/health"
+
+
+def test_dropped_options_and_the_downtime_are_named_before_the_first_step(pair: Pair):
+    pair.run(f"{DNS} --prefer node1")
+    said = pair.run(f"{DNS} --update").partition("\n+ ")[0]
+    assert "are taken back: --prefer" in said
+    assert "outage" not in said
+    said = pair.run(f"{DNS.replace('.53/', '.54/')} --update").partition("\n+ ")[0]
+    assert "Expected outage:\n  dns-unit" in said
+
+
+def test_dry_run_names_the_restart_for_a_new_port(pair: Pair):
+    pair.run(f"{DNS} --port 53")
+    assert "would be restarted" in pair.run(f"{DNS} --port 54 --update --dry-run")
+    assert "service restart dns" in pair.run(f"{DNS} --port 54 --update")
+    pair.run("paceline service stop dns")
+    assert "would be restarted" not in pair.run(f"{DNS} --port 55 --update --dry-run")
+
+
+def test_stopped_service_stays_stopped_with_and_without_a_change(pair: Pair):
+    pair.run(DNS)
+    pair.run("paceline service stop dns")
+    assert changes(pair, f"{DNS} --prefer node2 --update") == "made"
+    assert changes(pair, f"{DNS} --prefer node2 --update") == "none"
+    assert "but is disabled" in pair.refused(f"{DNS} --prefer node2")
 
 
 def test_database_keeps_its_mode_if_that_is_left_out(pair: Pair):

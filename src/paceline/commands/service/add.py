@@ -12,6 +12,7 @@ from paceline.cib.tree import has_id, parse_cib
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
+from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE, changes_line
 from paceline.commands.request.unfenced import check_can_finish, configuring
 from paceline.commands.request.waiting import check_wait
@@ -78,6 +79,7 @@ from paceline.commands.service.take_over import (
 from paceline.commands.service.unit_timeouts import with_unit_timeouts
 from paceline.commands.service.update import update
 from paceline.commands.service.verify import examine_standbys
+from paceline.display.services import is_disabled
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.rights import Right
 from paceline.model.service.services import FIRST_KINDS, Service
@@ -97,7 +99,7 @@ def add(recipes: Sequence[Recipe], request: Request, ports: Ports) -> Outcome:
     job, service = _make_job(recipe, request, ports)
     if service is not None and is_update:
         change = find_update(recipe, job, service, cluster_names(ports))
-    text = _add(recipe, job) if change is None else update(change, ports).text
+    text = update(change, ports, announces_outage=True).text if change else _add(recipe, job)
     return Outcome(text=f"{text}\n{changes_line(request)}" if service or is_update else text)
 
 
@@ -126,6 +128,9 @@ def _add(recipe: Recipe, job: Job) -> str:
         found = _set_up(recipe, job, plan)
     if job.steps.is_dry_run:
         return DRY_RUN_NOTICE
+    view = view_of_snapshot(ports.cib.read(), ports.now_ms())
+    if job.is_configured and wants_update(recipe, request) and is_disabled(view, plan.resources[0]):
+        return f"Service '{job.name}' stays stopped."
     try:
         lines = [wait_until_running(job, plan.resources)]
     except InvalidRequestError as error:

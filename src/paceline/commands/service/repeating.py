@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from paceline.commands.request.contract import Request, UsageError
+from paceline.commands.request.questions import is_granted
 from paceline.commands.service import stateless
 from paceline.commands.service.answers import NODES, NONE, all_options, changeable_of, is_removable
 from paceline.commands.service.lookup import read_configured
@@ -57,7 +58,7 @@ def find_update(
 
     Returns None if it matches. `members` are the nodes of the cluster. Raises UsageError.
     """
-    request, kept = job.request, []
+    request, kept, dropped = job.request, [], []
     if missing := [x.name for x in recipe.options if x.is_required and not request.has(x.name)]:
         raise UsageError(
             f"--{UPDATE} takes back what is left out, so it needs the service's whole command "
@@ -71,6 +72,9 @@ def find_update(
             kept.append(f"--{option.name} {saved}")
         elif option is not NODES or {*saved.split(",")} != {*members}:
             changes[option.name] = default
+            dropped.append(f"--{option.name}")
+    if dropped:
+        request.progress(f"These options are not given, and are taken back: {', '.join(dropped)}")
     if kept:
         request.progress(f"These options are not given, and keep their values: {', '.join(kept)}")
     if not changes and not has_other_check(job, service.resources[0]):
@@ -85,6 +89,8 @@ def _differing(recipe: Recipe, request: Request, service: Service) -> Iterator[O
         given, saved = request.value(option.name), service.answers.get(option.name, "")
         if not option.is_saved or given is None or (given and given == saved):
             continue
+        if option.type is OptionType.SWITCH:
+            given = "" if is_granted(request, option.name) else "no"
         if given in option.choices or _AS_SAVED.get(given, option.normalize(given)) != saved:
             yield option
 

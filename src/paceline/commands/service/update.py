@@ -62,7 +62,7 @@ from paceline.commands.service.plugins import Kinds, load_plugins
 from paceline.commands.service.prefer import check_preference, preference_changes
 from paceline.commands.service.preflight import check_nodes, check_unused_ports
 from paceline.commands.service.preparing import prepare_nodes
-from paceline.commands.service.preview import describe_result
+from paceline.commands.service.preview import announce_outage, describe_result
 from paceline.commands.service.recipe import (
     ADDRESS,
     MORE_ADDRESSES,
@@ -102,7 +102,7 @@ _COMMON = ("check=<url>", "take-over[=yes|no]", "open-ports[=yes|no]", "wait", "
 _ADD_AGAIN = "  Remove the service, which keeps its data, and add it again."
 
 
-def update(request: Request, ports: Ports) -> Outcome:
+def update(request: Request, ports: Ports, *, announces_outage: bool = False) -> Outcome:
     """Change a service. Without options, make its parts agree with its present address."""
     request, recipe = _read_request(request, ports)
     before, service = find_job(request, ports, request.arguments[0])
@@ -151,10 +151,14 @@ def update(request: Request, ports: Ports) -> Outcome:
     found = agree_on_units(
         job, {node: (*plan.units, *plan.timers) if node in added else timers for node in job.nodes}
     )
+    if announces_outage and not job.steps.is_dry_run:
+        announce_outage(job, result)
     _apply(job, plan, commands, found, offers_ports=is_port_new or bool(added))
     if job.steps.is_dry_run:
-        lines = (*describe_result(job, result), *job.steps.forecast(), DRY_RUN_NOTICE)
-        return Outcome(text="\n".join(lines))
+        lines = [*describe_result(job, result), *job.steps.forecast()]
+        if is_port_new and _needs_restart(job, plan):
+            lines.append(f"Then {job.name} would be restarted, to listen on its new port.")
+        return Outcome(text="\n".join((*lines, DRY_RUN_NOTICE)))
     if plan.synced.is_off and not old.synced.is_off:
         forget_generation(job)
     if is_paused:
@@ -346,15 +350,22 @@ def _finish(job: Job, plan: Plan, *, is_port_new: bool) -> Iterator[str]:
     if plan.adjust and plan.finish:
         plan.finish()
     if is_port_new and plan.has_server:
-        nodes = serving_nodes(view_of_snapshot(ports.cib.read(), ports.now_ms()), plan.resources)
-        hosts = job.on(*nodes).inspect(InspectHost(with_network=True))
-        if not any(each.port in plan.ports for host in hosts.values() for each in host.listeners):
+        if _needs_restart(job, plan):
             job.steps.run("service", "restart", job.name)
         if not job.request.has("check"):
             correct_check(job, plan)
     yield running
     yield wait_for_check(job, main)
     yield examine_standbys(job)
+
+
+def _needs_restart(job: Job, plan: Plan) -> bool:
+    """Say whether the server runs, but does not listen on the plan's port."""
+    view = view_of_snapshot(job.ports.cib.read(), job.ports.now_ms())
+    if not (plan.has_server and (nodes := serving_nodes(view, plan.resources[:1]))):
+        return False
+    hosts = job.on(*nodes).inspect(InspectHost(with_network=True))
+    return not any(each.port in plan.ports for host in hosts.values() for each in host.listeners)
 
 
 def _advice(job: Job) -> str:
