@@ -118,6 +118,24 @@ def test_cluster_that_went_back_to_pacemaker_keeps_its_corosync(root: Path) -> N
     assert not (root.parent / "bin/usermod.log").exists()
 
 
+def test_pacemaker_that_has_not_signed_its_configuration_yet_keeps_all(root: Path) -> None:
+    (root / "var/lib/pacemaker/cib/cib.xml.before-edits").unlink()
+    (root / UNITS / "paceline.service.requires").mkdir()
+    (root / UNITS / "paceline.service.requires/sbd.service").symlink_to(root / "gone")
+    for name in ("pacemaker", "sbd"):
+        put(root.parent / "bin", f"on/{name}.service", "")
+    purge(root)
+    assert files(root) == {*THEIRS, *COROSYNC, "var/lib/pacemaker/cib/cib.xml"}
+    assert files(root.parent / "bin/on") == {"corosync.service", "pacemaker.service", "sbd.service"}
+
+
+def test_cluster_without_certificates_is_known_by_its_journal(root: Path) -> None:
+    shutil.rmtree(root / "var/lib/paceline/cluster")
+    put(root, "var/lib/paceline/journal", "")
+    purge(root)
+    assert files(root) == THEIRS.keys()
+
+
 def test_corosync_of_a_node_that_never_joined_a_cluster_is_left_alone(root: Path) -> None:
     shutil.rmtree(root / "var/lib/paceline/cluster")
     purge(root)

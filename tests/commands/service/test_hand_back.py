@@ -118,6 +118,34 @@ def test_unit_that_is_in_use_on_the_standby_is_refused(pair: Pair, options: str,
     hand_back(pair, "dns")
 
 
+def test_database_that_was_started_by_hand_on_one_node_is_left_alone(pair: Pair):
+    pair.run(DNS)
+    pair.run("paceline service stop dns")
+    pair.system("node2").units["unbound"] = RUNNING
+    hand_back(pair, "dns")
+    assert (started(pair), pair.system("node2").units["unbound"]) == ([[], []], RUNNING)
+
+
+def test_record_of_another_service_stays(pair: Pair):
+    pair.system("node2").units["unbound"] = UnitState(is_installed=True)
+    pair.run(f"{DNS} --warm")
+    pair.run(WEB)
+    hand_back(pair, "web")
+    hand_back(pair, "dns")
+    assert started(pair) == [APACHE + UNBOUND, APACHE]
+
+
+@pytest.mark.parametrize(("unit", "tie"), [("srv.mount", "group web"), ("gluster", "clone")])
+def test_unit_that_may_provide_data_holds_the_server_back(pair: Pair, unit: str, tie: str):
+    pair.run(f"{WEB}{' --warm' * (tie == 'clone')}")
+    pair.run(f"pcs resource create data systemd:{unit} {tie} --force")
+    if tie == "clone":
+        pair.run("pcs constraint order data-clone then web-server-clone")
+        pair.system("node2").units["apache2"] = UnitState(is_installed=True, is_active=True)
+    assert "the resource data" in hand_back(pair, "web")
+    assert started(pair) == [[], []]
+
+
 FILESYSTEM = f"pcs resource create data Filesystem device={DISK} directory=/srv fstype=xfs"
 
 

@@ -95,6 +95,11 @@ def test_database_keeps_its_mode_if_that_is_left_out(pair: Pair):
     assert changes(pair, f"{line} --update") == "none"
 
 
+def test_option_that_no_update_can_change_is_kept_if_it_is_left_out(pair: Pair):
+    pair.run(f"{NFS} --format xfs --export other")
+    assert "--export other" in pair.run(f"{NFS} --update")
+
+
 def test_repairing_a_node_counts_as_a_change(pair: Pair):
     pair.run(WEB)
     del pair.system("node2").paths["/etc/apache2/conf-enabled/paceline-status.conf"]
