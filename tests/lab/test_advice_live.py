@@ -131,6 +131,11 @@ CASES = {
         shows="side=two",
         undo=[on("worker2", "rm -f /var/lib/paceline/cib.superseded/*")],
     ),
+    "Corosync stopped under the daemon": Case(
+        "corosync-down",
+        ["paceline service move vip worker1", "corosync-cfgtool -H --force"],
+        on="worker2",
+    ),
     "quorum device client stopped": Case(
         "qdevice-stopped",
         [ADD_WITNESS, on("worker2", "systemctl stop corosync-qdevice")],

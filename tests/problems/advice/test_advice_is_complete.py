@@ -36,8 +36,7 @@ NOT_FOLLOWED = {
     "it has the command of commits-wait": ("primary-cut-off",),
     "the command needs a folder that only the user can choose": ("files-unknown",),
     "it needs a set-up on real nodes that no test has made yet": (
-        "adoption", "check-partly-failed", "corosync-down", "no-ticket", "remote-key-missing",
-        "unit-enabled",
+        "adoption", "check-partly-failed", "no-ticket", "remote-key-missing", "unit-enabled",
     ),
 }  # fmt: skip
 """Do not add to this: write a test."""
