@@ -42,7 +42,7 @@ def database_problems(known: Known) -> Iterator[Problem]:
             yield from _standbys(known, database, cut_off)
             yield from _commits(database)
             yield from _takeover(database)
-            yield from _successor(database)
+            yield from _successor(known, database)
 
 
 def _find_cut_off(known: Known, database: Database) -> CutOff:
@@ -221,7 +221,19 @@ def _takeover(database: Database) -> Iterator[Problem]:
         )
 
 
-def _successor(database: Database) -> Iterator[Problem]:
+def _is_standby_returning(known: Known, database: Database) -> bool:
+    """Say whether a standby's node is joining, or its server is starting or has just started."""
+    if any(each.is_pending and each.name in database.standbys for each in known.view.nodes):
+        return True
+    parts = known.situation.parts if known.situation else ()
+    reports = (database.reports.get(x) for x in database.standbys if x in database.running)
+    return any(
+        x.name == database.name and ("start" in x.next_tasks or x.state.pending_task == "Starting")
+        for x in parts
+    ) or any(each and abs(database.now_s - each.since_s) < CONNECT_S for each in reports)
+
+
+def _successor(known: Known, database: Database) -> Iterator[Problem]:
     if database.can_lose_primary or database.takeover_warning:
         return
     primary, limit = database.reports[database.primary], database.policy.lag_bytes_max
@@ -230,6 +242,7 @@ def _successor(database: Database) -> Iterator[Problem]:
     if database.policy.mode is Mode.ASYNCHRONOUS and limit is not None and is_streaming:
         cause = f"No standby was within the limit on lag, {size_text(limit)}, at the last check."
     is_passing = primary.waiting_from_lsn or abs(database.now_s - primary.since_s) < PROMOTION_S
+    is_passing = is_passing or _is_standby_returning(known, database)
     yield Problem(
         code="no-successor",
         severity=Severity.BUSY if is_passing else Severity.WARNING,

@@ -86,6 +86,6 @@ def on_copy_request(cluster: ExampleCluster, act: Callable[[str], None], name: s
 
 def publish(cluster: ExampleCluster, node: str, name: str = "pg", **fields: object) -> None:
     """Report as the agent on a node does."""
-    report = json.dumps(asdict(Report(resource=name, node=node, since_s=1, **fields)))
+    report = json.dumps(asdict(Report(resource=name, node=node, **{"since_s": 1, **fields})))
     values = ((REPORT_PREFIX + name, report),)
     cluster.replicas.ask(node, SetAttributes(node=node, values=values, is_private=True))

@@ -12,7 +12,13 @@ node that has sent an alarm sends its end in any case.
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from paceline.display.alerts.troubles import Troubles, by_service_names, critical_of, warnings_of
+from paceline.display.alerts.troubles import (
+    SETTLE_MS,
+    Troubles,
+    by_service_names,
+    critical_of,
+    warnings_of,
+)
 from paceline.display.alerts.wording import (
     LINES_MAX,
     downtime_text,
@@ -33,8 +39,6 @@ AGAIN_MS = 60_000
 """The least time between two alarms of one incident, unless it gets worse."""
 JOINING_MS = 120_000
 """A node that starts may be without quorum for this long."""
-SETTLE_MS = 15_000
-"""A service gets this long to answer after a planned start or move. Then it counts as down."""
 LOOK_MS = 2_000
 """An event is seen by a look at most this much later."""
 _GONE = ("node-lost", "node-unclean", "node-fenced", "node-assumed-down")

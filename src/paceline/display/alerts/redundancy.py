@@ -67,8 +67,11 @@ class RedundancyAlarm:
 
     def _follow_open(self, look: Troubles, now_ms: int) -> Iterator[AlertMessage]:
         present = {each.id: each for each in flattened(look.problems)}
+        roots = {each.id for each in warnings_of(look.problems)}
         for name, warning in list(self._open.items()):
             now = present.get(name)
+            if name not in roots:  # Time in which other work explains it does not count.
+                warning.began_ms = now_ms
             warning.is_gone = now is None
             if now is not None and not now.acknowledged:
                 warning.problem, warning.seen_ms, warning.last_date_ms = now, now_ms, look.time_ms
@@ -96,7 +99,9 @@ class RedundancyAlarm:
                 is_old=alert is Alert.SETTING and now_ms < self._settled_ms,
             )
             is_lasting = now_ms - warning.began_ms >= max(HOLD_MS, quiet_ms)
-            if is_lasting and not (warning.is_told or warning.is_old or each.id in self._told_ms):
+            # A node's lack, such as a lost route, is a warning for each service. One message does.
+            is_told = any(x.is_told and x.problem.title == each.title for x in self._open.values())
+            if is_lasting and not (is_told or warning.is_old or each.id in self._told_ms):
                 warning.is_told, warning.is_sent_here = True, look.is_sender
                 self._told_ms[each.id] = now_ms
                 if look.is_sender:

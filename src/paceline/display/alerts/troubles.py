@@ -25,6 +25,8 @@ RECENT_ENTRIES = 20
 """An incident's downtime and cause are looked up in this many entries of the history."""
 WHOLE_STOP_S_MAX = 120
 """A node's shutdown belongs to a stop of the whole cluster if it began this close to that."""
+SETTLE_MS = 15_000
+"""A service gets this long to answer after planned work. Then it counts as down."""
 CHECK_LAG_MS = 1_000
 """A request that begins this close to a planned outage may fail because of it."""
 _OF_A_STOP = (
@@ -35,6 +37,9 @@ _OF_A_STOP = (
     "node-offline",
     "node-standby",
 )
+_OF_A_STANDBY_SERVER = ("commits-wait", "standby-not-streaming")
+"""A primary takes some seconds to go on without a standby server that was stopped."""
+_OF_A_START = ("began", "node-joined", "quorum-gained")
 _KEYS = {"interlock-refused": "interlock", "no-progress": "progress"}
 
 
@@ -63,7 +68,7 @@ class Troubles(Struct, frozen=True, kw_only=True):
     their consequences. `mishaps` are on record, and show what healed between two looks.
     `unreported` are the members whose hosts nothing is known about. `services` has the name of the
     service to which a top-level resource belongs. `settling` are the ids of the problems that may
-    be only the last moments of a planned start or move.
+    be only the last moments of planned work.
     """
 
     cluster: str = ""
@@ -148,6 +153,8 @@ def troubles_of(
             for each in problems
             if (each.code == "service-down" and services.get(each.subject.name) in new)
             or _is_of_planned_outage(each, entries)
+            or _is_of_stopped_standby(each, entries, status.now_ms)
+            or (each.code == "node-joining" and _was_stopped_on_purpose(entries))
         ),
     )
 
@@ -174,6 +181,25 @@ def _is_of_planned_outage(problem: Problem, entries: Sequence[Entry]) -> bool:
         for outage in entry.whole.outages
         if effect.has(outage) and (outage.ended_ms or entry is entries[-1])
     )
+
+
+def _is_of_stopped_standby(problem: Problem, entries: Sequence[Entry], now_ms: int) -> bool:
+    """Say whether a database misses a standby server during planned work, and nothing more."""
+    grave = critical_of(problem.consequences)
+    if problem.code not in _OF_A_STOP or not grave:  # A root has its consequences' severity.
+        grave.append(problem)
+    return all(each.code in _OF_A_STANDBY_SERVER for each in grave) and any(
+        now_ms - each.ended_ms <= SETTLE_MS if each.ended_ms else not each.is_cut
+        for each in (entry.whole for entry in entries)
+        if is_planned(each)
+    )
+
+
+def _was_stopped_on_purpose(entries: Sequence[Entry]) -> bool:
+    """Say whether the last news before the nodes joined was a stop, and not a power failure."""
+    earlier = (each.whole for each in reversed(entries))
+    last = next((x for x in earlier if any(one.kind not in _OF_A_START for one in x.causes)), None)
+    return bool(last and is_planned(last) and any(x.kind == "node-leaving" for x in last.causes))
 
 
 def _is_stopped_as_whole(status: ClusterStatus) -> bool:
