@@ -2,6 +2,7 @@
 
 import json
 import re
+from functools import partial
 
 import pytest
 from msgspec.structs import replace
@@ -140,3 +141,52 @@ def test_effect_on_a_hidden_resource_is_hidden():
     episode = replace(episodes(("node-lost", "a was lost"))[0], effects=(effect,))
     assert Hidden(names=frozenset({"other"})).episode(episode).effects == (effect,)
     assert Hidden(names=frozenset({"db-ip"})).episode(episode).effects == ()
+
+
+def test_move_that_fails_is_one_line_and_why_says_so_plainly(cluster):
+    cluster.run(WEB)
+    cluster.replicas.failing = {("start", "node2")}
+    cluster.attempt("paceline service move web node2")
+    cluster.replicas.rest()
+    last = cluster.run("paceline history").splitlines()[-1]
+    assert "asked to move web to node2. web failed to start on node2" in last
+    assert "node2 cannot run it: it has failed there." in cluster.run("paceline why web")
+
+
+def test_restart_of_the_server_beside_the_address_is_downtime(cluster):
+    cluster.run(f"{WEB} --warm")
+    cluster.run("paceline constraint location web avoids node2")
+    (line,) = listed(cluster, "crm_resource --fail --resource web-server --node node1")
+    assert re.search(r"and was started again on node1\. Down for [\d.]+ m?s\.$", line)
+
+
+def test_why_of_a_service_that_a_lost_node_keeps_down_names_the_service(tmp_path):
+    cluster = Cluster(tmp_path, ("node1", "node2", "node3"))
+    cluster.run(f"{WEB} --warm --nodes node1,node2")
+    cluster.run("paceline stonith create power fence_dummy pcmk_host_list=node1,node2")
+    cluster.run("paceline property set stonith-enabled=true")
+    cluster.run("paceline service move web node2")
+    cluster.replicas.failing = {("reboot", "node2")}
+    cluster.replicas.crash("node2")
+    cluster.replicas.rest()
+    said = cluster.run("paceline why web")
+    assert said.startswith("web is down. The cluster is going to start it on node1.\n")
+    assert not re.search(r"web-server:\d|unclean|stickiness", said)
+
+
+def test_services_of_a_lost_node_share_a_sentence():
+    (lost,) = episodes(("node-lost", "a was lost"))
+    taken = HistoryEvent(time_ms=1, kind="address-taken-over", text="b took x-ip", resource="x-ip")
+    moved = partial(ServiceEffect, was_up=True, is_up=True, places=("a", "b"))
+    effects = tuple(moved(service=each, resources=(each, f"{each}-ip")) for each in "wxyz")
+    (entry,) = own_entries([replace(lost, causes=(*lost.causes, taken), effects=effects)])
+    assert entry_line(entry) == "a was lost. w, x, y and z moved from a to b."
+
+
+def test_timeline_of_a_service_has_no_internal_attributes(cluster):
+    cluster.run(WEB)
+    cluster.set_attributes({"paceline-avoid-web": "failed"}, node="node1")
+    cluster.replicas.rest()
+    name = cluster.run("paceline history").splitlines()[-1].split()[0]
+    assert "paceline-avoid" not in cluster.run(f"paceline history show {name}")
+    assert "paceline-avoid" in cluster.run(f"paceline history show {name} --full")

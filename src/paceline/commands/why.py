@@ -29,6 +29,7 @@ from paceline.display.reasons.records import explanation_record, score_record
 from paceline.display.reasons.scores import score_blocks
 from paceline.display.reasons.services import (
     is_staying,
+    outage_text,
     staying_lines,
     trouble_lines,
     without_scores,
@@ -44,7 +45,7 @@ from paceline.history.entries import own_entries
 from paceline.model.agents.exit_status import rc_text
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.explanation import Explanation, ScoreTable
-from paceline.model.health.problem import Kind, Subject
+from paceline.model.health.problem import Kind, Problem, ServiceState, Subject
 from paceline.model.identifiers import ResourceId, base_name
 from paceline.model.rights import Right
 from paceline.model.service.services import Service
@@ -111,7 +112,8 @@ def why(request: Request, ports: Ports) -> Outcome:
     asks_booth = ports.cib.is_live and not request.has("at")
     holder_of = cache(partial(say_holder, ports)) if asks_booth else lambda _: ()
     if service is not None and is_plain:
-        blocks = [*_service_blocks(known, service, states, explanations, holder_of)]
+        is_explained = any(_explains_outage(each, service) for each in problems)
+        blocks = [*_service_blocks(known, service, states, explanations, holder_of, is_explained)]
         blocks += _last_change(request, ports, known, service)
     else:
         blocks = [*_resource_blocks(view, states, explanations, node, holder_of)]
@@ -129,25 +131,36 @@ def why(request: Request, ports: Ports) -> Outcome:
     return Outcome(text="\n\n".join(filter(None, blocks)))
 
 
+def _explains_outage(problem: Problem, service: Service) -> bool:
+    """A problem of the kind `service-down` only refers to the scheduler's reasons."""
+    down = (each for each in problem.affected if each.state is ServiceState.DOWN)
+    return problem.code != "service-down" and any(x.service in service.resources for x in down)
+
+
 def _service_blocks(
     known: Known,
     service: Service,
     states: Sequence[ResourceState],
     explanations: Mapping[ResourceId, Explanation],
     holder_of: Callable[[str], Iterable[str]],
+    is_explained: bool,
 ) -> Iterator[str]:
-    """Speak of the service as a whole while it serves, and otherwise of the parts that lack."""
+    """Speak of the service as a whole, unless it is down and no problem says why."""
     now, view, parts = known.snapshot, known.view, tuple(primitives(tuple(states)))
     told = [explanations[each.id] for each in parts if each.id in explanations]
     nodes = serving_nodes(view, service.resources)
     if told and len(nodes) == 1 and is_staying(told, nodes[0]):
         yield "\n".join(staying_lines(now, service, told, nodes[0]))
-        for name, each in {base_name(each.id): each for each in parts}.items():
-            yield "\n".join(_troubles(each, view, None, f"{name}: Its"))
+    elif is_explained:
+        yield "\n".join((outage_text(service, told), *trouble_lines(now, service)))
+        yield "\n".join(_obstacles(told, view, holder_of))
     else:
         plain = {each.resource: without_scores(each) for each in told}
         yield from _resource_blocks(view, states, plain, None, holder_of)
         yield "\n".join(trouble_lines(now, service))
+        return
+    for name, each in {base_name(each.id): each for each in parts}.items():
+        yield "\n".join(_troubles(each, view, None, f"{name}: Its"))
 
 
 def _last_change(request: Request, ports: Ports, known: Known, service: Service) -> Iterator[str]:

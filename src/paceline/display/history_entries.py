@@ -61,7 +61,8 @@ def is_internal(cause: HistoryEvent) -> bool:
 
 def is_worth_listing(entry: Entry) -> bool:
     """Say whether an entry has more than bookkeeping, of which nothing came."""
-    return _has_news(entry.whole)
+    causes = tuple(each for each in entry.whole.causes if not _is_cleanup(each))
+    return _has_news(replace(entry.whole, causes=causes))
 
 
 def _has_news(episode: Episode) -> bool:
@@ -92,9 +93,13 @@ def entry_words(entry: Entry) -> tuple[str, str]:
     if not effects:
         return episode_words(replace(episode, causes=causes or episode.causes))
     what = [episode_words(replace(episode, causes=causes))[0]]
-    what += [_story(each, episode) for each in effects[:NAMED_MAX]]
-    if more := effects[NAMED_MAX:]:
-        what.append(f"Also affected: {', '.join(each.service for each in more)}")
+    alike: dict[str, list[str]] = {}
+    for each in effects:
+        alike.setdefault(_story(each, episode), []).append(each.service)
+    stories = [*alike.items()]
+    what += [_with_subject(names, story) for story, names in stories[:NAMED_MAX]]
+    if more := [name for _, names in stories[NAMED_MAX:] for name in names]:
+        what.append(f"Also affected: {', '.join(more)}")
     deeds = [each for each in episode.deeds if each.startswith(_OF_NODES)]
     stopped = (x for x in effects if any(STOPPED_OUTSIDE in each for each in x.troubles))
     outcome = [
@@ -123,7 +128,24 @@ def service_words(entry: Entry, service: str) -> str:
 
 def other_parts(entry: Entry, name: str) -> list[tuple[str, Episode]]:
     """Return an entry's other episodes, without those that are only bookkeeping."""
-    return [(other, each) for other, each in entry.parts if other != name and _has_news(each)]
+    others = ((other, each) for other, each in entry.parts if other != name and _has_news(each))
+    return [(other, without_internals(each)) for other, each in others]
+
+
+def without_internals(episode: Episode) -> Episode:
+    """Return an episode without the cluster's own records, and with its services' names."""
+    names = {each.resources[0]: each.service for each in episode.effects}
+
+    def named(outages: Sequence[Outage]) -> tuple[Outage, ...]:
+        return tuple(replace(x, resource=names.get(x.resource, x.resource)) for x in outages)
+
+    causes = tuple(each for each in episode.causes if not is_internal(each))
+    return replace(
+        episode,
+        causes=causes if causes or episode.effects else episode.causes,
+        outages=named(episode.outages),
+        client_outages=named(episode.client_outages),
+    )
 
 
 def _sentences(texts: Sequence[str]) -> str:
@@ -164,12 +186,15 @@ def _plain_causes(episode: Episode) -> tuple[HistoryEvent, ...]:
     names = {name: each.service for each in episode.effects for name in each.resources}
     troubled = {name for each in episode.effects if each.troubles for name in each.resources}
     asked = {each.node for each in episode.causes if each.kind == "node-leaving" and names}
+    has_loss = any(each.kind == "node-lost" for each in episode.causes)
     is_added = False
     found = []
     for cause in episode.causes:
         is_of_trouble = cause.kind in ("resource-failed", "check-failed") and bool(cause.node)
         if is_of_trouble and base_name(cause.resource) in troubled:
             continue
+        if has_loss and cause.resource in names:
+            continue  # The address of a lost node was taken over, or has fallen silent.
         if cause.kind == "node-left" and cause.node in asked:
             continue
         if text := _attribute_text(cause, names):
@@ -214,11 +239,19 @@ def _is_cleanup(cause: HistoryEvent) -> bool:
 
 
 def _story(effect: ServiceEffect, episode: Episode) -> str:
-    """Return a sentence such as "db stopped answering on a (port 3306 closed) and moved to b"."""
+    """Return a predicate such as "stopped answering on a (port 3306 closed) and moved to b"."""
     clauses = [*effect.troubles[:NAMED_MAX], *_ending(effect, episode)]
     but_last = ", ".join(clauses[:-1])
     between = ", and " if len(clauses) > 2 else " and " * bool(but_last)
-    return f"{effect.service} {but_last}{between}{clauses[-1]}"
+    return f"{but_last}{between}{clauses[-1]}"
+
+
+def _with_subject(services: Sequence[str], story: str) -> str:
+    """Services that have only moved or started share a sentence."""
+    *first, last = services
+    if first and re.match("(moved|started) ", story) and " and " not in story:
+        return f"{', '.join(first)} and {last} {story}"
+    return ". ".join(f"{each} {story}" for each in services)
 
 
 def _ending(effect: ServiceEffect, episode: Episode) -> Iterator[str]:

@@ -191,7 +191,10 @@ class HistoryBuilder:
             self._tell_check(news)
         episode = self._episode
         if change.rows or change.outline or glance.configuration is not None:
-            self._effects.follow(episode.effects if episode else {}, self._services.nodes, status)
+            effects = episode.effects if episode else {}
+            for outage in self._effects.follow(effects, self._services.nodes, status, self._now_ms):
+                if episode is not None:
+                    episode.note_outage(outage)
         if episode is not None and glance.view:
             episode.had_quorum = status.is_quorate
             last = episode.causes[-1]

@@ -26,6 +26,7 @@ from paceline.services.failover.marks import FAILED_MARKS, Mark, marks_of
 
 TROUBLES_MAX, PLACES_MAX = 5, 20
 """A service that keeps failing is described by how that began, and by where it was last."""
+_MONITORS = ("monitor", "asyncmon")
 _NO_LINK = "lost its network on {} (the link is down)"
 _CUT_OFF = "lost its network on {} (other hosts were unreachable from there)"
 _COMMAND_FAILS = "failed its check command on {}"
@@ -82,6 +83,8 @@ class Effects:
         self._owners: dict[str, str] = {}
         self._places: dict[str, str] = {}
         """Where each service served until this moment."""
+        self._apart_ms: dict[str, int] = {}
+        """When services went down whose parts all kept running, but not on one node."""
         self._conditions: dict[str, tuple[str, Condition]] = {}
         """The node and the trouble of each service's last decision, if it had a trouble."""
 
@@ -122,12 +125,14 @@ class Effects:
         """An operation has failed, or has found that somebody else had stopped its unit."""
         if (effect := self.note(effects, row.resource, status)) is None:
             return
-        detail = f"({row.resource}: {problem_of(row)})"
-        if STOPPED_OUTSIDE in row.exit_reason:
+        part = f"{row.resource}: " * (row.resource != effect.service)
+        detail = f"({part}{problem_of(row)})"
+        if row.task in _MONITORS or STOPPED_OUTSIDE in row.exit_reason:
             # That explains the failed check, so it takes the check's place.
-            text = f"was interrupted on {node} ({row.exit_reason})"
             effect = replace(effect, troubles=tuple(_not_on(node, effect.troubles)))
-        elif row.task not in ("monitor", "asyncmon"):
+        if STOPPED_OUTSIDE in row.exit_reason:
+            text = f"was interrupted on {node} ({row.exit_reason})"
+        elif row.task not in _MONITORS:
             text = f"failed to {row.task} on {node} {detail}"
         elif self._places.get(effect.service, node) != node:
             text = f"failed on its standby {node} {detail}"
@@ -156,9 +161,14 @@ class Effects:
         effects: dict[str, ServiceEffect],
         offers: Mapping[Service, set[NodeName]],
         status: ClusterStatus,
-    ) -> None:
-        """End a moment: note where each service serves now."""
-        places = {}
+        now_ms: int,
+    ) -> list[Outage]:
+        """End a moment: note where each service serves now.
+
+        Return the outages that have ended and that no resource had: the server beside the address
+        was down, while that of a warm standby kept running.
+        """
+        places, apart_ms = {}, {}
         for name, parts in self._services.items():
             each_part = [offers.get(each, set()) for each in parts.needed]
             if each_part and (nodes := set.intersection(*each_part)):
@@ -167,7 +177,20 @@ class Effects:
                 places[name] = str(min(nodes, key=lambda x: (x == before, x)))
                 if before in nodes and name in effects and len(effects[name].places) > 1:
                     places[name] = before
-        self._places = places
+            elif name in self._apart_ms or (name in self._places and all(each_part)):
+                self.note(effects, parts.blank.resources[0], status)
+                apart_ms[name] = self._apart_ms.get(name, now_ms)
+        outages = [
+            Outage(
+                resource=self._services[name].blank.resources[0],
+                began_ms=began_ms,
+                ended_ms=now_ms,
+                node=places.get(name, ""),
+            )
+            for name, began_ms in self._apart_ms.items()
+            if name in places and began_ms < now_ms
+        ]
+        self._places, self._apart_ms = places, apart_ms
         self._conditions = {
             each.resource: (each.holder, each.condition)
             for each in status.decisions
@@ -178,6 +201,7 @@ class Effects:
             more = (node,) if node and effect.places[-1:] != (node,) else ()
             path = (*effect.places[: PLACES_MAX - len(more)], *more)
             effects[name] = replace(effect, is_up=bool(node), places=path)
+        return outages
 
     def _find_trouble(self, effect: ServiceEffect, node: str, status: ClusterStatus) -> str:
         """Return what is wrong with a service on the node where it has served until now."""

@@ -20,7 +20,12 @@ from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.changes import author_text, change_lines, intent_lines, intents_of
 from paceline.display.dates import length_text
 from paceline.display.history import episode_line, time_line, time_text
-from paceline.display.history_entries import entry_line, is_worth_listing, other_parts
+from paceline.display.history_entries import (
+    entry_line,
+    is_worth_listing,
+    other_parts,
+    without_internals,
+)
 from paceline.display.reasons.explanation import node_text, short_reason
 from paceline.history.changes import ParsedVersion, change_between
 from paceline.history.entries import entries_of
@@ -112,7 +117,9 @@ def show_episode(request: Request, ports: Ports) -> Outcome:
     source, episode = whole_episode(request, ports, *get_episode(ports, request.arguments[0]))
     name = source.name_of(episode)
     entry = entry_around(request, ports, source, episode)
-    is_plain = bool(episode.effects) and not (is_json or request.has("full"))
+    is_plain = bool(entry.whole.effects) and not (is_json or request.has("full"))
+    if is_plain:
+        episode = without_internals(episode)
     reasons = [] if is_plain else _reasons(request, source, episode)
     changes = list(_changes(source, episode))
     if is_json:

@@ -12,7 +12,13 @@ from paceline.display.history import (
     step_text,
     telling_steps,
 )
-from paceline.display.history_entries import entry_words, is_planned, is_worth_listing, other_parts
+from paceline.display.history_entries import (
+    entry_words,
+    is_planned,
+    is_worth_listing,
+    other_parts,
+    without_internals,
+)
 from paceline.display.overview.details import ROWS_MAX, filled
 from paceline.display.overview.records import (
     Detail,
@@ -98,6 +104,7 @@ def episode_detail(
 ) -> Detail:
     """Return an episode's steps, and the reasons of its decisions. `entry` has the episode."""
     told = happening_of(entry)
+    episode = without_internals(episode) if episode.effects else episode
 
     def row(began_ms: int, ended_ms: int, level: Level, what: str) -> Row:
         end_ms = ended_ms or (episode.ended_ms or (0 if episode.is_cut else now_ms))
@@ -131,7 +138,7 @@ def episode_detail(
             *_change_sections(episode),
             Section(title="Timeline", form=Form.SCALE, rows=tuple(rows)),
             Section(title="Other steps of this entry", form=Form.ROWS, rows=others),
-            Section(title="Reasons at the time", lines=why, is_folded=bool(episode.effects)),
+            Section(title="Reasons at the time", lines=why, is_folded=bool(entry.whole.effects)),
         ),
         incident=name,
     )

@@ -61,6 +61,18 @@ def staying_lines(
     yield from stateless_lines(here[0])
 
 
+def outage_text(service: Service, parts: Sequence[Explanation]) -> str:
+    """Return what follows for a service whose outage a problem explains."""
+    promoted, started = (
+        {each.node_next for each in parts if any(step.task == task for step in each.steps)}
+        for task in ("promote", "start")
+    )
+    nodes = promoted or started
+    if len(nodes) != 1 or not (node := nodes.pop()):
+        return f"{service.name} is down."
+    return f"{service.name} is down. The cluster is going to start it on {node}."
+
+
 def trouble_lines(now: Snapshot, service: Service) -> Iterator[str]:
     """Yield the trouble of a service that is moving or down, and the nodes that it avoids."""
     main = service.resources[0]
@@ -92,6 +104,8 @@ def _standby_lines(
 def _refusal_text(verdict: NodeVerdict) -> str:
     own = [each for each in verdict.reasons if each.score <= MINUS_INFINITY]
     bans = [reason for _, reason in verdict.inherited] or own
+    if verdict.refusal == "banned" and any(each.code == "failures" for each in bans):
+        return "it has failed there"
     if verdict.refusal == "banned" and bans:
         return "; ".join(dict.fromkeys(map(contribution_text, bans)))
     return f"the node {leaving_text(verdict.refusal)}"
