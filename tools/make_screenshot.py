@@ -52,7 +52,7 @@ def main() -> None:
             lab.nodes[0].shell("pcs stonith history cleanup worker2").check()
             page.sees("#verdict", "No problems found")
             page.sees(".happening", "worker2 was lost.*down for")
-            page.look_like(1160, 592)
+            page.look_like(1160, 712)
             picture = page.call("Page.captureScreenshot", format="png")["data"]
     (ROOT / "docs/images/web-ui.png").write_bytes(base64.b64decode(picture))
 
