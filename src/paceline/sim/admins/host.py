@@ -318,6 +318,9 @@ class _DeviceClient:
         is_connected = self._device is not None and self._device.is_connected(self._node_id)
         return f"State: {'Connected' if is_connected else 'Connect failed'}"
 
+    def forget(self) -> None:
+        pass
+
 
 class _Keys:
     """Tokens and certificates, as far as adding and removing a node need them: all are trusted."""
