@@ -53,6 +53,7 @@ from paceline.adapters.executor.unit_journal import journal_commands
 from paceline.adapters.executor.virtual_ip import (
     as_local_failure,
     find_missing_interface,
+    is_stop_in_doubt,
     may_miss_address,
     with_address_located,
 )
@@ -366,7 +367,13 @@ class AgentRunner:
         def answered(answer: Answer) -> None:
             on_answer(as_local_failure(answer, operation.action, missing))
 
-        self._run_command(operation, command, secrets, answered, is_lsb=False)
+        def answered_first(answer: Answer) -> None:
+            if is_stop_in_doubt(answer, operation.action):
+                self._run_command(operation, command, secrets, answered, is_lsb=False)
+            else:
+                answered(answer)
+
+        self._run_command(operation, command, secrets, answered_first, is_lsb=False)
 
     async def _run_address(
         self, operation: Operation, agent: Agent, secrets: Secrets, on_answer: AnswerHandler

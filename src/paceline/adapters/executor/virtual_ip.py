@@ -8,6 +8,7 @@ probe is told where the address is.
 
 import ctypes
 import os
+import socket
 from collections.abc import Mapping
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
@@ -18,9 +19,11 @@ from paceline.adapters.interfaces import Interface, read_interfaces
 from paceline.model.health.node_report import interface_of
 from paceline.model.operation import Operation
 from paceline.model.plan import Agent, PlannedAction
+from paceline.model.status import OperationOutcome
 from paceline.model.values.booleans import is_true
 
 _NOT_CONFIGURED = 6
+_ANY_PORT = 9
 
 
 def _local_parameters(action: PlannedAction) -> dict[str, str]:
@@ -55,6 +58,31 @@ def as_local_failure(answer: Answer, action: PlannedAction, missing_before: str)
         reason = f"network interface {nic} does not exist on this node"
         return replace(answer, rc=GENERIC_ERROR, exit_reason=reason)
     return answer
+
+
+def is_stop_in_doubt(answer: Answer, action: PlannedAction) -> bool:
+    """Say whether the kernel contradicts the result of a stop, which is then worth repeating.
+
+    Addresses that stop together disturb each other. The agent can miss its own in a long list that
+    changes while it is read. And the first address of a subnet may take the others with it.
+    """
+    if action.task != "stop" or answer.outcome is not OperationOutcome.DONE:
+        return False
+    address = find_address(action)
+    return address is not None and _is_local(address) == (answer.rc == 0)
+
+
+def _is_local(address: IPv4Address | IPv6Address) -> bool:
+    """Ask for a route from the address to itself. That sends nothing, and reads no list."""
+    family, text = socket.AF_INET if address.version == 4 else socket.AF_INET6, str(address)
+    try:
+        with socket.socket(family, socket.SOCK_DGRAM) as link:
+            if address.version == 4:  # For IPv6 the kernel chooses that source if it can.
+                link.bind((text, 0))
+            link.connect((text, _ANY_PORT))
+            return ip_address(link.getsockname()[0]) == address
+    except OSError:
+        return False
 
 
 def may_miss_address(action: PlannedAction, agent: Agent) -> bool:
