@@ -4,7 +4,7 @@ Everything here is mutable and lives for one `schedule` only; what leaves the sc
 Phases fill and change it in the order that `scheduler/__init__` lists.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from enum import Enum, IntEnum
 from typing import Final, NamedTuple, Protocol
 
@@ -251,8 +251,8 @@ class ResourceAsConfigured:
         "migration_threshold",
         "multiple_active", "operations", "parameter_sets", "parent", "priority", "promoted_max",
         "promoted_node_max", "provides_unfencing", "remote_node", "replica", "replicas",
-        "requires", "stateless_address", "stickiness", "target_role_word", "this_with", "tickets",
-        "utilization", "with_this",
+        "requires", "stages", "stateless_address", "stickiness", "target_role_word", "this_with",
+        "tickets", "utilization", "with_this",
     )  # fmt: skip
 
     def __init__(self, id: ResourceId, kind: Kind) -> None:
@@ -264,6 +264,8 @@ class ResourceAsConfigured:
         self.configured: ConfiguredResource | None = None
         self.parent: Resource | None = None
         self.children: list[Resource] = []
+        self.stages: Sequence[list[Resource]] = ()
+        """Of an ordered group: the members that start together, in order. `ordering` sets it."""
         self.instance_number = -1
         self.meta: dict[str, str] = {}
         self.parameter_sets: tuple[AttributeSet, ...] = ()

@@ -10,7 +10,9 @@ import itertools
 from msgspec.structs import replace
 
 from paceline.cib.constraint_sets import order_links
+from paceline.cib.options.service_meta import SERVICE
 from paceline.model.configuration import OrderConstraint, ResourceSet
+from paceline.model.stateless import ADDRESS_AGENT
 from paceline.scheduler.actions import (
     DONE_TASK,
     INVERSE,
@@ -83,39 +85,58 @@ def _adopt(collective: Action, part: Action) -> None:
 
 
 def _tie_group(work: Work, rsc: Resource) -> None:
-    """Members start after, and stop before, the one before them."""
+    """Members start after, and stop before, those of the stage before them."""
     stopped, begin = rsc.find_action("stopped"), rsc.find_action("start")
     if stopped is not None and begin is not None:
         tie(stopped, begin, Tie.ORDER)
     if not rsc.is_ordered:
         return
-    forward = Tie.ORDER | Tie.FIRST_REQUIRES_THEN | Tie.BLOCKS
-    backward = Tie.ORDER | Tie.THEN_REQUIRES_FIRST
-    last_active: Resource | None = None
-    before: Resource | None = None
-    for child in rsc.children:
-        if before is not None:
-            work.orders.append((child, "stop", before, "stop"))
-            for task in ("start", "promote"):
-                if task == "promote" and not rsc.is_promotable:
-                    continue
-                for first in first_actions(work, before, task):
-                    for then in child.actions_of(task):
-                        tie(first, then, forward)
-        if last_active is not None:
-            for task in ("stop", "demote"):
-                for then in last_active.actions_of(task):
-                    for first in child.actions_of(task):
-                        tie(first, then, backward)
-                    if child.is_active() and not child.is_managed:
-                        # What a later member runs on would be taken from under it.
-                        then.block(f"{child.id} is not managed")
-        before = child
-        if child.is_active():
-            last_active = child
+    rsc.stages = _find_stages(rsc)
+    last_active: list[Resource] = []
+    for earlier, stage in itertools.pairwise([[], *rsc.stages]):
+        for child in stage:
+            for before in earlier:
+                _start_after(work, before, child, is_promotable=rsc.is_promotable)
+            for before in last_active:
+                _stop_before(child, before)
+        last_active = [each for each in stage if each.is_active()] or last_active
     _order_demotions(rsc)
     _follow_flights(rsc)
     _hold_starts(rsc)
+
+
+def _find_stages(group: Resource) -> list[list[Resource]]:
+    """Return the members in their order. Adjacent addresses of a service share one stage.
+
+    `service add` has checked that each node is in the network of each address, so none needs
+    another. That is not known of one added by hand. An unmanaged one holds those before it.
+    """
+    if SERVICE not in group.extra_meta:
+        return [[each] for each in group.children]
+
+    def key(member: Resource) -> str:
+        is_own = member.agent == ADDRESS_AGENT and f"{member.id}-".startswith(f"{group.id}-ip-")
+        return "" if is_own and member.is_managed else member.id
+
+    return [list(stage) for _, stage in itertools.groupby(group.children, key)]
+
+
+def _start_after(work: Work, before: Resource, member: Resource, *, is_promotable: bool) -> None:
+    work.orders.append((member, "stop", before, "stop"))
+    for task in RISING if is_promotable else ("start",):
+        for first in first_actions(work, before, task):
+            for then in member.actions_of(task):
+                tie(first, then, Tie.ORDER | Tie.FIRST_REQUIRES_THEN | Tie.BLOCKS)
+
+
+def _stop_before(member: Resource, before: Resource) -> None:
+    for task in ("stop", "demote"):
+        for then in before.actions_of(task):
+            for first in member.actions_of(task):
+                tie(first, then, Tie.ORDER | Tie.THEN_REQUIRES_FIRST)
+            if member.is_active() and not member.is_managed:
+                # What a later member runs on would be taken from under it.
+                then.block(f"{member.id} is not managed")
 
 
 def _order_demotions(group: Resource) -> None:
@@ -131,10 +152,10 @@ def _follow_flights(group: Resource) -> None:
 
     It does not restart a next member that is already up, so that member cannot pass the order on.
     """
-    for index, member in enumerate(group.children):
-        for flight in filter(is_in_flight, member.actions):
-            for later in group.children[index + 2 :] if flight.task in RISING else ():
-                for then in later.actions_of(flight.task):
+    for index, stage in enumerate(group.stages):
+        for flight in (x for member in stage for x in member.actions if is_in_flight(x)):
+            for later in group.stages[index + 2 :] if flight.task in RISING else ():
+                for then in (x for member in later for x in member.actions_of(flight.task)):
                     tie(flight, then, Tie.ORDER)
 
 

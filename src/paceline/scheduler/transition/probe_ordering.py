@@ -153,9 +153,10 @@ def _stops_before_in_group(member: Resource) -> list[Action]:
         return []
     if member.is_active():
         return []
-    earlier = group.children[: group.children.index(member)]
-    before = next((each for each in reversed(earlier) if each.is_active()), None)
-    return before.actions_of("stop") if before is not None else []
+    for stage in reversed(list(itertools.takewhile(lambda x: member not in x, group.stages))):
+        if active := [each for each in stage if each.is_active()]:
+            return [stop for each in active for stop in each.actions_of("stop")]
+    return []
 
 
 def _pass_on(probe: Action, action: Action, seen: set[tuple[int, bool]]) -> None:

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from itertools import combinations, pairwise, product
+from itertools import accumulate, combinations, pairwise, product
 
 from paceline.cib.parse.attributes import score_or
 from paceline.model.configuration import OrderConstraint
@@ -40,8 +40,11 @@ class Pair:
 def find_pairs(snapshot: Snapshot, resources: Resources) -> Iterator[Pair]:
     """Yield every mandatory order between two primitives."""
     for members in resources.groups:
-        for one, other in combinations(members, 2):
-            between = members[members.index(one) + 1 : members.index(other)]
+        places = _places(members)
+        for (first, one), (then, other) in combinations(zip(places, members, strict=True), 2):
+            if first == then:
+                continue
+            between = [x for place, x in zip(places, members, strict=True) if first < place < then]
             if not all(each.is_managed for each in between):
                 # Exemption: members after an unmanaged one depend on it alone (ADR 0012).
                 continue
@@ -61,6 +64,12 @@ def find_pairs(snapshot: Snapshot, resources: Resources) -> Iterator[Pair]:
             for pair in _pairs_of(each, resources):
                 for way in _with_inverse(pair) if parse_flag(each.symmetrical, True) else (pair,):
                     yield replace(way, is_per_node=_is_interleaved(way))
+
+
+def _places(members: tuple[Resource, ...]) -> list[int]:
+    """Return each member's place in the order. Adjacent addresses of a service share one."""
+    are_free = [each.is_service_address and each.is_managed for each in members]
+    return list(accumulate((not (x and y) for x, y in pairwise(are_free)), initial=0))
 
 
 def _is_interleaved(pair: Pair) -> bool:

@@ -36,6 +36,8 @@ class Resource:
     """The resource whose stop ends this one: that of a guest's connection, or of `container`."""
     requires_fencing: bool = True
     is_managed: bool = True
+    is_service_address: bool = False
+    """`service add` has made it. Set only in `Resources.groups`."""
     forgets_failures: bool = False
     """It has a `failure-timeout`."""
     ignores_failures_of: frozenset[str] = frozenset()
@@ -111,7 +113,15 @@ class Resources:
             are_addresses = all(each.agent.agent_type == "IPaddr2" for each in part.members)
             is_stateless = are_addresses and parse_flag(meta.get("paceline-stateless"), False)
             if parse_flag(meta.get("ordered"), True) and not is_stateless:
-                self.groups.append(found)
+                own = {
+                    each.id
+                    for each in part.members
+                    if "paceline-service" in meta and each.agent.agent_type == "IPaddr2"
+                    if each.id == f"{part.id}-ip" or each.id.startswith(f"{part.id}-ip-")
+                }
+                self.groups.append(
+                    tuple(replace(x, is_service_address=x.name in own) for x in found)
+                )
         self.parts[part.id] = found
         return found
 
