@@ -108,3 +108,14 @@ def test_node_that_may_have_been_fenced_off_its_disks_announces_nothing(nodes, p
         heard = listen(cluster)
         cluster.wait(25)
         assert cluster.nodes_of("ip") == ["node1"] and heard == []
+
+
+def test_many_addresses_are_announced_together():
+    with calm_cluster(nodes=2, is_empty=True) as cluster:
+        create = "pcs resource create ip{0} ocf:heartbeat:IPaddr2 ip=192.0.2.{0} group site --force"
+        cluster.push(*map(create.format, range(1, 31)), "pcs resource meta site ordered=false")
+        heard = listen(cluster)
+        cluster.change()
+        cluster.wait(10)
+        first_ms = {address: at_ms for at_ms, _, address in reversed(heard)}.values()
+        assert len(first_ms) == 30 and max(first_ms) - min(first_ms) < 3_000

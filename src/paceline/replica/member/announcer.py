@@ -45,6 +45,9 @@ node was probably the one that was cut off. The others may have the address by n
 clients back would break their connections."""
 GAP_MS = 150
 """The least time between two announcements. A switch with ARP inspection allows 15 a second."""
+QUEUE_MAX = 15
+"""If more announcements are due, they are made together. So many addresses need a higher limit on
+the switch anyway, because their agents announce them together when they start."""
 TEST_PREFIX = "announce/"
 """The id of a test is this prefix and the interface. The replica routes the result by it."""
 
@@ -114,8 +117,10 @@ class Announcer:
         for held in self._held.values() if self._lost_nodes() else ():
             if (lost_ms := self._lost_ms.get(held.address.interface)) is not None:
                 held.due_ms = max(held.due_ms, lost_ms + REJOIN_MS)
-        if due := [each for each in self._held.values() if each.due_ms <= now_ms]:
-            self._announce(min(due, key=lambda x: (-len(x.repeats_ms), x.due_ms, x.address.ip)))
+        due = [each for each in self._held.values() if each.due_ms <= now_ms]
+        due.sort(key=lambda x: (-len(x.repeats_ms), x.due_ms, x.address.ip))
+        for held in due if len(due) > QUEUE_MAX else due[:1]:
+            self._announce(held)
         next_ms = min(each.due_ms for each in self._held.values())
         self._outlet.set_timer(self._next_timer, max(next_ms - now_ms, GAP_MS))
         self._outlet.set_timer(self._gap_timer, GAP_MS)
