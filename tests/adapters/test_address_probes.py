@@ -201,3 +201,48 @@ def test_guest_of_a_node_that_is_cut_off_does_not_count(net, is_forgotten):
     if is_forgotten:
         net.node.run("ip link set guest type bridge_slave fdb_flush")
     assert net.probe() is Obstacle.NO_GATEWAY
+
+
+def probe_many(net, addresses, then=lambda _: None):
+    async def story():
+        answers = asyncio.Queue()
+        probes = AddressProbes(answers.put_nowait, asyncio.get_running_loop(), net.networks)
+        with net.node.entered():
+            for address in addresses:
+                probes.probe(AddressProbe(number=1, address=address, has_rival=True))
+        found = [await asyncio.wait_for(answers.get(), 20) for _ in addresses]
+        then(probes)
+        return {each.probe.address: each.obstacle for each in found}
+
+    return asyncio.run(story())
+
+
+def test_many_addresses_share_a_socket_and_each_gets_its_own_answer(net, monkeypatch):
+    monkeypatch.setattr(address_probes, "GATHER_S", 0.5)
+    opened, open_link = [], address_probes.Solicitor
+    monkeypatch.setattr(address_probes, "Solicitor", lambda *x: opened.append(x) or open_link(*x))
+    taken, free = ([f"{net.prefix}{n}" for n in range(start, 200, 2)] for start in (100, 101))
+    net.other.run(";".join(f"ip address add {each}/{net.length} dev eth0" for each in taken))
+    own, distant = f"{net.prefix}31", "203.0.113.9"
+    assert probe_many(net, [*taken, own, distant, *free]) == {
+        **dict.fromkeys(taken, Obstacle.ANSWERED),
+        **dict.fromkeys((own, *free), Obstacle.NONE),
+        distant: Obstacle.CUT_OFF,
+    }
+    assert len(opened) == 1
+
+
+@pytest.mark.parametrize("net", [("198.51.100.", 24)], indirect=True, ids=["IPv4"])
+def test_addresses_that_were_probed_together_are_claimed_one_by_one(net, monkeypatch):
+    monkeypatch.setattr(address_probes, "CLAIM_MS", 60_000)
+    ended, claimed = addresses = f"{net.prefix}40", f"{net.prefix}41"
+    first = []
+    probe_many(net, addresses, first.append)
+    first[0].claim(ended, 0)
+    net.node, net.other = net.other, net.node
+    try:
+        wanted = {ended: Obstacle.NONE, claimed: Obstacle.CLAIMED}
+        monkeypatch.setattr(address_probes, "CLAIM_MS", 0)
+        wait_until(lambda: probe_many(net, addresses) == wanted, "one claim to end")
+    finally:
+        first[0].claim(claimed, 0)

@@ -160,6 +160,7 @@ def test_many_questions_stay_below_the_rate_that_switches_allow(net):
 def test_hardware_address_of_another_host_is_found(net):
     hardware = net.outside.run("ip -brief link show eth0").split()[2]
     with net.node.entered():
-        assert net.neighbors.find_hardware(ip_address(net.host)) == hardware
-        assert net.neighbors.find_hardware(ip_address(net.own)) == ""
+        host = ip_address(net.host)
+        free = [host + 100 + number for number in range(20)]
+        assert net.neighbors.find_hardware([ip_address(net.own), *free, host]) == {host: hardware}
         assert net.neighbors.addresses() == {f"{net.own}/{net.length}": "eth0"}

@@ -2,20 +2,24 @@
 
 For IPv4, a probe also gives way to another host's probe. For IPv6 the kernel does that when the
 agent adds the address (duplicate address detection).
+
+Addresses that are asked for at the same moment share a thread, a socket and their witnesses. Every
+ARP socket receives all requests, so one for each address would cost the square of their number.
 """
 
 import asyncio
 import socket
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import closing, suppress
 from ipaddress import ip_address
+from typing import Generic, TypeVar
 
 from paceline.adapters.host import network_tables as tables
 from paceline.adapters.host.client_network import ClientNetworks
 from paceline.adapters.host.network_tables import Address
-from paceline.adapters.host.places import NO_SENDER, Place, find_place
+from paceline.adapters.host.places import NO_SENDER, Place, group_by_place
 from paceline.adapters.host.solicitation import Solicitor
 from paceline.model.address_probe import (
     CLAIM_MS,
@@ -27,9 +31,40 @@ from paceline.model.address_probe import (
 )
 from paceline.replica.events import AddressProbed
 
+GATHER_S = 0.002
+"""Requests belong together until none has come for this long. The driver makes them in slices."""
+
+Item = TypeVar("Item")
+
+
+class _Gatherer(Generic[Item]):
+    """Hands the items that arrive together to one new thread."""
+
+    def __init__(self, name: str, work: Callable[[list[Item]], None]) -> None:
+        self._name, self._work = name, work
+        self._lock = threading.Lock()
+        self._items: list[Item] = []
+
+    def add(self, item: Item) -> None:
+        with self._lock:
+            if not self._items:
+                threading.Thread(target=self._run, name=self._name, daemon=True).start()
+            self._items.append(item)
+
+    def _run(self) -> None:
+        count = 1
+        while True:
+            time.sleep(GATHER_S)
+            with self._lock:
+                if len(self._items) == count:
+                    items, self._items = self._items, []
+                    break
+                count = len(self._items)
+        self._work(items)
+
 
 class AddressProbes:
-    """Runs each probe in a thread, so that no other work can delay it."""
+    """Runs the probes in threads, so that no other work can delay them."""
 
     def __init__(
         self,
@@ -41,11 +76,13 @@ class AddressProbes:
         self._handler, self._loop, self._networks = handler, loop, networks
         self._virtual: frozenset[Address] = frozenset()
         self._claimed_until_s: dict[Address, float] = {}
+        self._probes = _Gatherer("probe", self._divide)
+        self._announcements = _Gatherer("announce", _announce)
 
     def probe(self, probe: AddressProbe) -> None:
         """Begin a probe; exactly one `AddressProbed` follows."""
         self._virtual |= {ip_address(probe.address)}
-        threading.Thread(target=self._probe, args=(probe,), name="probe", daemon=True).start()
+        self._probes.add(probe)
 
     def claim(self, address: str, lasts_ms: int) -> None:
         """Set how long the requests of the address's last probe go on."""
@@ -53,72 +90,134 @@ class AddressProbes:
 
     def announce(self, address: str) -> None:
         """Tell the network once that this machine has the address, if it has."""
-        threading.Thread(target=_announce, args=(address,), name="announce", daemon=True).start()
+        self._announcements.add(address)
 
-    def _probe(self, probe: AddressProbe) -> None:
-        address, is_answered = ip_address(probe.address), False
+    def _divide(self, probes: list[AddressProbe]) -> None:
+        """Start a thread for each kind of probe at each place."""
+        kinds: dict[tuple[str, bool, bool], dict[Address, list[AddressProbe]]] = {}
+        for each in probes:
+            kind = kinds.setdefault((each.interface, each.has_rival, each.is_held), {})
+            kind.setdefault(ip_address(each.address), []).append(each)
         try:
-            index = socket.if_nametoindex(probe.interface) if probe.interface else 0
-            place = find_place(address, self._virtual, index=index)
-            if place is not None and address in place.local and not probe.is_held:
-                self._answer(AddressProbed(probe=probe, obstacle=Obstacle.NONE))
-                is_answered = True
+            for (interface, _, _), kind in kinds.items():
+                with suppress(OSError):
+                    index = socket.if_nametoindex(interface) if interface else 0
+                    for place, near in group_by_place(kind, self._virtual, index=index):
+                        args = (place, {address: kind[address] for address in near})
+                        threading.Thread(
+                            target=self._probe, args=args, name="probe", daemon=True
+                        ).start()
+                        for address in near:
+                            del kind[address]
+        finally:
+            self._give_up(each for kind in kinds.values() for each in kind.values())
+
+    def _probe(self, place: Place | None, waiting: dict[Address, list[AddressProbe]]) -> None:
+        """Probe addresses of one kind. Each is removed from `waiting` when it is answered."""
+        addresses = list(waiting)
+        kind = waiting[addresses[0]][0]
+        try:
+            if place is not None and addresses[0] in place.local and not kind.is_held:
+                self._settle(waiting, addresses, Obstacle.NONE)
             elif place is not None and place.device.has_carrier:
-                with closing(Solicitor(place.device, address.version)) as link:
-                    found = self._listen(link, place, probe)
-                    is_claimed = not (found.obstacle or probe.is_held)
-                    if not probe.is_held:
-                        self.claim(probe.address, CLAIM_MS if is_claimed else 0)
-                    self._answer(found)
-                    is_answered = True
-                    if is_claimed:
-                        self._keep_claiming(link, address)
+                with closing(Solicitor(place.device, addresses[0].version)) as link:
+                    obstacle, is_heard = self._listen(link, place, kind, waiting)
+                    rest, is_claimed = list(waiting), not (obstacle or kind.is_held)
+                    for address in () if kind.is_held else rest:
+                        self.claim(str(address), CLAIM_MS if is_claimed else 0)
+                    self._settle(waiting, rest, obstacle, is_heard=is_heard)
+                    if is_claimed and addresses[0].version == 4:
+                        self._keep_claiming(link, rest)
         except OSError:
             pass  # Without a rival, the agent reports what is wrong with the network.
-        finally:  # Without an answer, this daemon would never start the address again.
-            if not is_answered:
-                obstacle = Obstacle.CUT_OFF if probe.has_rival else Obstacle.NONE
-                self._answer(AddressProbed(probe=probe, obstacle=obstacle))
+        finally:
+            self._give_up(waiting.values())
 
-    def _keep_claiming(self, link: Solicitor, address: Address) -> None:
-        while address.version == 4 and time.monotonic() < self._claimed_until_s[address]:
-            if _find_holding_device(address):
-                return
-            link.ask(address, NO_SENDER)
-            time.sleep(REQUEST_GAP_MS / 1000)
+    def _give_up(self, unanswered: Iterable[list[AddressProbe]]) -> None:
+        """Without an answer, this daemon would never start the address again."""
+        self._answer([
+            AddressProbed(probe=x, obstacle=Obstacle.CUT_OFF if x.has_rival else Obstacle.NONE)
+            for probes in unanswered
+            for x in probes
+        ])  # fmt: skip
 
-    def _answer(self, event: AddressProbed) -> None:
-        with suppress(RuntimeError):  # The daemon has ended.
-            self._loop.call_soon_threadsafe(self._handler, event)
+    def _settle(
+        self,
+        waiting: dict[Address, list[AddressProbe]],
+        addresses: Sequence[Address],
+        obstacle: Obstacle,
+        *,
+        hardware: str = "",
+        is_heard: bool = False,
+    ) -> None:
+        self._answer([
+            AddressProbed(probe=probe, obstacle=obstacle, hardware=hardware, is_heard=is_heard)
+            for address in addresses
+            for probe in waiting.pop(address)
+        ])  # fmt: skip
 
-    def _listen(self, link: Solicitor, place: Place, probe: AddressProbe) -> AddressProbed:
-        """A witness is asked first, so its answer shows that the request behind it got out too."""
-        address, virtual, is_heard = ip_address(probe.address), self._virtual, False
+    def _keep_claiming(self, link: Solicitor, addresses: list[Address]) -> None:
+        while addresses:
+            held, now_s = {each.address for each in tables.read_addresses(4)}, time.monotonic()
+            addresses = [x for x in addresses if x not in held and now_s < self._claimed_until_s[x]]
+            for address in addresses:
+                link.ask(address, NO_SENDER)
+            time.sleep(max(0.0, now_s + REQUEST_GAP_MS / 1000 - time.monotonic()))
+
+    def _answer(self, events: Sequence[AddressProbed]) -> None:
+        """Deliver them in one turn of the loop, so that their starts begin together."""
+
+        def deliver() -> None:
+            for event in events:
+                self._handler(event)
+
+        if events:
+            with suppress(RuntimeError):  # The daemon has ended.
+                self._loop.call_soon_threadsafe(deliver)
+
+    def _listen(
+        self,
+        link: Solicitor,
+        place: Place,
+        kind: AddressProbe,
+        waiting: dict[Address, list[AddressProbe]],
+    ) -> tuple[Obstacle, bool]:
+        """Settle the addresses that are taken. Return the others' obstacle, and `is_heard`.
+
+        A witness is asked first, so its answer shows that the requests behind it got out too.
+        """
+        virtual, is_heard = self._virtual, False
         known = self._networks.known_hosts(place)
-        gateways = known.required_gateways(place, virtual) if probe.has_rival else []
-        hosts = known.choose(place, {*virtual, *gateways}) if probe.has_rival else []
+        gateways = known.required_gateways(place, virtual) if kind.has_rival else []
+        hosts = known.choose(place, {*virtual, *gateways}) if kind.has_rival else []
         turns = [[], hosts[::2], hosts[1::2]] if gateways else [hosts[:2], hosts[2:3], hosts[3:]]
         # Other nodes give way to a request without a sender.
-        is_watching = probe.is_held and not probe.has_rival
-        sender = place.sender_for(address) if address.version == 6 or is_watching else NO_SENDER
-        link.listen_for(address)
+        has_sender = place.network.version == 6 or (kind.is_held and not kind.has_rival)
+        sender = place.sender_for(next(iter(waiting))) if has_sender else NO_SENDER
+        for address in waiting:
+            link.listen_for(address)
         for number in range(REQUESTS_MAX if gateways else REQUESTS):
             if number >= REQUESTS and is_heard:
                 break
             for witness in () if is_heard or number >= len(turns) else (*gateways, *turns[number]):
                 link.ask(witness, place.sender_for(witness))
-            if number < REQUESTS or number % 2 == 0:
+            for address in waiting if number < REQUESTS or number % 2 == 0 else ():
                 link.ask(address, sender)
             for answers in _receive_until_next_request(link):
-                if hardware := answers.get(address) or link.claims.get(address):
-                    obstacle = Obstacle.ANSWERED if address in answers else Obstacle.CLAIMED
-                    return AddressProbed(probe=probe, obstacle=obstacle, hardware=hardware.hex(":"))
+                for address, hardware in (link.claims | answers).items():
+                    if address in waiting:
+                        if not kind.is_held:
+                            self.claim(str(address), 0)
+                        obstacle = Obstacle.ANSWERED if address in answers else Obstacle.CLAIMED
+                        self._settle(waiting, [address], obstacle, hardware=hardware.hex(":"))
+                link.claims.clear()
+                if not waiting:
+                    return Obstacle.NONE, is_heard
                 is_heard |= not answers.keys().isdisjoint(gateways)
                 is_heard |= bool(known.hear({x: answers[x] for x in hosts if x in answers}))
-        if probe.has_rival and not is_heard:  # After a boot, this is how clients become known.
+        if kind.has_rival and not is_heard:  # After a boot, this is how clients become known.
             known.hear({x: mac for x, mac in link.askers.items() if x not in place.local})
-        obstacle = Obstacle.NO_GATEWAY if gateways and not is_heard else Obstacle.NONE
-        return AddressProbed(probe=probe, obstacle=obstacle, is_heard=is_heard)
+        return Obstacle.NO_GATEWAY if gateways and not is_heard else Obstacle.NONE, is_heard
 
 
 def _receive_until_next_request(link: Solicitor) -> Iterator[dict[Address, bytes]]:
@@ -129,16 +228,27 @@ def _receive_until_next_request(link: Solicitor) -> Iterator[dict[Address, bytes
         yield link.receive(wait_s)
 
 
-def _find_holding_device(address: Address) -> int:
-    """Return the index of the interface that has the address; 0 if none has."""
-    local = tables.read_addresses(address.version)
-    return next((each.device for each in local if each.address == address), 0)
+def _announce(texts: list[str]) -> None:
+    """Announce each address on the first interface that has it."""
+    addresses = set()
+    for text in texts:
+        with suppress(ValueError):
+            addresses.add(ip_address(text))
+    held: dict[int, list[Address]] = {}
+    for version in {each.version for each in addresses}:
+        with suppress(OSError):
+            devices = {x.address: x.device for x in reversed(tables.read_addresses(version))}
+            for address in addresses & devices.keys():
+                held.setdefault(devices[address], []).append(address)
+    for index, own in held.items():
+        with suppress(OSError):
+            for place, near in group_by_place(own, addresses, index=index):
+                if place is not None:
+                    _announce_at(place, near)
 
 
-def _announce(text: str) -> None:
-    with suppress(OSError, ValueError):
-        address = ip_address(text)
-        place = find_place(address, frozenset({address}), index=_find_holding_device(address))
-        if place is not None and address in place.local:
-            with closing(Solicitor(place.device, address.version)) as link:
+def _announce_at(place: Place, addresses: Sequence[Address]) -> None:
+    with closing(Solicitor(place.device, place.network.version)) as link:
+        for address in addresses:
+            with suppress(OSError):  # An IPv6 address cannot send while it is tentative.
                 link.announce(address)

@@ -2,13 +2,20 @@
 
 import threading
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import closing, suppress
 
 from paceline.adapters.host import network_tables as tables
 from paceline.adapters.host.known_hosts import KnownHosts
 from paceline.adapters.host.network_tables import Address, Network
-from paceline.adapters.host.places import WAITS_S, Place, ask_hosts, find_answers, find_place
+from paceline.adapters.host.places import (
+    WAITS_S,
+    Place,
+    ask_hosts,
+    find_all_answers,
+    find_place,
+    group_by_place,
+)
 from paceline.adapters.host.solicitation import Solicitor
 from paceline.model.service.observation import Hearing
 
@@ -125,13 +132,17 @@ class Neighbors:
             }
         return {}
 
-    def find_hardware(self, address: Address) -> str:
-        """Return the hardware address of another host that has an address; "" if none answers."""
+    def find_hardware(self, addresses: Iterable[Address]) -> dict[Address, str]:
+        """Ask for all addresses at once. Return the MAC of each that another host has."""
+        found: dict[Address, str] = {}
         with suppress(OSError):
-            if (place := find_place(address, self._virtual)) is None or address in place.local:
-                return ""
-            return find_answers(place, (address,)).get(address, b"").hex(":")
-        return ""
+            for place, near in group_by_place(addresses, self._virtual):
+                with suppress(OSError):
+                    if place is not None and near[0] not in place.local:
+                        found |= {
+                            x: mac.hex(":") for x, mac in find_all_answers(place, near).items()
+                        }
+        return found
 
     def hear(self, address: Address) -> Hearing | None:
         """Ask for a virtual IP, and for the gateways and hosts in its network.

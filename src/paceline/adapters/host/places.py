@@ -4,7 +4,7 @@ Unlike ping, every host must answer that.
 """
 
 import time
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Iterable, Iterator, Sequence, Set
 from contextlib import closing
 from dataclasses import dataclass
 from ipaddress import IPv4Address, ip_network
@@ -82,6 +82,24 @@ def find_place(address: Address, virtual: Set[Address], *, index: int = 0) -> Pl
     )
 
 
+def group_by_place(
+    addresses: Iterable[Address], virtual: Set[Address], *, index: int = 0
+) -> list[tuple[Place | None, list[Address]]]:
+    """Do `find_place` for many addresses, in a time that grows only with their number."""
+    wanted = list(addresses)
+    local = [x for version in {x.version for x in wanted} for x in tables.read_addresses(version)]
+    networks = {each.network for each in local if each.network.num_addresses > 1}
+    holding: dict[Address, set[int]] = {}
+    for each in local:
+        holding.setdefault(each.address, set()).add(each.device)
+    alike: dict[object, list[Address]] = {}
+    for address in wanted:
+        near = frozenset(each for each in networks if address in each)
+        key = address.version, near, frozenset(holding.get(address, ()))
+        alike.setdefault(key, []).append(address)
+    return [(find_place(each[0], virtual, index=index), each) for each in alike.values()]
+
+
 def find_gateways(place: Place, virtual: Set[Address]) -> dict[Address, bool]:
     """Return the default gateways in a place's network, with True, or else its other gateways."""
     routes = [
@@ -103,6 +121,21 @@ def find_answers(place: Place, targets: Sequence[Address]) -> dict[Address, byte
                 if found := {each: answers[each] for each in targets if each in answers}:
                     return found
     return {}
+
+
+def find_all_answers(place: Place, targets: Sequence[Address]) -> dict[Address, bytes]:
+    """Return the hardware address of each target that answers. Raises OSError."""
+    found: dict[Address, bytes] = {}
+    silent = dict.fromkeys(targets)
+    with closing(Solicitor(place.device, place.network.version)) as link:
+        for wait_s in WAITS_S:
+            for answers in ask_hosts(link, place, list(silent), wait_s):
+                for target in silent.keys() & answers.keys():
+                    found[target] = answers[target]
+                    del silent[target]
+                if not silent:
+                    return found
+    return found
 
 
 def ask_hosts(

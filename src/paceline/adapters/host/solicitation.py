@@ -14,6 +14,9 @@ from paceline.adapters.host.network_tables import Address, Device
 
 PACKETS_MAX = 1_000
 """How many are read at once, so that a flood cannot keep the caller beyond its deadline."""
+BUFFER_BYTES = 4 * 2**20
+"""The default holds fewer than 300 packets, and an answer that is dropped looks like silence."""
+_SO_RCVBUFFORCE = 33
 _ETHERTYPE_ARP, _BROADCAST = 0x0806, b"\xff" * 6
 _ARP_REQUEST, _ARP_REPLY = (struct.pack("!HHBBH", 1, 0x0800, 6, 4, code) for code in (1, 2))
 _ARP = struct.Struct("8s6s4s6x4s")
@@ -46,6 +49,9 @@ class Solicitor:
         )
         try:
             link.setblocking(False)
+            link.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, BUFFER_BYTES)
+            with contextlib.suppress(PermissionError):  # In a container, `rmem_max` is the limit.
+                link.setsockopt(socket.SOL_SOCKET, _SO_RCVBUFFORCE, BUFFER_BYTES)
             if version == 4:
                 link.bind((device.name, _ETHERTYPE_ARP))
             else:

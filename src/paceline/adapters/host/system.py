@@ -84,9 +84,7 @@ class LocalSystem:
             commands=tuple(why_refused(*x, self._environment) for x in request.commands),
             handshakes=try_handshakes(request.connections),
             listeners=self._listeners() if request.with_network else (),
-            neighbors={
-                each: found for each in request.neighbors if (found := self._neighbor(each))
-            },
+            neighbors=self._find_hardware(request.neighbors),
         )
 
     def change(self, change: HostChange) -> HostChanged:
@@ -212,11 +210,15 @@ class LocalSystem:
             mounted_at=mounted_at,
         )
 
-    def _neighbor(self, text: str) -> str:
-        try:
-            return self.neighbors.find_hardware(ip_address(text))
-        except ValueError as error:
-            raise refusal("no-address", f"'{text}' is not an IP address") from error
+    def _find_hardware(self, texts: Sequence[str]) -> dict[str, str]:
+        addresses = {}
+        for text in texts:
+            try:
+                addresses[text] = ip_address(text)
+            except ValueError as error:
+                raise refusal("no-address", f"'{text}' is not an IP address") from error
+        found = self.neighbors.find_hardware(addresses.values())
+        return {text: found[address] for text, address in addresses.items() if address in found}
 
     def _listeners(self) -> tuple[Listener, ...]:
         return parse_listeners(self._run("ss", "-Hltnp").out.decode(errors="replace"))
