@@ -3,7 +3,11 @@
 import pytest
 from tests.commands.service.pairs import ADDRESS, DNS, Pair
 from tests.commands.service.test_add import WEB, mistakes
+from tests.commands.system_in_memory import MemorySystem
 
+from paceline.commands.dispatch import working_copy
+from paceline.commands.resource import create as creating
+from paceline.commands.service import parts
 from paceline.ports.host_calls import Listener
 from paceline.replica import Replica
 
@@ -63,3 +67,41 @@ def test_mixed_cluster_refuses_the_new_options(pair, monkeypatch):
     pair.run(DNS)
     for option in ("--warm", "--prefer node1"):
         assert "upgrade status" in pair.refused(f"paceline service update dns {option}")
+
+
+def test_many_addresses_are_asked_for_together_and_each_is_validated_alone(tmp_path, monkeypatch):
+    """The result is that of playing each command on the whole configuration."""
+    more = [f"192.168.222.{number}" for number in range(40, 70)]
+    line = f"{WEB} --more-addresses {','.join(more)}"
+
+    def add(folder):
+        (tmp_path / folder).mkdir()
+        pair, asked, sizes = Pair(tmp_path / folder), [], []
+        inspect, create = MemorySystem.inspect, creating.create_primitive
+
+        def inspect_noting(system, wanted):
+            asked.append(wanted.neighbors)
+            return inspect(system, wanted)
+
+        def create_counting(root, *arguments, **options):
+            sizes.append(len(root.findall(".//primitive")))
+            return create(root, *arguments, **options)
+
+        with monkeypatch.context() as patch:
+            patch.setattr(creating, "create_primitive", create_counting)
+            patch.setattr(MemorySystem, "inspect", inspect_noting)
+            pair.run(line)
+        assert {len(each) for each in asked} == {0, 31}
+        return pair.run("pcs resource config"), sorted(sizes)[-3]
+
+    configured, size = add("excerpts")
+    monkeypatch.setattr(working_copy, "FEW_COMMANDS", 100)
+    monkeypatch.setattr(parts, "_MEMBERS_ONE_BY_ONE_MAX", 100)
+    assert size < 5 and configured == add("whole")[0]
+
+
+def test_each_of_many_addresses_that_is_in_use_is_named(pair):
+    more = [f"192.168.222.{number}" for number in range(40, 80)]
+    pair.systems[0].neighbors |= dict.fromkeys((more[0], more[-1]), "02:00:00:00:00:07")
+    said = pair.refused(f"{ADDRESS} --more-addresses {','.join(more)}")
+    assert [each for each in more if f"{each} is already in use" in said] == [more[0], more[-1]]

@@ -328,6 +328,11 @@ class _Rehearser:
         text, err = terminal.out_text.removesuffix("\n"), terminal.err_text
         return Rehearsal(document=copy.document, text=text, err=err, reports=findings.reports)
 
+    def in_turn(self, commands: Sequence[Sequence[str]], document: bytes) -> list[Rehearsal]:
+        from paceline.commands.dispatch.working_copy import play_in_turn  # Few commands need it.
+
+        return play_in_turn(commands, document, self, self.outer_ports)
+
     def _play(
         self, route: Route, parsed: ParsedWords, copy: CibStore, terminal: Terminal, told: "_Told"
     ) -> None:

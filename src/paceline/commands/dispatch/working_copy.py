@@ -8,7 +8,7 @@ played on the whole, because an error may suggest or list other resources.
 import re
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache, partial
 from typing import Generic, TypeVar
 
@@ -19,7 +19,7 @@ from paceline.cib.edit.parameters import unique_groups
 from paceline.cib.schemas import is_beyond_schema
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.commands.dispatch.reading import read_words
-from paceline.commands.request.contract import Ports, UsageError
+from paceline.commands.request.contract import Ports, Rehearsal, Rehearse, UsageError
 from paceline.model.values.agent_name import AgentName
 from paceline.ports.agents import AgentMetadataError
 
@@ -40,6 +40,8 @@ NEED_ALL_CONSTRAINTS = frozenset((
 """These also look at every other constraint of those resources."""
 _FORECASTING = frozenset(("dry-run", "simulate", "safe", "no-strict", "brief"))
 """Options that run the scheduler, which needs the whole configuration."""
+FEW_COMMANDS = 25
+"""So many steps are played on the whole configuration, because excerpts would save no time."""
 
 Said = TypeVar("Said")
 
@@ -115,6 +117,28 @@ class WorkingCopy:
         if not indexed.put_back(excerpt, after):
             return None
         return Edit(said=attempt.said, before=excerpt.root, after=after)
+
+
+def play_in_turn(
+    commands: Sequence[Sequence[str]], document: bytes, rehearse: Rehearse, ports: Ports
+) -> list[Rehearsal]:
+    """Do `Rehearse.in_turn`."""
+
+    def attempt(words: Sequence[str], given: bytes) -> Attempt[Rehearsal]:
+        played = rehearse(words, given)
+        return Attempt(document=played.document, is_ok=played.is_ok, said=played)
+
+    copy = WorkingCopy(document, ports) if len(commands) > FEW_COMMANDS else None
+    results: list[Rehearsal] = []
+    for words in commands:
+        run = partial(attempt, words)
+        played = copy.play(words, run).said if copy else run(document).said
+        document = played.document
+        results.append(replace(played, document=b""))
+        if not played.is_ok:
+            break
+    whole = copy.document() if copy else document
+    return [*results[:-1], *(replace(last, document=whole) for last in results[-1:])]
 
 
 def _command_of(words: Sequence[str]) -> str:

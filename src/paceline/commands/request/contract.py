@@ -190,6 +190,9 @@ class Rehearse(Protocol):
         Without `checks_rights` the user needs no right to type the command, as for an export.
         """
 
+    def in_turn(self, commands: Sequence[Sequence[str]], document: bytes) -> list[Rehearsal]:
+        """Play commands on one copy, up to the first that fails. The last has the whole copy."""
+
 
 def _no_machine() -> NoReturn:
     raise InvariantError("there is no machine behind these ports")
@@ -199,8 +202,14 @@ def _no_commands(_words: Sequence[str], _terminal: Terminal, _cib: CibStore | No
     raise InvariantError("only the dispatcher can run commands")
 
 
-def _no_rehearsal(*_arguments: object, **_options: object) -> Rehearsal:
-    raise InvariantError("only the dispatcher can run commands")
+class _NoRehearsal:
+    def __call__(self, *_arguments: object, **_options: object) -> NoReturn:
+        raise InvariantError("only the dispatcher can run commands")
+
+    in_turn = __call__
+
+
+_NO_REHEARSAL = _NoRehearsal()
 
 
 def _no_agents() -> "AgentRunner":
@@ -257,7 +266,7 @@ class Ports:
     """Returns the warnings that a change of the running cluster to a document would cause."""
     run_command: Callable[[Sequence[str], Terminal, CibStore | None], int] = _no_commands
     """Runs another command, optionally on another CIB, and returns its status. See `steps`."""
-    rehearse: Rehearse = _no_rehearsal
+    rehearse: Rehearse = _NO_REHEARSAL
     """Plays another command on a copy, without what follows a push to the running cluster."""
     open_node: Callable[[], "Node"]
     open_peers: Callable[[], "Peers"]

@@ -159,8 +159,8 @@ class Steps:
     def _play(
         self, commands: Sequence[Sequence[str]], document: bytes, *, warns: bool = True
     ) -> bytes:
-        for words in commands:
-            played = self._ports.rehearse(words, document)
+        results = self._ports.rehearse.in_turn(commands, document)
+        for words, played in zip(commands, results, strict=True):
             result = StepResult(status=0 if played.is_ok else 1, err=played.err)
             if not result.is_ok:
                 raise step_failure(words, result)

@@ -9,6 +9,9 @@ from paceline.commands.service.lookup import configured_primitives, parameter_of
 from paceline.commands.service.recipe import Job
 from paceline.ports.host_calls import HostInspected, InspectHost, Listener
 
+NEIGHBORS_MAX = 32
+"""How many addresses a node is asked about at once. Release 0.6.0 needs 1.2 s for each."""
+_ADVICE = "Choose another address."
 _parse_own = lru_cache(maxsize=1024)(ip_interface)
 """A node has an address for each service, and each service's examination reads them all."""
 
@@ -21,7 +24,7 @@ def with_interfaces(job: Job, addresses: Sequence[str]) -> Job:
     """
     hosts = job.inspect(InspectHost(with_network=True)) if addresses else {}
     found = {}
-    for address in (each for each in addresses if _is_usable(job, each, hosts)):
+    for address in _keep_unanswered(job, _keep_possible(job, addresses, hosts)):
         places = {find_interface(address, host) for host in hosts.values()}
         if len({name for name, _ in places}) == 1:
             found[address] = min(places)
@@ -53,28 +56,37 @@ def is_reached_at(socket: Listener, address: str) -> bool:
     return is_any or socket.address == address
 
 
-def _is_usable(job: Job, text: str, hosts: Mapping[str, HostInspected]) -> bool:
-    address, advice = str(ip_interface(text).ip), "Choose another address."
-    for each in configured_primitives(job):
-        if (
-            each.agent.agent_type.startswith("IPaddr")
-            and parameter_of(each, "ip").lower() == address
-        ):
-            job.error(
-                "address-in-use", f"{address} is already used by resource '{each.id}'", advice
-            )
-            return False
-    problems = [x for node, host in hosts.items() if (x := find_network_problem(text, node, host))]
-    for problem in dict.fromkeys(problems):
-        job.error("bad-address", problem, advice)
-    if problems:
-        return False
-    node = job.nodes[0]
-    seen = job.hosts.inspect((node,), InspectHost(neighbors=(address,)))[node]
-    if hardware := seen.neighbors.get(address):
+def _keep_possible(
+    job: Job, texts: Sequence[str], hosts: Mapping[str, HostInspected]
+) -> dict[str, str]:
+    """Report the addresses that the cluster has or cannot have. Return the others, normalized."""
+    agents = (x for x in configured_primitives(job) if x.agent.agent_type.startswith("IPaddr"))
+    users = {parameter_of(x, "ip").lower(): x.id for x in reversed([*agents])} if texts else {}
+    possible = {}
+    for text in texts:
+        address = str(ip_interface(text).ip)
+        if address in users:
+            message = f"{address} is already used by resource '{users[address]}'"
+            job.error("address-in-use", message, _ADVICE)
+            continue
+        found = [x for node, host in hosts.items() if (x := find_network_problem(text, node, host))]
+        for problem in dict.fromkeys(found):
+            job.error("bad-address", problem, _ADVICE)
+        if not found:
+            possible[text] = address
+    return possible
+
+
+def _keep_unanswered(job: Job, addresses: Mapping[str, str]) -> list[str]:
+    """Report the addresses that a host in the network has. Return the others, as given."""
+    asked, node, answers = tuple(addresses.values()), job.nodes[0], dict[str, str]()
+    for start in range(0, len(asked), NEIGHBORS_MAX):
+        wanted = InspectHost(neighbors=asked[start : start + NEIGHBORS_MAX])
+        answers |= job.hosts.inspect((node,), wanted)[node].neighbors
+    for address, hardware in answers.items():
         message = f"{address} is already in use: {node} gets an answer from the host {hardware}"
-        job.error("address-in-use", message, advice)
-    return not hardware
+        job.error("address-in-use", message, _ADVICE)
+    return [text for text, address in addresses.items() if address not in answers]
 
 
 def find_network_problem(text: str, node: str, host: HostInspected) -> str:

@@ -1,11 +1,14 @@
 """The parts of a service as typed values, and the pcs commands that create them. Pure."""
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from itertools import groupby
 from typing import assert_never
 
 Words = tuple[str, ...]
 """A pcs command without `pcs`."""
+_MEMBERS_ONE_BY_ONE_MAX = 20
+"""More members are created alone and then join their group, which each command would validate."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -114,7 +117,21 @@ def top_ids(parts: Iterable[Part]) -> tuple[str, ...]:
 
 def render(*parts: Part) -> tuple[Words, ...]:
     """Return the commands that create these parts, in their order."""
-    return tuple(words for part in parts for words in _commands(part))
+    commands: list[Words] = []
+    for group, run in groupby(parts, _group_of):
+        first, *others = run
+        commands += _commands(first)
+        if group and len(others) > _MEMBERS_ONE_BY_ONE_MAX:
+            members = resources_in(others).values()
+            commands += (words for each in members for words in _create(replace(each, group="")))
+            commands.append(("resource", "group", "add", group, *(each.id for each in members)))
+        else:
+            commands += (words for each in others for words in _commands(each))
+    return tuple(commands)
+
+
+def _group_of(part: Part) -> str:
+    return part.group if isinstance(part, Resource) else ""
 
 
 def _commands(part: Part) -> Iterator[Words]:

@@ -6,6 +6,7 @@ The mark on the group is the only state. `model.stateless` says when it counts.
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import cache
 from ipaddress import ip_interface
 
 from paceline.cib.parse.document import read_configuration
@@ -122,14 +123,19 @@ def _obstacles(job: Job, plan: Plan) -> Iterator[tuple[str, str]]:
 
 def _warn_without_gateway(job: Job) -> None:
     hosts = job.inspect(InspectHost(with_network=True))
+
+    @cache
+    def find_routed(node: str, version: int) -> list[str] | None:
+        """Return the interfaces that have a gateway; None if that is not known."""
+        routes = RunProgram(argv=("ip", f"-{version}", "route", "show", "table", "all"))
+        shown = job.hosts.query(node, routes)
+        return None if shown.status else _GATEWAY.findall(shown.out)
+
     for text in addresses_in(job.answers):
         address, lacking = ip_interface(text).ip, []
-        routes = RunProgram(argv=("ip", f"-{address.version}", "route", "show", "table", "all"))
         for node, host in hosts.items():
-            shown = job.hosts.query(node, routes)
-            if not shown.status and find_interface(text, host)[0] not in _GATEWAY.findall(
-                shown.out
-            ):
+            routed = find_routed(node, address.version)
+            if routed is not None and find_interface(text, host)[0] not in routed:
                 lacking.append(node)
         if lacking:
             job.request.findings.warn(
