@@ -98,6 +98,7 @@ PARTS = (
     _part("patroni", 25, "--pairs 3", "--pairs 1", packages="--alternatives"),
     _part("resolver", 4, "--pairs 3", "--pairs 1", packages="--alternatives"),
     _part("keepalived", 16, "--pairs 6", "--pairs 1", packages="--alternatives"),
+    _part("addresses", 30, "--pairs 3", "--pairs 1", packages="--alternatives"),
     _part(
         "scale",
         35,

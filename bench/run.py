@@ -11,6 +11,7 @@
     ./dev bench file_sync                `service sync` beside rsync, and the cost of watching
     ./dev bench resolver                 a DNS resolver with a check script, beside keepalived
     ./dev bench keepalived               a virtual IP, beside keepalived
+    ./dev bench addresses                one service with 1, 30 and 300 addresses, beside keepalived
     ./dev bench patroni                  PostgreSQL, beside Patroni with etcd
     ./dev bench machines                 fail-overs on machines with kernels of their own
     ./dev bench scale                    many resources
@@ -64,6 +65,7 @@ PROGRAMS = (
     "idle_commands",
     "file_sync",
     "keepalived",
+    "addresses",
     "resolver",
     "patroni",
     "machines",

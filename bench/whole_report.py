@@ -10,6 +10,8 @@ from readme_table import NotMeasuredError
 
 TABLES = {"README.md": readme_table.with_table, "docs/guide/tuning.md": guide_table.with_table}
 """The other pages that show results, each with the function that updates its table."""
+NEVER_MEASURED = ("addresses",)
+"""New benchmarks, whose sections may be empty. Remove a name when its results are recorded."""
 INTRODUCTION = """\
 # Benchmark results
 
@@ -43,7 +45,7 @@ def find_problems() -> list[str]:
     problems = [
         f"bench/RESULTS.md: the section of '{name}' is empty; {measure}"
         for name, text in _sections(FOLDER).items()
-        if "Measured with" not in text
+        if "Measured with" not in text and name not in NEVER_MEASURED
     ]
     if report() != (FOLDER / "RESULTS.md").read_text(encoding="utf-8"):
         problems.append(f"bench/RESULTS.md does not match bench/results; {generate}")
@@ -66,6 +68,7 @@ def report(folder: Path = FOLDER) -> str:
 
 def _sections(folder: Path) -> dict[str, str]:
     # Imported late: a list of the benchmarks needs none of them.
+    import addresses
     import agreement
     import batch
     import false_alarms
@@ -93,9 +96,9 @@ def _sections(folder: Path) -> dict[str, str]:
     import scheduler
 
     parts = (
-        keepalived, resolver, patroni, false_alarms, machines, scale, ring, scheduler, remote_nodes,
-        small_files, simulation, batch, foresee, cli, web, history, monitoring, idle_services,
-        idle_commands, file_sync, soak, agreement,
+        keepalived, addresses, resolver, patroni, false_alarms, machines, scale, ring, scheduler,
+        remote_nodes, small_files, simulation, batch, foresee, cli, web, history, monitoring,
+        idle_services, idle_commands, file_sync, soak, agreement,
     )  # fmt: skip
     failover = results.report(results.read_all(folder / "results"))
     first = {"web_service": web_service.section(), "failover": failover}
