@@ -206,7 +206,7 @@ def test_agents_and_programs_are_found_without_running_them(tmp_path: Path) -> N
 
 
 IN_OWN_NETWORK = """
-import subprocess
+import select, subprocess
 from paceline.adapters.interfaces import InterfaceWatch
 watch = InterfaceWatch()
 assert watch.read_if_changed() is not None
@@ -215,11 +215,32 @@ for change, is_news in (
     ("addr add 192.0.2.1/24 dev one", True),
     ("addr change 192.0.2.1/24 dev one valid_lft 80 preferred_lft 80", False),
     ("link set one up", True),
+    ("addr add 192.0.2.2/24 dev one", True),
+    ("addr del 192.0.2.2/24 dev one", True),
+    ("addr add 192.0.2.2/24 dev one", True),
+    ("addr add 192.0.2.2/25 dev one", True),
+    ("addr add 192.0.2.2/25 dev two", True),
+    ("addr add 2001:db8::1/64 dev one nodad", True),
+    ("addr add 2001:db8::2/64 dev one nodad", True),
     ("addr del 192.0.2.1/24 dev one", True),
 ):
     assert watch.read_if_changed() is None
     subprocess.run(["ip", *change.split()], check=True)
+    select.select([watch.descriptor], [], [], 10)
     assert (watch.read_if_changed() is not None) == is_news, change
+
+def renew(times, then=""):
+    line = "addr replace 192.0.2.9/24 dev two valid_lft 80 preferred_lft 80\\n"
+    subprocess.run(["ip", "-batch", "-"], input=line * times + then, text=True, check=True)
+
+renew(1)
+assert watch.read_if_changed() is not None
+renew(5)
+assert not watch.has_news()
+renew(20_000, then="addr del 192.0.2.9/24 dev two")  # The queue has no room for the deletion.
+assert watch.read_if_changed() is not None
+renew(1)
+assert watch.read_if_changed() is not None
 """
 
 

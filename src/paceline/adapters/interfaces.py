@@ -2,6 +2,7 @@
 
 import ctypes
 import socket
+import struct
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -15,7 +16,9 @@ _ADDRESS_BYTES: dict[int, slice] = {socket.AF_INET: slice(4, 8), socket.AF_INET6
 _NEWS_GROUPS = 0x1 | 0x10 | 0x100
 """RTMGRP_LINK, RTMGRP_IPV4_IFADDR and RTMGRP_IPV6_IFADDR."""
 NEWS_MAX = 1000
-"""How many notifications are discarded at once."""
+"""How many notifications are taken at once."""
+_NEW_ADDRESS, _TYPE, _SUBJECT = struct.pack("H", 20), slice(4, 6), slice(16, 44)
+"""RTM_NEWADDR, and where it has its type, and its interface, prefix length and address."""
 
 Address = tuple[bytes, bytes]
 """An address and its netmask, packed."""
@@ -100,6 +103,9 @@ class InterfaceWatch:
         self._libc = ctypes.CDLL(None)
         self._is_read = False
         self._last: dict[str, Interface] | None = None
+        self._heard: set[bytes] | None = set()
+        """The addresses that the kernel has reported since its last news of any other kind. None
+        from such news until the queue is empty: an overflow is reported before older messages."""
         self._news: socket.socket | None = None
         try:
             kind = socket.SOCK_RAW | socket.SOCK_NONBLOCK
@@ -115,24 +121,34 @@ class InterfaceWatch:
 
     def read_if_changed(self) -> dict[str, Interface] | None:
         """Return the interfaces, or None if they are as last returned. Raises OSError."""
-        if not self._has_news() and self._is_read:
+        if not self.has_news():
             return None
-        self._is_read = False
         interfaces = read_interfaces(self._libc)
-        # The renewal of a stateless address's lifetime is news each second, and changes nothing.
         self._is_read, before, self._last = True, self._last, interfaces
         return None if interfaces == before else interfaces
 
-    def _has_news(self) -> bool:
-        if self._news is None:
-            return True
-        for count in range(NEWS_MAX):
+    def has_news(self) -> bool:
+        """Say whether the interfaces may have changed since the last reading. It never blocks."""
+        if self._news is None or self._take_news(self._news):
+            self._is_read = False
+        return not self._is_read
+
+    def _take_news(self, news: socket.socket) -> bool:
+        """A stateless address is reported again each second, when its lifetime is renewed."""
+        is_new = False
+        for _ in range(NEWS_MAX):
             try:
-                self._news.recv(1)
+                message = news.recv(_SUBJECT.stop)
             except BlockingIOError:
-                return count > 0
-            except OSError:  # The queue has overflowed, which is news too.
-                continue
+                self._heard = self._heard or set()
+                return is_new
+            except OSError:  # The queue has overflowed, so anything may have happened.
+                message = b""
+            if self._heard is None or message[_TYPE] != _NEW_ADDRESS:
+                self._heard, is_new = None, True
+            elif message[_SUBJECT] not in self._heard:
+                self._heard.add(message[_SUBJECT])
+                is_new = True
         return True
 
     def close(self) -> None:
