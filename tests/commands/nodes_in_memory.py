@@ -36,6 +36,7 @@ from paceline.ports.node import (
     TokenHolder,
 )
 from paceline.ports.node_calls import (
+    CALL_NAMES,
     CLUSTER_SERVICES,
     DatagramsTried,
     FileName,
@@ -54,7 +55,6 @@ from paceline.ports.node_calls import (
 )
 from paceline.ports.peers import CALL_MS_MAX, AnswerT, Greeting, PeerProblem, Place, Trouble
 from paceline.runtime.node_actions import perform
-from paceline.runtime.peer_client import CALL_NAMES
 
 PASSWORD = "correct horse"
 

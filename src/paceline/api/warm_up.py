@@ -13,21 +13,31 @@ from paceline.commands.dispatch.table import commands_in
 from paceline.commands.tools.table import TOOLS, load_tool
 from paceline.runtime.wiring import make_node
 
-COMMANDS = ("status.status", "overview", "monitoring.health", "monitoring.metrics")
+COMMANDS = (
+    "status.status",
+    "overview",
+    "monitoring.health",
+    "monitoring.metrics",
+    "service.verify",
+)
+"""Each node runs the last twice a minute, and loading it costs as much as running it."""
 PRELOADED = (
     ("status",),
     ("overview",),
     *(("monitoring", x) for x in ("health", "metrics", "troubles")),
 )
-"""The words of those commands. They only read, so a service whose files were replaced runs them."""
+"""The words of the others. They only read, so a service whose files were replaced runs them."""
 RARE_TOOLS = frozenset({"crm_simulate", "crm_diff", "crm_shadow", "cibsecret", "iso8601"})
 PACKAGES = ("paceline.scheduler",)
 MODULES = (
+    "paceline.adapters.host.node_name",
     "paceline.adapters.programs.drbd",
     "paceline.adapters.programs.quorumtool",
     "paceline.commands.status.warnings",
     "paceline.commands.tools.stored_attributes",
     "paceline.model.text.file_text",
+    "paceline.runtime.node_actions",
+    "paceline.runtime.peer_client",
 )
 """Packages and modules that those commands import only when they run."""
 

@@ -669,6 +669,7 @@ CALLS: tuple[tuple[str, type[NodeRequest], type[NodeAnswer], Right], ...] = (
 
 OPEN_CALLS = frozenset(name for name, _, _, right in CALLS if right is Right.NOTHING)
 """Calls that need no token."""
+CALL_NAMES = {request: name for name, request, _, _ in CALLS}
 _RIGHTS = {request: right for _, request, _, right in CALLS}
 
 

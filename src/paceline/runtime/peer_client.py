@@ -7,38 +7,24 @@ request to the local node is a plain function call. ADR 6 explains the trust mod
 A failure on one node is returned as a `PeerProblem`, so the answers of the others are not lost.
 """
 
-import hmac
-import ssl
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor, wait
-from typing import TypeVar
+from functools import cached_property
+from typing import TYPE_CHECKING, TypeVar
 
-import msgspec
 from msgspec.structs import replace
 
-from paceline.adapters.auth.certificates import PEM_SIZE_MAX, fingerprint, is_signed_by, name_of
-from paceline.adapters.clients.peer_https import (
-    LinkError,
-    NodeLink,
-    client_context,
-    decode_answer,
-    greet,
-    open_link,
-)
 from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.node_paths import NodePaths
-from paceline.adapters.storage.durable_files import read_if_there
 from paceline.cib.access.authorize import no_token_for
 from paceline.model.errors import InvalidRequestError, check
-from paceline.model.values.node_name import find_name, is_address, is_same_name
+from paceline.model.values.node_name import find_name, is_address
 from paceline.ports.node import NodeFiles, TokenBook
 from paceline.ports.node_calls import (
-    CALLS,
+    CALL_NAMES,
     Authenticate,
-    Authenticated,
     ControlServices,
     DestroyCluster,
-    FileName,
     IssueTokens,
     KnownHost,
     NodeAnswer,
@@ -47,7 +33,6 @@ from paceline.ports.node_calls import (
 )
 from paceline.ports.peers import (
     CALL_MS_MAX,
-    CONNECT_MS_MAX,
     HANDSHAKE_MS_MAX,
     MEANWHILE_S,
     Greeting,
@@ -57,8 +42,10 @@ from paceline.ports.peers import (
 )
 from paceline.ports.waits import SILENT, Waits
 
+if TYPE_CHECKING:
+    from paceline.runtime.https_calls import HttpsCalls
+
 CALLS_AT_ONCE_MAX = 32
-CALL_NAMES = {request: name for name, request, _, _ in CALLS}
 
 AnswerT = TypeVar("AnswerT", bound=NodeAnswer)
 ResultT = TypeVar("ResultT")
@@ -93,6 +80,12 @@ class NodePeers:
         self._request_timeout_ms = request_timeout_ms
         self._pool = ThreadPoolExecutor(max_workers=CALLS_AT_ONCE_MAX)
 
+    @cached_property
+    def _https(self) -> "HttpsCalls":
+        from paceline.runtime.https_calls import HttpsCalls  # It loads slowly.
+
+        return HttpsCalls(self._paths, self._files)
+
     def local_name(self) -> str:
         """Return this node's name."""
         return self._local_name
@@ -102,7 +95,7 @@ class NodePeers:
         if find_name(name, (self._local_name, self._host_name)) is not None:
             return True
         host = _find_host(name, self.known_hosts())
-        return host is not None and host.fingerprint == self._own_key()
+        return host is not None and host.fingerprint == self._https.own_key()
 
     def known_hosts(self) -> tuple[KnownHost, ...]:
         """Return the hosts that this node has authenticated to, and so may send requests to."""
@@ -115,7 +108,9 @@ class NodePeers:
     def greet(self, places: Sequence[Place]) -> Iterator[tuple[Place, Greeting | PeerProblem]]:
         """Contact all addresses in parallel, without a token, and return each one's greeting."""
         limit_ms = self._request_timeout_ms or HANDSHAKE_MS_MAX
-        futures = [(place, self._pool.submit(_greet, place, limit_ms)) for place in places]
+        futures = [
+            (place, self._pool.submit(self._https.greet, place, limit_ms)) for place in places
+        ]
         return (
             (place, self._wait_for(future, f"{place.name} has not responded on port {place.port}."))
             for place, future in futures
@@ -125,10 +120,12 @@ class NodePeers:
         self, greetings: Sequence[Greeting], *, user: str, password: str, holder: str
     ) -> Iterator[tuple[Greeting, KnownHost | PeerProblem]]:
         """Log in to all greeted nodes in parallel, and return the token that each one issues."""
-        wanted = Authenticate(user=user, password=password, holder=holder, key=self._own_key())
+        wanted = Authenticate(
+            user=user, password=password, holder=holder, key=self._https.own_key()
+        )
         limit_ms = self._request_timeout_ms or CALL_MS_MAX
         futures = [
-            (found, self._pool.submit(_authenticate, found, wanted, limit_ms))
+            (found, self._pool.submit(self._https.authenticate, found, wanted, limit_ms))
             for found in greetings
         ]
         return (
@@ -144,7 +141,7 @@ class NodePeers:
         """
         places = [Place(name=host.name, address=host.address, port=host.port) for host in lent]
         greeted = {place.name: found for place, found in self.greet(places)}
-        own_key, known = self._own_key(), self.known_hosts()
+        own_key, known = self._https.own_key(), self.known_hosts()
         own_names = [
             name
             for name, found in greeted.items()
@@ -160,7 +157,7 @@ class NodePeers:
                 return replace(host, token="", fingerprint=own_key)
             if pinned is not None and pinned.fingerprint != greeting.fingerprint:
                 return PeerProblem(trouble=Trouble.OTHER_KEY, address=host.address, port=host.port)
-            issued = _ask_greeted(greeting, wanted, TokensIssued, token=host.token)
+            issued = self._https.ask_greeted(greeting, wanted, TokensIssued, token=host.token)
             if isinstance(issued, PeerProblem):
                 return issued
             if not issued.tokens:
@@ -187,15 +184,16 @@ class NodePeers:
         `MEANWHILE_S` while an answer is outstanding.
         """
         wait_ms_max = self._request_timeout_ms or wait_ms_max
-        known, own_key = (*hosts, *self.known_hosts()), self._own_key()
+        known, own_names = (*hosts, *self.known_hosts()), (self._local_name, self._host_name)
+        others = {name for name, _ in requests if find_name(name, own_names) is None}
+        own_key = self._https.own_key() if others else ""
         futures: list[tuple[str, str, Future[AnswerT | PeerProblem]]] = []
         for name, request in requests:
             host = _find_host(name, known)
-            is_own = host is not None and host.fingerprint == own_key
-            if is_own or find_name(name, (self._local_name, self._host_name)) is not None:
+            if name not in others or (host is not None and host.fingerprint == own_key):
                 future = self._pool.submit(self._ask_locally, request, answer)
             else:
-                future = self._pool.submit(self._ask_over_https, host, request, answer, wait_ms_max)
+                future = self._pool.submit(self._https.ask, host, request, answer, wait_ms_max)
             futures.append((name, _progress_text(name, request), future))
         return ((name, self._wait_for(future, what, meanwhile)) for name, what, future in futures)
 
@@ -216,84 +214,6 @@ class NodePeers:
             return PeerProblem(trouble=Trouble.REFUSED_CALL, code=first.code, detail=first.message)
         check(isinstance(given, answer), "a call gets the answer that is listed for it")
         return given  # type: ignore[return-value]  # checked above
-
-    def _ask_over_https(
-        self,
-        host: KnownHost | None,
-        request: NodeRequest,
-        answer: type[AnswerT],
-        wait_ms_max: int,
-    ) -> AnswerT | PeerProblem:
-        if host is None:
-            return PeerProblem(trouble=Trouble.NOT_KNOWN)
-        place = Place(name=host.name, address=host.address, port=host.port)
-        body = msgspec.json.encode(request)
-        try:
-            try:
-                context, is_certified = self._context()
-                return self._call(
-                    host, place, request, body, answer, wait_ms_max, context, is_certified
-                )
-            except LinkError as error:
-                if not error.is_handshake:
-                    raise
-            # The handshake failed, so the node may not trust our cluster's CA, or no longer does.
-            # Retry without a client certificate.
-            context, is_certified = client_context(), False
-            return self._call(
-                host, place, request, body, answer, wait_ms_max, context, is_certified
-            )
-        except LinkError as error:
-            return error.problem
-
-    def _call(
-        self,
-        host: KnownHost,
-        place: Place,
-        request: NodeRequest,
-        body: bytes,
-        answer: type[AnswerT],
-        wait_ms_max: int,
-        context: ssl.SSLContext,
-        is_certified: bool,
-    ) -> AnswerT:
-        link = open_link(place, context, wait_ms_max=max(wait_ms_max, CONNECT_MS_MAX))
-        try:
-            if not (_is_pinned(link, host.fingerprint) or self._is_certified(link, host.name)):
-                raise _refuse_key(place, link)
-            if is_certified:
-                link.confirm()
-            status, content = link.call(
-                CALL_NAMES[type(request)], body, token=host.token, wait_ms_max=wait_ms_max
-            )
-            return decode_answer(place, status, content, answer)
-        finally:
-            link.close()
-
-    def _is_certified(self, link: NodeLink, name: str) -> bool:
-        """Return whether the peer's certificate is for this name and signed by the cluster's CA."""
-        authority = self._files.read(FileName.CLUSTER_CA)
-        if authority is None:
-            return False
-        pem = ssl.DER_cert_to_PEM_cert(link.certificate).encode()
-        return is_signed_by(pem, authority) and is_same_name(name_of(pem), name)
-
-    def _own_key(self) -> str:
-        """Return the fingerprint of this node's key, or "" if it has no key yet."""
-        pem = read_if_there(self._paths.node_certificate, size_max=PEM_SIZE_MAX)
-        return fingerprint(ssl.PEM_cert_to_DER_cert(pem.decode())) if pem else ""
-
-    def _context(self) -> tuple[ssl.SSLContext, bool]:
-        """Return a TLS context, and whether it presents a client certificate.
-
-        It does so if this node has a certificate from a cluster's CA.
-        """
-        context = client_context()
-        certificate = self._paths.cluster / "node.crt"
-        if not certificate.exists():
-            return context, False
-        context.load_cert_chain(certificate, self._paths.node_key)
-        return context, True
 
 
 def _find_host(name: str, hosts: Sequence[KnownHost]) -> KnownHost | None:
@@ -330,58 +250,3 @@ def _progress_text(name: str, request: NodeRequest) -> str:
     if call in _SLOW_CALLS:
         return f"{name} is {_SLOW_CALLS[call]}."
     return f"{name} has not responded yet (request: {call})."
-
-
-def _greet(place: Place, wait_ms_max: int) -> Greeting | PeerProblem:
-    try:
-        return greet(place, wait_ms_max=wait_ms_max)
-    except LinkError as error:
-        return error.problem
-
-
-def _ask_greeted(
-    greeting: Greeting,
-    request: NodeRequest,
-    answer: type[AnswerT],
-    *,
-    token: str = "",
-    wait_ms_max: int = CALL_MS_MAX,
-) -> AnswerT | PeerProblem:
-    """Send a request without a client certificate, and only to the key seen in the greeting."""
-    place = Place(name=greeting.name, address=greeting.address, port=greeting.port)
-    name, body = CALL_NAMES[type(request)], msgspec.json.encode(request)
-    try:
-        link = open_link(place, client_context(), wait_ms_max=wait_ms_max)
-        try:
-            if not _is_pinned(link, greeting.fingerprint):
-                raise _refuse_key(place, link)
-            status, content = link.call(name, body, token=token, wait_ms_max=wait_ms_max)
-            return decode_answer(place, status, content, answer)
-        finally:
-            link.close()
-    except LinkError as error:
-        return error.problem
-
-
-def _authenticate(
-    greeting: Greeting, wanted: Authenticate, wait_ms_max: int
-) -> KnownHost | PeerProblem:
-    """Ask one node for a token."""
-    given = _ask_greeted(greeting, wanted, Authenticated, wait_ms_max=wait_ms_max)
-    if isinstance(given, PeerProblem):
-        return given
-    return KnownHost(
-        name=greeting.name,
-        address=greeting.address,
-        port=greeting.port,
-        token=given.token,
-        fingerprint=greeting.fingerprint,
-    )
-
-
-def _is_pinned(link: NodeLink, wanted: str) -> bool:
-    return hmac.compare_digest(fingerprint(link.certificate), wanted)
-
-
-def _refuse_key(place: Place, link: NodeLink) -> LinkError:
-    return LinkError(PeerProblem(trouble=Trouble.OTHER_KEY, address=link.address, port=place.port))
