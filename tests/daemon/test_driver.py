@@ -7,6 +7,7 @@ from collections.abc import Callable, Coroutine, Iterator
 from paceline.adapters.process.loop_turns import LoopTurns
 from paceline.daemon.driver import Driver
 from paceline.daemon.loop import StallMeter, make_loop
+from paceline.model.client_network import Connection
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.status import ClusterStatus
 from paceline.replica.effects import (
@@ -24,9 +25,11 @@ from paceline.replica.events import (
     InboxEmpty,
     JournalWritten,
     LoopStalled,
+    NetworkProbed,
     Submitted,
     TimerFired,
 )
+from paceline.replica.member.announcer import TEST_PREFIX
 from paceline.replica.requests import ForgetNode, Outcome, RequestAnswer
 
 
@@ -144,6 +147,16 @@ def test_inbox_empty_is_said_once_when_everything_was_handled() -> None:
         JournalWritten(sequence=2),
         InboxEmpty(),
     ]
+
+
+def test_routine_test_of_the_network_wakes_no_watcher_of_the_status() -> None:
+    async def story(driver: Driver, hands: FakeHands, clock: FakeClock) -> None:
+        for name, changes in ((f"{TEST_PREFIX}eth0", 0), ("of a fencing", 1)):
+            driver.feed(NetworkProbed(operation_id=name, connection=Connection.CONNECTED))
+            await turns()
+            assert driver.changes == changes
+
+    run(FakeReplica(), story)
 
 
 def test_inbox_empty_waits_when_an_event_comes_while_looking() -> None:

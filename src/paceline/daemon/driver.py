@@ -62,7 +62,16 @@ from paceline.replica.effects import (
     WriteCib,
     WriteJournal,
 )
-from paceline.replica.events import Delivered, Event, InboxEmpty, LoopStalled, Submitted, TimerFired
+from paceline.replica.events import (
+    Delivered,
+    Event,
+    InboxEmpty,
+    LoopStalled,
+    NetworkProbed,
+    Submitted,
+    TimerFired,
+)
+from paceline.replica.member.announcer import TEST_PREFIX
 from paceline.replica.requests import Outcome, Request, RequestAnswer
 
 INBOX_MAX = 200_000
@@ -77,6 +86,11 @@ REQUESTS_MAX = 1000
 NO_NEWS = frozenset({"Ping", "Pong", "Digest", "LineHeard", "InboxEmpty", "TimerFired"})
 """Events and entries that come also while nothing happens, and change no status by themselves."""
 _OVER = object()
+
+
+def _is_routine_test(event: Event) -> bool:
+    """The test that comes with an address's announcement changes no status either."""
+    return isinstance(event, NetworkProbed) and event.operation_id.startswith(TEST_PREFIX)
 
 
 class Driver:
@@ -220,7 +234,7 @@ class Driver:
             yield
         yield from self._after_event()
         self._handled[name] += 1
-        self.changes += what not in NO_NEWS
+        self.changes += what not in NO_NEWS and not _is_routine_test(event)
         if self._leave is not None and not self.leaving.done():
             # Not earlier: the rest of this event needs the journal, which is closed then.
             self.leaving.set_result(self._leave)
