@@ -14,7 +14,7 @@ from paceline.model.service.observation import Answer, Hearing, NewClient, Outco
 from paceline.model.snapshot import Snapshot
 from paceline.services.checks.results import verdict_of
 from paceline.services.observer import Interfaces
-from paceline.services.questions import AskKernel, AskServer, Publish, SavePasses
+from paceline.services.questions import AskKernel, AskNetwork, AskServer, Publish, SavePasses
 from paceline.services.watch import NodeWatch
 
 
@@ -159,3 +159,29 @@ def test_node_that_failed_without_its_own_address_is_eligible_when_that_is_back(
     assert still.wait(4).mark("node2") == "failed"
     still.watches["node2"].follow_interfaces(own, still.now_ms)
     assert still.wait(4).mark("node2") == ("" if had_lost_it else "failed")
+
+
+def test_first_address_of_a_network_stands_for_the_others_until_its_answer_changes(tmp_path):
+    cluster, further = ExampleCluster(tmp_path), ("192.0.2.11", "192.0.2.12", "198.51.100.10")
+    for number, address in enumerate(further):
+        cluster.run(f"pcs resource create ip{number} IPaddr2 ip={address} --group website")
+    cluster.run("paceline service check add website http://192.0.2.10/")
+    cluster.run("paceline service check failover website on")
+    still = StillCluster(snapshot(cluster)).wait(1)
+    for number, watch in enumerate(still.watches.values(), start=1):
+        own = (f"192.0.2.{number}/24", f"198.51.100.{number}/24")
+        watch.follow_interfaces(Interfaces(addresses=own), still.now_ms)
+
+    def asked(seconds):
+        still.effects.clear()
+        effects = still.wait(seconds).effects
+        return {x.address for node, x in effects if node == "node3" and isinstance(x, AskNetwork)}
+
+    assert asked(10) == {"192.0.2.10", "198.51.100.10"}
+    working = still.hear
+    still.hear = lambda node: Hearing(gateway=False) if node == "node3" else working(node)
+    assert asked(7) == {"192.0.2.10", *further}
+    assert still.mark("node3") == "cut-off"
+    still.hear = working
+    assert still.wait(10).mark("node3") == ""
+    assert asked(10) == {"192.0.2.10", "198.51.100.10"}

@@ -5,9 +5,9 @@ node reports a failure, every node asks everything: often at first, and then les
 """
 
 import zlib
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence, Set
 from dataclasses import dataclass, replace
-from ipaddress import ip_address, ip_interface, ip_network
+from ipaddress import IPv4Network, IPv6Network, ip_address, ip_interface, ip_network
 
 from msgspec import structs
 
@@ -62,6 +62,8 @@ BEAT_MS = 1_000
 WEB_PORTS = (80, 443)
 DESTINATIONS_MAX = 8
 
+Network = IPv4Network | IPv6Network
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Interfaces:
@@ -111,6 +113,8 @@ class Observer:
         """When a failed run of the check command began that no second run has confirmed yet."""
         self._destination_ports: dict[str, int] = {}
         self._links = {each: Link(address=each) for each in watched.addresses}
+        self._firsts: dict[str, str] = {}
+        """For each further address in a local network, the first one there."""
         self._traffic: tuple[Traffic | None, int] = None, 0
         self._crowded_ms = 0
         """When the kernel last showed many requests in progress."""
@@ -158,7 +162,8 @@ class Observer:
                     address=address, has_carrier=has_carrier, carrier_changed_ms=now_ms
                 )
                 self._answered_ms.clear()
-        own = map(ip_interface, interfaces.addresses if self._links else ())
+        own = [*map(ip_interface, interfaces.addresses if self._links else ())]
+        self._firsts = _find_firsts(self._watched.addresses, {each.network for each in own})
         near = (each.ip for each in own if ip_address(self._watched.addresses[0]) in each.network)
         self.address = str(next(near, ""))
 
@@ -222,6 +227,8 @@ class Observer:
         # A check that passes shows that this node's network works, but not a gateway's return.
         is_shown = attention.is_checker and not (is_alarm or is_holder) and len(self._links) == 1
         for link in self._links.values():
+            if not is_alarm and self._is_like_first(link):
+                continue
             is_rare = (
                 is_shown
                 and watched.requests
@@ -261,6 +268,11 @@ class Observer:
         # Ahead of time: without a carrier, DNS may not work.
         if standing.database and (host := standing.database.hosts.get(self._node, "")):
             yield Resolve(resource=name, name=host), ROUTINE_MS
+
+    def _is_like_first(self, link: Link) -> bool:
+        """The first address of a network stands for the others, while their answers are its own."""
+        first = self._links.get(self._firsts.get(link.address, ""))
+        return first is not None and link.streak is not None and link.hearing == first.hearing
 
     def _own_questions(
         self, evidence: Evidence, attention: Attention
@@ -440,6 +452,16 @@ class Observer:
         if link.streak and link.hearing == hearing:
             streak = structs.replace(streak, first_ms=link.streak.first_ms)
         self._links[link.address] = structs.replace(link, hearing=hearing, streak=streak)
+
+
+def _find_firsts(addresses: Sequence[str], networks: Set[Network]) -> dict[str, str]:
+    firsts: dict[frozenset[Network], str] = {}
+    found = {}
+    for text in addresses:
+        near = frozenset(each for each in networks if ip_address(text) in each)
+        if near and (first := firsts.setdefault(near, text)) != text:
+            found[text] = first
+    return found
 
 
 def _with_destination(check: str, answer: Answer) -> str:
