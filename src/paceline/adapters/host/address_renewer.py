@@ -47,12 +47,15 @@ class AddressRenewer:
     def keep_running(self) -> bool:
         """Start the process if it is missing, and say whether it has work. Raises OSError."""
         self._children = [pid for pid in self._children if not os.waitpid(pid, os.WNOHANG)[0]]
-        if not _read_files(self._folder):
+        try:
+            lock = os.open(self._folder, os.O_RDONLY)
+        except FileNotFoundError:
             return bool(self._children)
-        lock = os.open(self._folder, os.O_RDONLY)
         try:
             with suppress(BlockingIOError):
                 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                if not _read_files(self._folder):
+                    return bool(self._children)
                 self._children.append(self._spawn(lock))
         finally:
             os.close(lock)

@@ -102,11 +102,14 @@ def read_address_rows(version: int) -> list[tuple[LocalAddress, bytes]]:
     return [(_parse_address(row), row) for row in rows]
 
 
-@lru_cache(maxsize=1024)  # Every service reads the addresses of all services.
 def _parse_address(row: bytes) -> LocalAddress:
-    _, length, flags, scope, device = _ADDRESS.unpack_from(row)
     found = attributes(row, _ADDRESS.size)
-    packed = found.get(_IFA_LOCAL) or found[_IFA_ADDRESS]
+    return _make_address(row[: _ADDRESS.size], found.get(_IFA_LOCAL) or found[_IFA_ADDRESS])
+
+
+@lru_cache(maxsize=1024)  # The rest of a row has its lifetimes, which may change each second.
+def _make_address(fixed: bytes, packed: bytes) -> LocalAddress:
+    _, length, flags, scope, device = _ADDRESS.unpack(fixed)
     return LocalAddress(
         address=ip_address(packed),
         network=ip_network((packed, length), strict=False),
