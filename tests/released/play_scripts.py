@@ -31,6 +31,8 @@ from paceline.commands.dispatch.run import Session, run_words
 from paceline.ports.host_calls import Listener, UnitState
 
 FOLDER = Path(__file__).with_name("scripts")
+NEWER = ("paceline-idle-interval",)
+"""Settings that later releases add, and that change nothing for a script."""
 ACCIDENTAL = {"dc-version", "paceline-synced", "last-lrm-refresh"}
 """Properties whose values differ from run to run."""
 
@@ -134,7 +136,7 @@ def _facts(cluster: ExampleCluster) -> set[str]:
     for each in root.iterfind("configuration//*[@id]"):
         values = dict(each.attrib)
         name = values.pop("id")
-        if each.tag == "nvpair" and values["name"] not in ACCIDENTAL:
+        if each.tag == "nvpair" and values["name"] not in (*ACCIDENTAL, *NEWER):
             facts.add(f"{each.getparent().get('id')}: {values['name']}={values['value']}")
         elif each.tag == "group":
             facts.add(f"group {name}: {' '.join(each.xpath('primitive/@id'))}")

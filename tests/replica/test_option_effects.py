@@ -379,6 +379,12 @@ def is_the_connection_to_a_migrating_guest_moved_live(setting):
     return Release(is_moving=True) in cluster.far.heard
 
 
+@shows("resource", "paceline-idle-interval", "30min", None, "1800000")
+def idle_interval_that_the_monitor_of_an_address_gets(setting):
+    cluster = running(setting, primitive("a", agent="IPaddr2"))
+    return dict(cluster.monitors()[0].action.meta).get("paceline_idle_interval")
+
+
 @shows("resource", "container-attribute-target", "host", None, "worker2")
 def host_that_an_agent_in_a_bundle_is_told(setting):
     bundle = '<bundle id="box"><podman image="x"/><network control-port="3121"/>' + A + "</bundle>"

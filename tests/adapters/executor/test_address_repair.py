@@ -1,14 +1,17 @@
 """A virtual IP that is removed behind the cluster's back, with the real IPaddr2 and kernel."""
 
 import asyncio
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 
 import pytest
 from msgspec.structs import replace
 from tests.harness.namespaces import hosts
 
 from paceline.adapters.executor import address_repair
+from paceline.adapters.executor.runner import AgentRunner
+from paceline.adapters.interfaces import InterfaceWatch
 from paceline.daemon.addresses import is_unanswered
+from paceline.model.idle_monitors import ACTION_META
 from paceline.model.plan import Agent
 
 pytestmark = pytest.mark.lab
@@ -20,7 +23,8 @@ AGENT = Agent(agent_class="ocf", provider="heartbeat", agent_type="IPaddr2")
 
 class Node:
     def __init__(self, site, make_operation, host, other):
-        self.other = other
+        self.other, self.may_repair = other, True
+        self.given = {"ip": ADDRESS, "nic": "eth0", "cidr_netmask": "24", "arp_count": "1"}
         self.site, self.make, self.run = site, make_operation, host.run
         self.asked, self.allowed, self.restored = asyncio.Event(), asyncio.Queue(), asyncio.Queue()
 
@@ -28,8 +32,8 @@ class Node:
         self.asked.set()
         return await self.allowed.get()
 
-    def execute(self, task, ip=ADDRESS, **more):
-        given = {"ip": ip, "nic": "eth0", "cidr_netmask": "24", "arp_count": "1"}
+    def execute(self, task, ip=None, **more):
+        given = self.given | ({"ip": ip} if ip else {})
         made = self.make(task, parameters=tuple(given.items()), **more)
         self.executor.execute(replace(made, action=replace(made.action, agent=AGENT)))
 
@@ -43,7 +47,8 @@ class Node:
         policy = address_repair.RepairPolicy(
             allows=self.allows, is_free=is_unanswered, on_restored=self.restored.put_nowait
         )
-        following = asyncio.create_task(self.executor.addresses.follow(policy))
+        follow = self.executor.addresses.follow(policy if self.may_repair else None)
+        following = asyncio.create_task(follow)
         self.execute("start")
         self.execute("monitor", **{"interval_ms": 3_600_000, **monitor})
         await self.results(0)
@@ -137,3 +142,109 @@ def test_missing_interface_is_a_failure_of_this_node_alone_and_the_stop_succeeds
         assert await node.results(5) == [6, 0, 1, 0, 7]
 
     node.play(story)
+
+
+RESTING = {"interval_ms": 50, "meta": ((ACTION_META, "3600000"),)}
+IPV6 = {"ip": "2001:db8::30", "cidr_netmask": "64"}
+
+
+@pytest.fixture
+def runs(monkeypatch):
+    """Collect the runs of recurring monitors."""
+    found, run = asyncio.Queue(), AgentRunner.run
+
+    def counting(self, operation, on_answer):
+        if operation.action.interval_ms:
+            found.put_nowait(operation)
+        run(self, operation, on_answer)
+
+    monkeypatch.setattr(AgentRunner, "run", counting)
+    return found
+
+
+async def wait_for_rest(runs):
+    """Return when the monitor has left out ten runs."""
+    with suppress(TimeoutError):
+        while True:
+            await asyncio.wait_for(runs.get(), 0.5)
+
+
+@pytest.mark.parametrize(
+    ("given", "fault"),
+    [
+        ({}, f"ip address delete {ADDRESS}/24 dev eth0"),
+        ({}, FLUSH),
+        ({}, "ip link delete eth0"),
+        ({}, "ip link set eth0 down; ip link set eth0 name other"),
+        (IPV6, "ip address delete 2001:db8::30/64 dev eth0"),
+        (IPV6, "ip link set eth0 down"),
+    ],
+)
+def test_resting_monitor_notices_each_fault(node, runs, given, fault):
+    node.run("ip address add 2001:db8::1/64 dev eth0 nodad")
+    node.given, node.may_repair = node.given | given, False
+
+    async def story():
+        await wait_for_rest(runs)
+        node.run(fault)
+        assert await node.results(1) != [0]
+
+    node.play(story, **RESTING)
+
+
+def test_monitor_runs_at_once_if_the_prefix_length_changes(node):
+    node.may_repair = False
+
+    async def story():
+        node.run(f"ip address add {ADDRESS}/16 dev eth0; ip address delete {ADDRESS}/24 dev eth0")
+        assert await node.results(1) == [7]
+
+    node.play(story)
+
+
+def test_flapping_carrier_and_renewed_lifetimes_run_no_agent(node, runs):
+    async def story():
+        await wait_for_rest(runs)
+        for state in ("down", "up") * 3:
+            node.other.run(f"ip link set eth0 {state}")
+            node.run(f"ip address change {ADDRESS}/24 dev eth0 valid_lft 80 preferred_lft 80")
+            await asyncio.sleep(0.1)
+        assert runs.empty()
+
+    node.play(story, **RESTING | {"interval_ms": 100_000})
+
+
+@pytest.mark.parametrize(
+    ("given", "meta"),
+    [
+        ({}, ()),
+        ({}, ((ACTION_META, "300"),)),
+        ({"nic": ""}, RESTING["meta"]),
+        ({"arp_count_refresh": "1"}, RESTING["meta"]),
+    ],
+    ids=["no idle interval", "idle interval is over", "depends on a route", "sends ARP"],
+)
+def test_other_monitors_go_on(node, runs, given, meta):
+    node.given |= given
+
+    async def story():
+        for _ in range(6):
+            await runs.get()
+
+    node.play(story, interval_ms=50, meta=meta)
+
+
+def test_monitor_does_not_rest_while_the_interfaces_cannot_be_read(node, runs, monkeypatch):
+    def fail(_watch):
+        raise OSError("too many open files")
+
+    async def story():
+        await wait_for_rest(runs)
+        with monkeypatch.context() as patch:
+            patch.setattr(InterfaceWatch, "read_if_changed", fail)
+            node.run("ip address add 198.51.100.2/24 dev eth0")
+            for _ in range(3):
+                await runs.get()
+        await wait_for_rest(runs)
+
+    node.play(story, **RESTING)

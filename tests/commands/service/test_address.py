@@ -105,3 +105,17 @@ def test_each_of_many_addresses_that_is_in_use_is_named(pair):
     pair.systems[0].neighbors |= dict.fromkeys((more[0], more[-1]), "02:00:00:00:00:07")
     said = pair.refused(f"{ADDRESS} --more-addresses {','.join(more)}")
     assert [each for each in more if f"{each} is already in use" in said] == [more[0], more[-1]]
+
+
+def test_update_gives_an_older_service_the_idle_interval_and_keeps_the_users_own(pair):
+    assert "meta paceline-idle-interval=30min" in pair.run(
+        f"{ADDRESS} --more-addresses 10.0.0.2/24"
+    )
+    assert "Warning" not in pair.run("pcs resource meta vip-ip-10.0.0.2 paceline-idle-interval=0")
+    pair.refused("pcs resource meta vip-ip paceline-idle-interval=soon")
+    pair.run("pcs resource meta vip-ip paceline-idle-interval=")
+    said = pair.run("paceline service update vip --dry-run")
+    assert (
+        said.count("idle-interval=") == said.count("meta vip-ip paceline-idle-interval=30min") > 0
+    )
+    assert "restart" not in said

@@ -1,4 +1,8 @@
-"""Put back a virtual IP that something outside the cluster has removed.
+"""Follow the virtual IPs in the kernel, and put back one that something else has removed.
+
+A monitor runs at once when its address leaves its place, and may rest while it stays there
+(`model.idle_monitors`). If the node's own address has gone too, as during `ifdown` and `ifup`, a
+restart could only fail. The monitor then runs when that address returns, or at its usual time.
 
 NetworkManager and systemd-networkd remove foreign addresses whenever they apply their settings.
 The usual recovery would wait for the next monitor, and then restart all that depends on the
@@ -20,8 +24,8 @@ from msgspec.structs import replace
 
 from paceline.adapters.executor.recurring import Recurring
 from paceline.adapters.executor.results import Answer
-from paceline.adapters.executor.virtual_ip import find_address
-from paceline.adapters.interfaces import Interface, InterfaceWatch, network_of
+from paceline.adapters.executor.virtual_ip import find_address, find_idle_place
+from paceline.adapters.interfaces import Interface, InterfaceWatch, Network, network_of
 from paceline.model.identifiers import ResourceId
 from paceline.model.operation import Operation
 from paceline.model.plan import PlannedAction
@@ -30,6 +34,8 @@ from paceline.model.status import OperationOutcome
 NETWORK_S_MAX, LOOK_S = 3.0, 0.05
 """How long a repair waits for the node's own address, and how often it looks. An address that is
 added first becomes the primary one, and the source of all the node's connections."""
+RETRY_S = 1.0
+"""The pause after a reading that has failed, as for a lack of file descriptors."""
 REPAIRS_MAX, REPAIRS_S = 5, 60.0
 """An address that is removed more often than this counts as failed."""
 
@@ -58,39 +64,79 @@ class AddressRepair:
         self._run, self._hurry = run, hurry
         self._policy: RepairPolicy | None = None
         self._active: dict[ResourceId, tuple[Recurring, IPv4Address | IPv6Address]] = {}
-        self._interfaces: dict[str, Interface] = {}
+        self._places: dict[bytes, set[tuple[str, str]]] = {}
+        """The interfaces and prefix lengths of each address of this machine."""
+        self._networks: dict[Network, set[bytes]] = {}
+        """The addresses in each network, on the interfaces that work."""
+        self._watch: InterfaceWatch | None = None
+        """The source of those two. None during a reading, and after one that has failed."""
+        self._has_news = asyncio.Event()
         self._repaired_s: list[tuple[ResourceId, float]] = []
         self._tasks: set[asyncio.Task[None]] = set()
 
-    async def follow(self, policy: RepairPolicy) -> None:
-        """Follow the kernel's addresses and repair them, until cancelled."""
+    async def follow(self, policy: RepairPolicy | None) -> None:
+        """Follow the kernel's addresses until cancelled. Without a policy, none is repaired."""
         watch, self._policy = InterfaceWatch(), policy
         try:
             while True:
-                with suppress(OSError):
-                    if (found := await asyncio.to_thread(watch.read_if_changed)) is not None:
-                        self._take(found)
+                if watch.has_news():
+                    self._watch = None
+                    with suppress(OSError):
+                        if (found := await asyncio.to_thread(watch.read_if_changed)) is not None:
+                            self._take(found)
+                        self._watch = watch
+                self._has_news.clear()
                 await asyncio.sleep(LOOK_S)
-                await _wait_for_news(watch)
+                await self._wait_for_news(watch.descriptor)
         finally:
-            self._policy = None
+            self._policy = self._watch = None
             watch.close()
 
+    async def _wait_for_news(self, descriptor: int | None) -> None:
+        if descriptor is None:
+            await asyncio.sleep(NETWORK_S_MAX)
+            return
+        loop = asyncio.get_running_loop()
+        loop.add_reader(descriptor, self._has_news.set)
+        try:
+            with suppress(TimeoutError):
+                async with asyncio.timeout(None if self._watch else RETRY_S):
+                    await self._has_news.wait()
+        finally:
+            loop.remove_reader(descriptor)
+
     def _take(self, interfaces: dict[str, Interface]) -> None:
-        self._interfaces = interfaces
-        present = {packed for each in interfaces.values() for packed, _ in each.addresses}
+        before, self._places, self._networks = self._places, {}, {}
+        for name, each in interfaces.items():
+            for packed, mask in each.addresses:
+                network = network_of((packed, mask))
+                self._places.setdefault(packed, set()).add((name, str(network.prefixlen)))
+                if each.has_carrier:
+                    self._networks.setdefault(network, set()).add(packed)
         for monitor, address in self._active.values():
-            if address.packed not in present and self._has_network(address):
+            places = self._places.get(address.packed)
+            has_moved = places and not places.issuperset(before.get(address.packed, ()))
+            if has_moved or self._is_missing(address):
                 self._hurry(monitor)
+
+    def is_in_place(self, monitor: Recurring) -> bool:
+        """Say whether a monitor has succeeded, and the kernel still shows all that it looks for."""
+        action = monitor.operation.action
+        if self._watch is None or monitor.last_rc != 0 or action.resource not in self._active:
+            return False
+        if self._watch.has_news():
+            self._has_news.set()  # The descriptor no longer shows it.
+            return False
+        address = self._active[action.resource][1]
+        return find_idle_place(action) in self._places.get(address.packed, ())
+
+    def _is_missing(self, address: IPv4Address | IPv6Address) -> bool:
+        return address.packed not in self._places and self._has_network(address)
 
     def _has_network(self, address: IPv4Address | IPv6Address) -> bool:
         """Say whether an interface that works has another address in this one's network."""
-        return any(
-            address in network_of((packed, mask))
-            for each in self._interfaces.values()
-            for packed, mask in each.addresses
-            if each.has_carrier and packed != address.packed
-        )
+        near = (found for network, found in self._networks.items() if address in network)
+        return any(each != address.packed for found in near for each in found)
 
     def give_up(self, resource: ResourceId) -> None:
         """Repair nothing until a monitor has found this resource active again."""
@@ -103,9 +149,13 @@ class AddressRepair:
             self._run(recurring.operation, on_answer)
             return
 
+        places = self._places
+
         def answered(answer: Answer) -> None:
             if _is_success(answer):
                 self._active[action.resource] = recurring, address
+                if places is not self._places and self._is_missing(address):
+                    self._hurry(recurring)  # It may have gone after the agent had seen it.
                 on_answer(answer)
             else:
                 task = asyncio.ensure_future(self._repair(recurring, answer, on_answer))
@@ -153,18 +203,6 @@ class AddressRepair:
         if is_restored := _is_success(await asyncio.shield(started)):
             policy.on_restored(resource)
         return is_restored
-
-
-async def _wait_for_news(watch: InterfaceWatch) -> None:
-    if (descriptor := watch.descriptor) is None:
-        await asyncio.sleep(NETWORK_S_MAX)
-        return
-    loop, has_news = asyncio.get_running_loop(), asyncio.Event()
-    loop.add_reader(descriptor, has_news.set)
-    try:
-        await has_news.wait()
-    finally:
-        loop.remove_reader(descriptor)
 
 
 def _is_success(answer: Answer) -> bool:

@@ -35,6 +35,7 @@ class AgentExecutor:
 
     one-time:  asked --turn--> running --answer--> said
     recurring: asked --turn--> running --answer--> said if new --next place--> asked ...
+               an address's monitor leaves out the places at which it rests
                any --cancelled--> a run under way ends unsaid
     """
 
@@ -234,6 +235,17 @@ class AgentExecutor:
             recurring.timer.cancel()
             self._ask_recurring(recurring)
 
+    def _wait_for_place(self, recurring: Recurring) -> None:
+        wait = 0 if recurring.is_hurried else wait_ms(recurring.key, self._clock.now_ms())
+        recurring.timer = self._loop.call_later(wait / 1000, self._reach_place, recurring)
+
+    def _reach_place(self, recurring: Recurring) -> None:
+        may_rest = not recurring.is_hurried and self._clock.now_ms() < recurring.rests_until_ms
+        if may_rest and self.addresses.is_in_place(recurring):
+            self._wait_for_place(recurring)
+        else:
+            self._ask_recurring(recurring)
+
     def _ask_recurring(self, recurring: Recurring) -> None:
         recurring.timer, recurring.is_hurried = None, False
         operation, asked_ms = recurring.operation, self._clock.now_ms()
@@ -255,8 +267,8 @@ class AgentExecutor:
                 if recurring.take(answer.outcome, answer.rc, run_ms=began_ms):
                     changed_ms = recurring.last_rc_change_ms
                     self._say(operation, answer, began_ms, changed_ms, queue_ms)
-                wait = 0 if recurring.is_hurried else wait_ms(recurring.key, self._clock.now_ms())
-                recurring.timer = self._loop.call_later(wait / 1000, self._ask_recurring, recurring)
+                recurring.begin_rest(self._clock.now_ms())
+                self._wait_for_place(recurring)
 
             self.addresses.run(recurring, ended)
 

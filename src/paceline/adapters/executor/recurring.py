@@ -4,7 +4,9 @@ import zlib
 from asyncio import TimerHandle
 from dataclasses import dataclass
 
+from paceline.cib.parse.attributes import number_or
 from paceline.model.identifiers import ResourceId
+from paceline.model.idle_monitors import ACTION_META
 from paceline.model.operation import Operation
 from paceline.model.status import OperationOutcome
 
@@ -28,12 +30,20 @@ class Recurring:
     """None while a run waits for its turn, or is under way."""
     is_hurried: bool = False
     """Something has changed since that run was asked for, so the next one follows at once."""
+    rests_until_ms: int = 0
+    """Until then, a run is left out if its result is known to be the same as the last one's."""
 
     @property
     def key(self) -> RecurringKey:
         """What it is known by."""
         action = self.operation.action
         return action.resource, action.task, action.interval_ms
+
+    def begin_rest(self, now_ms: int) -> None:
+        """Begin the idle interval after a run, if the operation has one."""
+        action = self.operation.action
+        if idle_ms := number_or(dict(action.meta).get(ACTION_META), 0):
+            self.rests_until_ms = now_ms + wait_ms((action.resource, action.task, idle_ms), now_ms)
 
     def take(self, outcome: OperationOutcome, rc: int, *, run_ms: int) -> bool:
         """Take a run's answer; say whether it is new. `run_ms`: when it ran, since 1970."""

@@ -46,6 +46,17 @@ def find_address(monitor: PlannedAction) -> IPv4Address | IPv6Address | None:
         return None
 
 
+def find_idle_place(monitor: PlannedAction) -> tuple[str, str] | None:
+    """Return the interface and prefix length, if the monitor does nothing but look for them.
+
+    Without either of them it also depends on a route, and with `arp_count_refresh` it sends ARP.
+    """
+    given = _local_parameters(monitor)
+    nic, length = interface_of(given.get("nic", "")), given.get("cidr_netmask", "")
+    is_silent = given.get("arp_count_refresh", "") in ("", "0")
+    return (nic, length) if nic and length and is_silent else None
+
+
 def find_missing_interface(action: PlannedAction) -> str:
     """Return the `nic` of a virtual IP if this node has no such interface; otherwise ""."""
     nic = interface_of(_local_parameters(action).get("nic", ""))

@@ -31,6 +31,7 @@ from paceline.cib.options.cluster_options import (
 from paceline.cib.options.node_attributes import PATCH_PROGRESS, WHOLE_STOP
 from paceline.cib.parse.option_names import FENCE_TESTS, HOLD
 from paceline.model.health.node_report import REPORT_ATTRIBUTE, NodeReport
+from paceline.model.idle_monitors import IDLE_INTERVAL
 from paceline.model.postgresql import attributes as postgresql
 from paceline.model.postgresql.report import Report
 from paceline.model.restart import RESTART_ATTRIBUTE
@@ -42,6 +43,7 @@ from paceline.model.service.observation import OBSERVATION_PREFIX, Observation
 from paceline.model.service.preference import FAILBACK_PREFIX
 from paceline.model.service.readiness import READINESS_PREFIX, Readiness
 from paceline.model.stateless import STATELESS
+from paceline.model.values.durations import parse_duration_ms
 from paceline.model.values.stored_json import parse_stored
 
 PREFIX = "paceline-"
@@ -154,6 +156,12 @@ FEATURES = (
         names=(
             OwnName(Place.META, service_meta.FAILOVER_AFTER, WORD, services.parse_check_duration),
         ),
+    ),
+    Feature(
+        write="change the meta attribute `paceline-idle-interval`",
+        effect="decides how often the agent checks an address that the kernel shows in its place",
+        need=Need.NO_MORE,
+        names=(OwnName(Place.META, IDLE_INTERVAL, WORD, parse_duration_ms),),
     ),
     Feature(
         write="set the meta attribute `paceline-stateless`",

@@ -4,6 +4,7 @@ Source: "Pacemaker Explained", the chapters on resources, operations, collective
 """
 
 from paceline.cib.options.known_option import Effect, known
+from paceline.model.idle_monitors import IDLE_INTERVAL
 from paceline.model.stateless import STATELESS
 
 RESOURCE_OPTIONS = (
@@ -58,6 +59,12 @@ RESOURCE_OPTIONS = (
 )
 """Those that `pcs` offers for every resource."""
 OWN_RESOURCE_OPTIONS = (
+    known(
+        IDLE_INTERVAL,
+        "0",
+        "Of an IPaddr2 address with nic and cidr_netmask: run the monitor only this often while the"
+        " kernel shows the address in its place.",
+    ),
     known(
         STATELESS,
         "false",

@@ -12,6 +12,7 @@ from paceline.cib.options.service_meta import is_service_meta
 from paceline.cib.parse.options import option_sets_of, possible_values
 from paceline.cib.tree import Element
 from paceline.commands.request.contract import Request
+from paceline.model.idle_monitors import IDLE_INTERVAL
 from paceline.model.stateless import STATELESS
 
 RESOURCE_META = frozenset(option.name for option in RESOURCE_OPTIONS)
@@ -81,7 +82,7 @@ def note_meta_without_effect(
     alien = [
         name
         for name, value in meta.items()
-        if value and name not in known and name != STATELESS and not is_service_meta(name)
+        if value and name not in (*known, STATELESS, IDLE_INTERVAL) and not is_service_meta(name)
     ]
     if alien and not request.is_classic:
         noun, verb = ("attribute", "has") if len(alien) == 1 else ("attributes", "have")

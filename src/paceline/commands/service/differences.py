@@ -19,6 +19,8 @@ from paceline.commands.service.parts import (
 )
 from paceline.commands.service.recipe import ADDRESS_AGENT
 from paceline.model.configuration import Primitive
+from paceline.model.idle_monitors import IDLE_INTERVAL
+from paceline.model.resource_tree import own_meta
 
 _ADDRESS_PARAMETERS = ("ip", "cidr_netmask", "nic")
 
@@ -77,7 +79,10 @@ def _changes(old: Resource, new: Resource, present: Primitive) -> Iterator[Words
     operations = operation_words(each for each in new.operations if each not in old.operations)
     if values or operations:
         yield ("resource", "update", new.id, *pairs(values), *operations)
-    if meta := _changed(old.meta, new.meta):
+    meta = _changed(old.meta, new.meta)
+    if IDLE_INTERVAL in new.meta and IDLE_INTERVAL not in own_meta(present):
+        meta[IDLE_INTERVAL] = new.meta[IDLE_INTERVAL]  # An earlier release has made the address.
+    if meta:
         yield ("resource", "meta", new.id, *pairs(meta))
 
 

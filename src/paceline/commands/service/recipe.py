@@ -17,6 +17,7 @@ from paceline.commands.request.steps import Steps
 from paceline.commands.service.parts import Operation, Part, Resource, Words, resources_in, top_ids
 from paceline.model.errors import InvalidRequestError
 from paceline.model.host.packages import INSTALLERS, install_advice, package_name
+from paceline.model.idle_monitors import IDLE_INTERVAL
 from paceline.model.service.check_settings import PAGE_MISSING
 from paceline.model.service.readiness import Setup
 from paceline.model.service.services import Service, ban_id
@@ -32,6 +33,8 @@ from paceline.ports.host_calls import (
 from paceline.services.own_answers import OwnAnswers
 
 ADDRESS_AGENT = "ocf:heartbeat:IPaddr2"
+ADDRESS_META = {IDLE_INTERVAL: "30min"}
+"""A run of the agent takes about 0.1 s of a processor, and a service can have 300 addresses."""
 HAND_BACK = "hand-back"
 """The option of `service remove` that undoes `--take-over`."""
 UNIT_MONITOR = Operation(name="monitor", interval="10s", timeout="100s")
@@ -381,7 +384,8 @@ def address_resources(job: Job, *, group: str = "") -> tuple[Resource, ...]:
         nic, length = job.interfaces.get(text, ("", 0))
         values = {"ip": address, "cidr_netmask": prefix or str(length or ""), "nic": nic}
         name = f"{job.name}-ip" + (f"-{address.replace(':', '-')}" if found else "")
-        found.append(Resource(id=name, agent=ADDRESS_AGENT, parameters=values, group=group))
+        resource = Resource(id=name, agent=ADDRESS_AGENT, parameters=values, group=group)
+        found.append(replace(resource, meta=ADDRESS_META))
     return tuple(found)
 
 

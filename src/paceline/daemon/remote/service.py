@@ -123,6 +123,7 @@ class RemoteService:
             asyncio.get_running_loop().add_signal_handler(number, self._leave)
         for line in await self._executor.settle_orphans():
             self._notes.say("warning", "orphan-settled", line)
+        following = asyncio.ensure_future(self._executor.addresses.follow(None))
         try:
             await self._socket.open()
             server = await asyncio.start_server(
@@ -143,6 +144,7 @@ class RemoteService:
             self._notes.say("notice", "remote-leaves", f"exiting; resources left running: {left}")
             return self._exit_status
         finally:
+            following.cancel()
             self._upgrade.close()
             await self._socket.close()
             await self._executor.close(wait_ms_max=CLOSE_MS_MAX)

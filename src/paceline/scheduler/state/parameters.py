@@ -1,6 +1,8 @@
 """What an operation is called with: the agent's parameters, and what the digests are made of."""
 
 from paceline.cib.rule_evaluation import RuleContext, pick_values
+from paceline.model.idle_monitors import ACTION_META, IDLE_INTERVAL, idle_interval_ms
+from paceline.model.stateless import ADDRESS_AGENT
 from paceline.scheduler.state.failures import find_operation, operation_meta
 from paceline.scheduler.state.operation_meta import timeout_ms_of
 from paceline.scheduler.work import Node, Resource, Work
@@ -47,4 +49,13 @@ def operation_parameters(
     if interval_ms:
         meta = operation_meta(work, rsc, operation, task, interval_ms)
         values["CRM_meta_timeout"] = str(timeout_ms_of(meta))
+        values.update((f"CRM_meta_{name}", x) for name, x in idle_meta(rsc, interval_ms).items())
     return values
+
+
+def idle_meta(rsc: Resource, interval_ms: int) -> dict[str, str]:
+    """Return the idle interval of an address's monitor. A change of it restarts the monitor."""
+    if not interval_ms or IDLE_INTERVAL not in rsc.meta or rsc.agent != ADDRESS_AGENT:
+        return {}
+    idle_ms = idle_interval_ms(rsc.meta[IDLE_INTERVAL])
+    return {ACTION_META: str(idle_ms)} if idle_ms > interval_ms else {}

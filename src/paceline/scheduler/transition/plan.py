@@ -28,6 +28,7 @@ from paceline.scheduler.state.failures import find_operation, on_fail_of, operat
 from paceline.scheduler.state.op_history import OUTDATED
 from paceline.scheduler.state.operation_meta import timeout_ms_of
 from paceline.scheduler.state.parameters import (
+    idle_meta,
     operation_parameters,
     resource_parameters,
 )
@@ -438,6 +439,7 @@ def agent_meta(
     if action.target_rc:
         values["op_target_rc"] = str(action.target_rc)
     values.update(action.notify_meta)
+    values.update(idle_meta(rsc, action.interval_ms))
     if rsc.bundle is not None:
         values["bundle"] = rsc.bundle.id
     if node is not None and rsc.meta.get("container-attribute-target") == "host":
