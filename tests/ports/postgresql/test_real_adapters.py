@@ -2,11 +2,14 @@
 
 import os
 import signal
+import time
+from types import SimpleNamespace
 
 import pytest
 from tests.ports.postgresql.nodes import WAIT_S, diverge, start_streaming
 from tests.ports.postgresql.real_nodes import RealNode
 
+from paceline.adapters.postgresql import instance
 from paceline.adapters.postgresql.instance import SENDERS_WAIT_S
 
 pytestmark = [pytest.mark.lab, pytest.mark.large]
@@ -30,6 +33,23 @@ def test_consumer_that_never_confirms_delays_a_shutdown_only_by_its_timeout(
     assert one.settings.timeouts.consumer_s <= one.clock.now_s() - began_s < WAIT_S / 2
     assert one.instance.control().is_clean
     assert two.vote_by_sql() == one.wal.find_state().position
+
+
+def test_demotion_returns_with_the_last_wal_sent_and_without_a_fixed_wait(
+    one: RealNode, two: RealNode, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    one.add_settings("archive_mode = on\narchive_command = '/bin/sleep 600'")
+    start_streaming(one, two)
+    one.commit()
+    # The archiver keeps the server running, and a wait for any time would never end.
+    stopped_clock = SimpleNamespace(monotonic=lambda: 1.0, sleep=time.sleep)
+    with monkeypatch.context() as patch:
+        patch.setattr(instance, "time", stopped_clock)
+        one.instance.shut_down(WAIT_S, is_returning=True)
+    assert one.instance.is_running()
+    assert one.instance.control().is_clean
+    assert two.vote_by_sql() == one.wal.find_state().position
+    one.instance.shut_down(WAIT_S, is_cut_off=True)
 
 
 def test_primary_that_is_cut_off_does_not_wait_for_its_standby(

@@ -33,6 +33,8 @@ CUT_OFF_WAIT_S = 1
 ANSWER_WAIT_S = 10
 """A server that leaves a new connection without any answer for so long hangs."""
 _LOOK_S = 0.01
+_CONTROL_WAIT_S = 0.2
+"""Most shutdowns end sooner. Reading the control file takes a program, which would slow them."""
 _LOG_BYTES = 16_384
 _RECONNECT_WAITS_S = (0.02, 0.05, 0.1, 0.2, 0.5, 1.0)
 """Before each check that a new WAL receiver runs. The old one may take a moment to exit."""
@@ -358,7 +360,8 @@ class LocalInstance:
                 # The last checkpoint waits for logical senders, and for any that is stopped.
                 self.end(self.titles(f"walsender(?! {ROLE} )"))
                 _send(signal.SIGCONT, self.processes())
-            if not written_s and now_s - began_s > 0.2 and self.control().is_shut_down:
+            is_due = now_s - began_s > _CONTROL_WAIT_S or (is_returning and self._has_sent_all())
+            if not written_s and is_due and self.control().is_shut_down:
                 written_s = now_s
             if written_s and not sent_s:
                 senders = self.titles("walsender")
@@ -374,6 +377,9 @@ class LocalInstance:
                 _send(signal.SIGQUIT, self._postmaster())  # That also ends `archive_command`.
             time.sleep(_LOOK_S if now_s - began_s < 1 else 5 * _LOOK_S)
         self.kill()
+
+    def _has_sent_all(self) -> bool:
+        return self.is_stopping() and not self.titles("walsender")
 
     def end(self, pids: Iterable[int]) -> None:
         """Ask some of the server's processes to exit, also if a signal has stopped them."""
