@@ -5,7 +5,6 @@ import re
 
 from paceline.adapters.postgresql.instance import LocalInstance
 from paceline.adapters.postgresql.queries import Psql
-from paceline.model.secrecy.secret_names import embedded_secrets, is_secret_name
 from paceline.ports.postgresql.settings import ERR_ARGS, AgentError
 from paceline.ports.postgresql.storage import Files
 
@@ -41,6 +40,9 @@ def _for_arguments(name: str, value: str) -> str:
     Its name is still checked. The server accepts any text for a command, and for a setting of an
     extension that it has not loaded.
     """
+    # Its patterns take long to compile, and clients wait while a promotion loads.
+    from paceline.model.secrecy.secret_names import embedded_secrets, is_secret_name
+
     is_secret = any(embedded_secrets(value)) or ("." in name and is_secret_name(name))
     return "" if is_secret or name.endswith("_command") else value
 

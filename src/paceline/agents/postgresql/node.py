@@ -13,7 +13,7 @@ from paceline.model.postgresql.slots import SlotChanges
 from paceline.model.postgresql.verified import Verified, parse_verified
 from paceline.model.postgresql.wal import Position, Server
 from paceline.ports.postgresql.node import Ports
-from paceline.ports.postgresql.server import UnansweredError
+from paceline.ports.postgresql.server import Control, UnansweredError
 from paceline.ports.postgresql.settings import AgentError, Settings
 from paceline.ports.postgresql.storage import CONTROL_FILE, STANDBY_SIGNAL
 
@@ -163,11 +163,14 @@ class Node:
         """Return the state of the local standby as its files have it, if its data is usable."""
         return self.ports.wal.find_state() if self.has_data and self.is_standby else None
 
-    def find_resumable(self) -> Server | None:
-        """Return the stopped server, if it is the last primary and was shut down cleanly."""
+    def find_resumable(self, control: Control | None = None) -> Server | None:
+        """Return the stopped server, if it is the last primary and was shut down cleanly.
+
+        `control` is its control file, if the caller has just read that.
+        """
         if not self.has_data:
             return None
-        last, control = self.cluster.last_election(), self.ports.instance.control()
+        last, control = self.cluster.last_election(), control or self.ports.instance.control()
         timeline, lsn = control.reached.timeline, control.reached.lsn + CHECKPOINT_BYTES_MAX
         own = (self.name, control.system, timeline)
         is_last = last is not None and (last.node, last.system, last.timeline) == own

@@ -31,7 +31,7 @@ def report_stopped(node: Node, phase: Phase, *, keeps_failure: bool = False) -> 
         )  # fmt: skip
         control = ports.instance.control() if node.has_data else None
         if control is not None and last is not None and control.system == last.system:
-            reached, is_final = control.reached.rank, node.find_resumable() is not None
+            reached, is_final = control.reached.rank, node.find_resumable(control) is not None
             timeline, lsn = reached if is_final else max(reached, own.position.rank)
             report = replace(report, timeline=timeline, lsn=lsn, is_final=is_final)
             if phase is Phase.STOPPED:
