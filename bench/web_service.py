@@ -29,6 +29,8 @@ Two nodes after `paceline init --fencing ipmi --test-fencing` and `paceline serv
 Apache. Downtime in seconds for a client that begins a request every 10 ms: the **median** and the
 range. A request has *failed* after an error, or after 2 s without an answer.
 
+- A move breaks the connections that are open on the old node when its address is removed. This
+  client has one open in some moves, and more often on a busy machine.
 - On virtual machines `init` chooses timers that detect a loss in 2.2 s plus up to 3 s, and on bare
   metal it measures shorter ones. The lab tells it which of the two to assume.
 - A node that *hangs* keeps its power, and answers no packet. Fencing the first node waits for the
