@@ -24,6 +24,7 @@ systemctl enable --now corosync-qnetd"""
 """As Debian's package leaves it."""
 QUICK_RESYNC = "common { disk { c-plan-ahead 0; c-min-rate 0; resync-rate 20M; } }"
 """Beside a client's writes, DRBD's defaults need minutes after each reset."""
+SOFTDOG_FIRES = "softdog: Initiating system reboot"
 SQL = (
     f"timeout 20 {PACKAGES}/usr/bin/mariadb --no-defaults --connect-timeout=2 -N"
     " -h 192.168.222.40 -u wordpress -pchange-me wordpress -e"
@@ -86,12 +87,13 @@ def test_database_survives_a_pulled_plug(lab: Lab, tmp_path: Path) -> None:
 def test_database_survives_a_kernel_that_hangs_and_wakes_up(lab: Lab, tmp_path: Path) -> None:
     """`softdog` hangs with its kernel, so the old primary runs again for a moment."""
     with surviving(lab, "hang", tmp_path / "commits") as (victim, writer):
-        before = boots(lab, victim.name)
         lab.hang(victim.name)
         writer.wait_for_more()
         with suppress(LabError):  # The reset can come before the machine has answered.
             lab.thaw(victim.name)
-        wait_until(lambda: boots(lab, victim.name) > before, "the watchdog's reset")
+        wait_until(lambda: SOFTDOG_FIRES in lab.console(victim.name), "the watchdog's reset")
+        lab.crash(victim.name)  # User-mode Linux can get stuck in a restart from an interrupt.
+        lab.boot(victim.name)
 
 
 def test_database_survives_a_partition(lab: Lab, tmp_path: Path) -> None:
