@@ -92,7 +92,7 @@ def play_pulled_plug(scene: Scene) -> None:
     stage.until(
         survivor,
         "paceline history",
-        expect=("added the web service web", f"{survivor} took over", f"move web to {lost}"),
+        expect=("added the web service web", f"moved from {lost}", f"move web to {lost}"),
     )
 
 
