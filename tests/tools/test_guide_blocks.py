@@ -58,3 +58,10 @@ def test_readme_and_install_guide_show_the_same_three_commands() -> None:
     typed = [line.split()[:2] for line in example.splitlines()]
     assert typed == [["apt", "install"], ["paceline", "init"], ["paceline", "service"]]
     assert example in [block.text for block in parse(read("install"))]
+
+
+def test_readme_shows_only_what_the_demo_has_printed() -> None:
+    page = (GUIDE.parents[1] / "README.md").read_text(encoding="utf-8")
+    shown = page.partition("## Pull the plug")[2].split("```")[1].splitlines()[1:]
+    printed = iter((GUIDE.parent / "walk-through.txt").read_text(encoding="utf-8").splitlines())
+    assert shown and [line for line in shown if line != "..." and line not in printed] == []
