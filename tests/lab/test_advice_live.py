@@ -94,18 +94,6 @@ CASES = {
         shows=SCRIPT,
         undo=[script("true")],
     ),
-    "check command fails on the active node": Case(
-        "check-moved",
-        [
-            script("test ! -e /tmp/broken"),
-            f"{UPDATE} --check-command {SCRIPT}",
-            "paceline service move vip worker1",
-            lambda x: x.wait(10),
-            "touch /tmp/broken",
-        ],
-        shows="vip.*worker2",
-        undo=["rm /tmp/broken", "paceline resource cleanup vip"],
-    ),
     "interface disabled": Case(
         "interface-down",
         ["paceline service move vip worker1", on("worker2", "ip link set ens33 down")],
@@ -122,9 +110,9 @@ CASES = {
         [
             worker2_drops("udp dport 5405-5412"),
             lambda x: x.wait(20),
-            on("worker1", "paceline node attribute worker1 side=one"),
-            on("worker2", "paceline node attribute worker2 side=two"),
-            "paceline node attribute worker1 more=one",
+            on("worker1", "paceline resource defaults update side=one"),
+            on("worker2", "paceline resource defaults update side=two"),
+            "paceline resource defaults update more=one",
             ACCEPT,
         ],
         run_on="worker2",

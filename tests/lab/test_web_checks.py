@@ -91,7 +91,7 @@ def test_chart_tells_a_failure_from_a_planned_stop(lab: Lab, browser: Browser) -
     browser.check_view("service")
     link = browser.value("document.querySelector('.chart a:has(.unplanned)').getAttribute('href')")
     browser.click("td a", "Incident")
-    browser.sees("#view", "shop-server failed")
+    browser.sees("#view", "shop failed on")
     assert browser.value("location.hash") == link
 
 

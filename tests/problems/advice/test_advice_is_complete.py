@@ -33,6 +33,7 @@ NOT_FOLLOWED = {
     ),
     "it has the command of disk-full": ("disk-low",),
     "its commands are those of not-ready, or only look at the host": ("readiness-hint",),
+    "it has the commands of failed-earlier": ("check-moved",),
     "it has the command of commits-wait": ("primary-cut-off",),
     "the command needs a folder that only the user can choose": ("files-unknown",),
     "it needs a set-up on real nodes that no test has made yet": (
