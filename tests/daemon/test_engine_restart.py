@@ -59,6 +59,7 @@ def join(restarter, *node_ids, is_quorate):
 def crash(tmp_path: Path, monkeypatch):
     """Return what ends Corosync in one ring and lets it return in another; it returns the calls."""
     monkeypatch.setattr(engine_restart, "LOOK_S_MIN", 0.005)
+    monkeypatch.setattr("paceline.model.corosync.restarts.PAUSES_MS", (5,))
     monkeypatch.setattr(engine_crashes, "PARTNER_WAIT_MS", 10)
     for name, text in (("systemctl", SYSTEMCTL), ("corosync-cmapctl", CMAPCTL)):
         (tmp_path / name).write_text(text)
@@ -133,8 +134,8 @@ def test_corosync_stays_down_only_if_a_start_does_harm(
 
 
 def test_pause_grows_in_a_series_of_crashes_and_ends_with_it():
-    assert [Restarts(n, 0).at(1000).pause_ms for n in (0, 1, 3, 99)] == [0, 1000, 4000, 60_000]
-    assert Restarts(99, 0).at(SERIES_ENDS_MS).pause_ms == 0
+    assert [Restarts(n, 0).at(1000).pause_ms for n in (0, 1, 3, 99)] == [500, 1000, 4000, 60_000]
+    assert Restarts(99, 0).at(SERIES_ENDS_MS).pause_ms == 500
 
 
 @pytest.mark.parametrize(

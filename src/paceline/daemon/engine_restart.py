@@ -123,10 +123,9 @@ class EngineRestarter:
         """Wait for the pause, and start Corosync if that is still wanted; say whether it runs."""
         pause_ms = self._crashes.plan_start(self._clock.now_ms())
         self._report(restart_ms=self._clock.wall_ms() + pause_ms)
-        if pause_ms:
-            await asyncio.sleep(pause_ms / 1000)
-            if not await self._is_wanted(is_stopping):
-                return False
+        await asyncio.sleep(pause_ms / 1000)
+        if not await self._is_wanted(is_stopping):
+            return False
         self._crashes.note_start(self._clock.now_ms())
         self._say("warning", "engine-restarted", "Corosync has crashed: starting it again")
         if failure := await _in_thread(self._start):

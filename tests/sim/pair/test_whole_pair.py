@@ -62,6 +62,14 @@ def test_last_node_serves_its_data_again_soon_after_its_corosync_has_crashed():
     assert all(x.writing == {x.serving} for _, x in played.record.scenes if x.serving)
 
 
+def test_restart_of_corosync_does_not_delay_the_takeover_of_a_stateless_address():
+    kill = Fault(kind=Kind.COROSYNC, node="node1", at_ms=1_274, lasts_ms=20_000)
+    setup = Setup(fencing=Fencing.WATCHDOG, service=Service.STATELESS, is_virtual=True)
+    played = play(History(setup=setup, faults=(kill,), timing=2))
+    assert served_by(played) == ["node1", "", "node2"]
+    assert (played.harms[Harm.DOWN_S], played.harms[Harm.RESETS]) == (1, 0)
+
+
 def test_clients_stand_in_for_a_gateway_that_is_lost_with_the_holder():
     gateway = Fault(kind=Kind.GATEWAY, lasts_ms=40_000)
     plug = Fault(kind=Kind.UNPLUG, node="node1", at_ms=100, lasts_ms=40_000)

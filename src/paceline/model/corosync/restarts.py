@@ -9,11 +9,16 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from paceline.model.address_probe import SILENT_MS_MIN
 from paceline.model.corosync.corosync_conf import Section, read_nodes
 from paceline.model.corosync.votes import configured_votes
 
-PAUSES_MS = (0, 1_000, 2_000, 4_000, 8_000, 16_000, 32_000, 60_000)
-"""Before each start of a series; the last one repeats. systemd allows five starts in 10 s."""
+PAUSES_MS = (SILENT_MS_MIN, 1_000, 2_000, 4_000, 8_000, 16_000, 32_000, 60_000)
+"""Before each start of a series; the last one repeats. systemd allows five starts in 10 s.
+
+The first lets a successor notice the silence and take a stateless address. If it heard this node
+again before that, clients would wait for the new ring.
+"""
 SERIES_ENDS_MS = 120_000
 """A crash this long after the last start begins a new series."""
 QUORUM_KEPT_MS = 120_000
