@@ -19,6 +19,10 @@ def run(*faults, fencing=Fencing.WATCHDOG, service=Service.DATA, **setup):
     return played
 
 
+def warned_of_reset(played):
+    return {node for _, node, text in played.lines if "will reset this node" in text}
+
+
 def test_empty_node_that_awaits_its_dead_partners_configuration_is_not_reset():
     played = run(fault(Kind.SWITCH, lasts_s=30), fault(Kind.CRASH, "node2", at_s=25, lasts_s=90))
     assert played.record.resets == ()
@@ -55,6 +59,12 @@ def test_switch_outage_resets_no_node_whose_services_stop_within_ten_seconds(is_
 def test_node_that_cannot_stop_is_reset_before_the_other_one_writes():
     played = run(fault(Kind.CABLE, "node1", lasts_s=40), slower_stop_ms=30_000)
     assert [node for _, node in played.record.resets] == ["node1"]
+    assert warned_of_reset(played) == {"node1"}
+
+
+def test_node_that_boots_is_not_warned_of_a_watchdog_that_is_still_closed():
+    played = run(fault(Kind.UNPLUG, "node2", lasts_s=40), is_virtual=True)
+    assert warned_of_reset(played) == set()
 
 
 def test_dead_bmc_adds_nothing_to_the_watchdogs_time():

@@ -174,12 +174,18 @@ class OwnWatchdog:
             self._send_ping(view)
         elif self._emptiness.is_proved():
             self._feed_empty()
-        elif now_ms > max(self._began_ms, self._proved_ms) + (self._reset_ms or TICK_MS):
+        elif self._is_starving(now_ms):
             text = (
                 "quorum is not confirmed and resources may be running here: the watchdog is no "
                 "longer fed and will reset this node"
             )
             self._log_once("error", text)
+
+    def _is_starving(self, now_ms: int) -> bool:
+        """Return whether the last proof has run out. A device is closed until its first feeding."""
+        may_be_open = self._is_armed or self._identity.incarnation > 1
+        last_ms = max(self._began_ms, self._proved_ms)
+        return may_be_open and now_ms > last_ms + (self._reset_ms or TICK_MS)
 
     def feed_if_empty(self) -> None:
         """Feed at once if a proof is overdue and the node is empty. The inbox is empty.
