@@ -23,6 +23,11 @@ class Inbox:
         """`node` is the one that receives."""
         self._node = node
         self._arrived: dict[str, tuple[str, int]] = {}
+        """Each node's last text, and when it first arrived. It is kept while the node is away.
+
+        After a partition, the merged state can have that text again, and it must not seem new.
+        """
+        self._present: set[str] = set()
         self.silent: set[str] = set()
         self.observations: dict[str, Observation] = {}
         """Of the other nodes, by this node's clock."""
@@ -32,12 +37,14 @@ class Inbox:
 
         Since `urgent_since_ms`, all nodes should have been speaking.
         """
-        for node in self._arrived.keys() - standing.published.keys():
-            del self._arrived[node]
+        for node in self._present - standing.published.keys():
             self.observations.pop(node, None)
         for node, text in standing.published.items():
             if node not in self._arrived or self._arrived[node][0] != text:
                 self._take(node, text, now_ms)
+            elif node not in self._present:
+                self._take(node, *self._arrived[node])
+        self._present = set(standing.published)
         if urgent_since_ms is not None and self._node in self._arrived:
             # This node's own observation shows until when the cluster has delivered messages.
             _, working_ms = self._arrived[self._node]
@@ -59,10 +66,10 @@ class Inbox:
         """Say whether a node with a new alarm has spoken since then, and awaits an answer."""
         return any(x.is_urgent and x.sent_ms > since_ms for x in self.observations.values())
 
-    def _take(self, node: str, text: str, now_ms: int) -> None:
-        self._arrived[node] = text, now_ms
+    def _take(self, node: str, text: str, arrived_ms: int) -> None:
+        self._arrived[node] = text, arrived_ms
         self.silent.discard(node)
         self.observations.pop(node, None)
         if text and node != self._node:
             with suppress(ValueError):
-                self.observations[node] = on_own_clock(parse_stored(text, Observation), now_ms)
+                self.observations[node] = on_own_clock(parse_stored(text, Observation), arrived_ms)

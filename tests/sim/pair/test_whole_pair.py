@@ -70,6 +70,14 @@ def test_restart_of_corosync_does_not_delay_the_takeover_of_a_stateless_address(
     assert (played.harms[Harm.DOWN_S], played.harms[Harm.RESETS]) == (1, 0)
 
 
+def test_observation_from_before_a_switch_outage_moves_nothing_after_it():
+    kill = Fault(kind=Kind.COROSYNC, node="node2", at_ms=1_000, lasts_ms=9_000)
+    outage = Fault(kind=Kind.SWITCH, at_ms=21_748, lasts_ms=30_000)
+    setup = Setup(fencing=Fencing.BMC, service=Service.DATA, is_virtual=True, has_commands=True)
+    played = play(History(setup=setup, faults=(kill, outage), timing=4))
+    assert served_by(played) == ["node1", "", "node1"]
+
+
 def test_clients_stand_in_for_a_gateway_that_is_lost_with_the_holder():
     gateway = Fault(kind=Kind.GATEWAY, lasts_ms=40_000)
     plug = Fault(kind=Kind.UNPLUG, node="node1", at_ms=100, lasts_ms=40_000)
