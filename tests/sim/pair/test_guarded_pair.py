@@ -37,6 +37,18 @@ def test_stateless_site_outlasts_the_loss_of_both_other_votes():
     assert (played.record.resets, played.harms[Harm.DOWN_S]) == ((), 0)
 
 
+def test_node_without_quorum_does_not_draw_the_clients_from_a_partner_that_it_has_fenced():
+    played = run(
+        fault(Kind.CABLE, "node2", lasts_s=70),
+        fault(Kind.RACK, "node1", at_s=50, lasts_s=50),
+        fencing=Fencing.FALLBACK,
+        service=Service.STATELESS,
+        is_virtual=True,
+    )
+    later = {scene.serving for at_ms, scene in played.record.scenes if at_ms > 90_000}
+    assert later == {"node2"}
+
+
 def test_stateless_site_that_would_never_stop_is_no_reason_for_a_reset():
     played = run(fault(Kind.SWITCH, lasts_s=70), service=Service.STATELESS, slower_stop_ms=600_000)
     assert played.record.resets == ()

@@ -40,9 +40,9 @@ REFRESH_MS = 20_000
 RETEST_MS = 500
 """The pause between two tests of an interface that has lost its network."""
 REJOIN_MS = 6_000
-"""While other nodes are lost, an address is not announced for this long after a failed test. This
-node was probably the one that was cut off. The others may have the address by now, and drawing the
-clients back would break their connections."""
+"""Without quorum or while other nodes are lost, an address is not announced for this long after a
+failed test. This node was probably the one that was cut off. The others may have the address by
+now, and drawing the clients back would break their connections."""
 GAP_MS = 150
 """The least time between two announcements. A switch with ARP inspection allows 15 a second."""
 QUEUE_MAX = 15
@@ -114,7 +114,7 @@ class Announcer:
         self._position, self._held = position, self._find_held(records) if records else {}
         if not self._held:
             return
-        for held in self._held.values() if self._lost_nodes() else ():
+        for held in self._held.values() if self._lost_nodes() or not is_quorate else ():
             if (lost_ms := self._lost_ms.get(held.address.interface)) is not None:
                 held.due_ms = max(held.due_ms, lost_ms + REJOIN_MS)
         due = [each for each in self._held.values() if each.due_ms <= now_ms]
