@@ -60,7 +60,7 @@ def _read_for(route: Route | None, argv: Sequence[str]) -> tuple[ParsedWords, Ro
         return None
     command = route.command
     try:
-        parsed = parse_words(argv, own_options(command))
+        parsed = parse_words(argv, own_options(command), later=command.later_options)
     except UsageError:
         return None
     again = _route(parsed)
