@@ -616,3 +616,18 @@ def test_a_parked_primary_whose_promotion_failed_is_tried_again(start, monkeypat
     world.placement.banned.remove("n1")
     assert next_primary(world, 50) == "n1"
     assert ModelFiles.prepare_start is prepare
+
+
+def test_commits_go_on_soon_after_a_drain_although_another_change_is_pending(start, monkeypatch):
+    world, read = start(2, Mode.ADAPTIVE), ModelLink.read
+    kernel, primary = world.kernel, world.instances["n1"]
+    monkeypatch.setattr("paceline.sim.postgresql.controller.NOTIFY_DELAYS_S", (0,))
+    monkeypatch.setattr(ModelLink, "read", lambda link: replace(read(link), is_settled=False))
+    world.placement.banned.add("n2")
+    assert kernel.wait_for(lambda: not world.instances["n2"].is_active, 30)
+    kernel.sleep(1)
+    monkeypatch.setattr(ModelLink, "read", read)
+    settled_s = kernel.now_s
+    assert not world.judge.has_served_since(settled_s - 0.5)
+    primary._plan_monitor(5)
+    assert kernel.wait_for(lambda: world.judge.has_served_since(settled_s), 2)

@@ -59,7 +59,10 @@ class PrimaryCheck:
             self._tend(decision, around.now_s)
         standbys = [each for each in decision.standbys if each.node in around.present]
         is_confirming = bool(decision.waiting_from_lsn and standbys)
-        is_steady = all(each.state == STREAMING for each in standbys) and not is_confirming
+        # Commits are let go only once the cluster is settled, and any pending change delays that.
+        is_releasing = policy.mode is Mode.ADAPTIVE and not decision.guarantee.needs_waiting
+        is_changing = is_confirming or (is_releasing and bool(decision.standby_names))
+        is_steady = all(each.state == STREAMING for each in standbys) and not is_changing
         return Checked(is_primary=True, is_steady=is_steady, has_changed=self._has_changed)
 
     def _was_elected(self) -> bool:
