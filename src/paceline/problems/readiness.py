@@ -2,6 +2,8 @@
 
 from collections.abc import Iterator, Sequence
 
+from msgspec.structs import replace
+
 from paceline.display.dates import date_text
 from paceline.display.problems import names_text
 from paceline.display.services import is_disabled, primitive_names, serving_nodes
@@ -41,9 +43,33 @@ FIRST_RESULT_MS = 60_000
 
 def readiness_problems(known: Known) -> Iterator[Problem]:
     """Yield what the nodes have found when they examined themselves for each service."""
+    if known.is_live and known.sees_configuration:
+        yield from _once_for_each_node(known, list(_of_each_service(known)))
+
+
+def _once_for_each_node(known: Known, problems: Sequence[Problem]) -> Iterator[Problem]:
+    """Report a fault of a node, such as a missing route, under the first service that it harms."""
+    names = {x.resources[0]: x.name for x in read_services(known.snapshot.configuration).values()}
+    alike: dict[object, list[Problem]] = {}
+    for each in problems:
+        if each.code in ("not-ready", "readiness-hint"):
+            fault = (each.code, each.key, each.title, each.evidence, each.remedies[:-1])
+            alike.setdefault(fault, []).append(each)
+        else:
+            alike[len(alike)] = [each]
+    for first, *others in alike.values():
+        if not others:
+            yield first
+            continue
+        verify = replace(first.remedies[-1], command="paceline service verify")
+        yield replace(first, remedies=(*first.remedies[:-1], verify))
+        for each in others:
+            title = f"{names[each.subject.name]} has the same problem on {each.key}"
+            yield replace(each, title=title, caused_by=(*each.caused_by, first.id))
+
+
+def _of_each_service(known: Known) -> Iterator[Problem]:
     status = known.snapshot.status
-    if not known.is_live or not known.sees_configuration:
-        return
     for service in read_services(known.snapshot.configuration).values():
         main = service.resources[0]
         if is_disabled(known.view, main):

@@ -303,3 +303,14 @@ def test_default_route_that_moves_with_the_service_is_not_missed_on_the_standby(
     route = "ocf:heartbeat:Route destination=default gateway=192.168.222.1"
     cluster.run(f"paceline resource create way {route} --group web --force")
     assert "NOT READY" not in cluster.run("paceline service verify")
+
+
+def test_missing_route_is_one_problem_for_all_services(cluster):
+    cluster.run("paceline service add address mail --address 192.168.222.77/24")
+    answer(cluster.system("node1"), "ip", out="default via 192.168.222.1 dev eth0\n")
+    cluster.run("paceline service verify", 1)
+    found = json.loads(cluster.replicas.pcs("overview --json")[1])["concerns"]
+    (root,) = (x for x in found if x["code"] == "not-ready" and not x["root"])
+    assert {each["service"] for each in root["affected"]} == {"web", "mail"}
+    assert root["remedies"][-1]["command"] == "paceline service verify"
+    assert "-> mail has the same problem on node2" in cluster.run("paceline overview")
