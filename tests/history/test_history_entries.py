@@ -13,7 +13,7 @@ from paceline.display.history_entries import entry_line, is_worth_listing
 from paceline.display.overview.happenings import happening_of
 from paceline.display.overview.records import Level
 from paceline.history.entries import own_entries
-from paceline.model.history import Episode, HistoryEvent, Outage, ServiceEffect
+from paceline.model.history import Episode, HistoryEvent, Outage, ServiceEffect, StandbyChange
 
 WHO = "root (paceline on node1)"
 
@@ -143,6 +143,13 @@ def test_effect_on_a_hidden_resource_is_hidden():
     assert Hidden(names=frozenset({"db-ip"})).episode(episode).effects == ()
 
 
+@pytest.mark.parametrize(("hidden", "count"), [("other", 1), ("web", 0), ("server", 0), ("b", 0)])
+def test_change_of_a_hidden_standby_is_hidden(hidden, count):
+    change = StandbyChange(service="web", resource="server", node="b", is_started=True)
+    episode = replace(episodes(("node-joined", "b joined"))[0], standbys=(change,))
+    assert len(Hidden(names=frozenset({hidden})).episode(episode).standbys) == count
+
+
 def test_move_that_fails_is_one_line_and_why_says_so_plainly(cluster):
     cluster.run(WEB)
     cluster.replicas.failing = {("start", "node2")}
@@ -190,3 +197,46 @@ def test_timeline_of_a_service_has_no_internal_attributes(cluster):
     name = cluster.run("paceline history").splitlines()[-1].split()[0]
     assert "paceline-avoid" not in cluster.run(f"paceline history show {name}")
     assert "paceline-avoid" in cluster.run(f"paceline history show {name} --full")
+
+
+def test_why_of_a_service_and_a_node_has_no_scores(cluster):
+    cluster.run(f"{WEB} --warm")
+    stays = "web stays on node1 because it is running there.\n"
+    said = cluster.run("paceline why web node2")
+    assert said.startswith(f"{stays}node2 is its standby.\nTo move it there:  ")
+    assert "node2" not in cluster.run("paceline why web node1")
+    assert "could run it, with score" in cluster.run(said.rpartition("details:")[2])
+    cluster.run("paceline constraint location web avoids node2")
+    said = cluster.run("paceline why web node2")
+    assert said.startswith(f"{stays}node2 cannot run it: location constraint location-web-node2")
+    cluster.run("paceline constraint location web avoids node1")
+    cluster.replicas.rest()
+    for line, nodes in (("why web", ["node1", "node2"]), ("why web node2", ["node2"])):
+        said = cluster.run(f"paceline {line}").partition("Problem:")[0]
+        assert re.findall(r"(\w+) cannot run it: location constraint", said) == nodes
+        assert "score" not in said
+
+
+def test_standby_that_leaves_and_returns_is_told_by_its_service(cluster):
+    cluster.run(f"{WEB} --warm")
+    (left,) = listed(cluster, "paceline node standby node2")
+    assert left.endswith("put node2 in standby mode. web stopped as a standby on node2.")
+    (back,) = listed(cluster, "paceline node unstandby node2")
+    assert back.endswith("out of standby mode. web started as a standby on node2.")
+    assert "added the web service web" in cluster.run("paceline why web")
+
+
+def test_trouble_of_a_node_is_told_once_for_all_its_services():
+    (marked,) = episodes(("attribute", "paceline-avoid-x of a changed to cut-off"))
+    trouble = "lost its network on a (the default route is gone)"
+    moved = partial(ServiceEffect, was_up=True, is_up=True, places=("a", "b"), troubles=(trouble,))
+    effects = tuple(moved(service=each, resources=(each,)) for each in "xy")
+    (entry,) = own_entries([replace(marked, effects=effects)])
+    told = "x and y lost their network on a (the default route is gone) and moved to b."
+    assert entry_line(entry) == told
+
+
+def test_start_without_quorum_has_no_tick():
+    (alone,) = episodes(("began", "a joined the cluster"))
+    (entry,) = own_entries([replace(alone, deeds=("started x on a",), had_quorum=False)])
+    assert happening_of(entry).level is Level.OFF

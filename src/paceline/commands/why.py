@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cache, partial
-from shlex import quote
+from shlex import join, quote
 
 from msgspec import to_builtins
 from msgspec.structs import replace
@@ -30,6 +30,7 @@ from paceline.display.reasons.scores import score_blocks
 from paceline.display.reasons.services import (
     is_staying,
     outage_text,
+    refusal_lines,
     staying_lines,
     trouble_lines,
     without_scores,
@@ -79,7 +80,7 @@ def why(request: Request, ports: Ports) -> Outcome:
     view = known.view
     states = find_resources(view.resources, name)
     service = read_services(known.snapshot.configuration).get(name)
-    is_plain = node is None and not (request.has("full") or request.has("scores"))
+    is_plain = not (request.has("full") or request.has("scores"))
     if service is not None and (not states or (is_plain and not wants_json(request))):
         tops = service.resources
         states = tuple(each for top in tops for each in find_resources(view.resources, top))
@@ -113,7 +114,9 @@ def why(request: Request, ports: Ports) -> Outcome:
     holder_of = cache(partial(say_holder, ports)) if asks_booth else lambda _: ()
     if service is not None and is_plain:
         is_explained = any(_explains_outage(each, service) for each in problems)
-        blocks = [*_service_blocks(known, service, states, explanations, holder_of, is_explained)]
+        blocks = [
+            *_service_blocks(known, service, states, explanations, node, holder_of, is_explained)
+        ]
         blocks += _last_change(request, ports, known, service)
     else:
         blocks = [*_resource_blocks(view, states, explanations, node, holder_of)]
@@ -127,7 +130,9 @@ def why(request: Request, ports: Ports) -> Outcome:
     blocks += ("\n".join(problem_lines(each, subjects)) for each in problems)
     if service is not None and is_plain:
         at = "" if (time := request.value("at")) is None else f" --at {quote(time)}"
-        blocks.append(f"For the scheduler's details:  paceline why {quote(name)}{at} --full")
+        blocks.append(
+            f"For the scheduler's details:  paceline why {join(request.arguments)}{at} --full"
+        )
     return Outcome(text="\n\n".join(filter(None, blocks)))
 
 
@@ -142,6 +147,7 @@ def _service_blocks(
     service: Service,
     states: Sequence[ResourceState],
     explanations: Mapping[ResourceId, Explanation],
+    node: str | None,
     holder_of: Callable[[str], Iterable[str]],
     is_explained: bool,
 ) -> Iterator[str]:
@@ -150,17 +156,18 @@ def _service_blocks(
     told = [explanations[each.id] for each in parts if each.id in explanations]
     nodes = serving_nodes(view, service.resources)
     if told and len(nodes) == 1 and is_staying(told, nodes[0]):
-        yield "\n".join(staying_lines(now, service, told, nodes[0]))
+        yield "\n".join(staying_lines(now, service, told, nodes[0], node))
     elif is_explained:
-        yield "\n".join((outage_text(service, told), *trouble_lines(now, service)))
+        asked = refusal_lines(told, node) if node else ()
+        yield "\n".join((outage_text(service, told), *asked, *trouble_lines(now, service)))
         yield "\n".join(_obstacles(told, view, holder_of))
     else:
         plain = {each.resource: without_scores(each) for each in told}
-        yield from _resource_blocks(view, states, plain, None, holder_of)
-        yield "\n".join(trouble_lines(now, service))
+        yield from _resource_blocks(view, states, plain, node, holder_of)
+        yield "\n".join((*refusal_lines(told, node), *trouble_lines(now, service)))
         return
     for name, each in {base_name(each.id): each for each in parts}.items():
-        yield "\n".join(_troubles(each, view, None, f"{name}: Its"))
+        yield "\n".join(_troubles(each, view, node, f"{name}: Its"))
 
 
 def _last_change(request: Request, ports: Ports, known: Known, service: Service) -> Iterator[str]:

@@ -50,6 +50,7 @@ _CLEANUP = re.compile(
 """What a command does only to prepare or to finish its real work."""
 _OF_NODES = ("fenced ", "unfenced ", "could not ", "cancelled ")
 """The deeds that concern no resource begin so."""
+_PLURALS = {"its": "their", "is": "are", "was": "were"}
 
 
 def is_internal(cause: HistoryEvent) -> bool:
@@ -82,7 +83,7 @@ def is_planned(episode: Episode) -> bool:
 def entry_line(entry: Entry) -> str:
     """Return an entry in one line."""
     what, outcome = entry_words(entry)
-    between = " " if _told_effects(entry.whole) else " -> "
+    between = " " if _stories(entry.whole) else " -> "
     return f"{what}{between}{outcome}" if outcome else what
 
 
@@ -90,13 +91,9 @@ def entry_words(entry: Entry) -> tuple[str, str]:
     """Return what happened, and then the downtime and what else came of it."""
     episode = entry.whole
     effects, causes = _told_effects(episode), _plain_causes(episode)
-    if not effects:
+    if not (stories := [*_stories(episode).items()]):
         return episode_words(replace(episode, causes=causes or episode.causes))
     what = [episode_words(replace(episode, causes=causes))[0]]
-    alike: dict[str, list[str]] = {}
-    for each in effects:
-        alike.setdefault(_story(each, episode), []).append(each.service)
-    stories = [*alike.items()]
     what += [_with_subject(names, story) for story, names in stories[:NAMED_MAX]]
     if more := [name for _, names in stories[NAMED_MAX:] for name in names]:
         what.append(f"Also affected: {', '.join(more)}")
@@ -238,6 +235,19 @@ def _is_cleanup(cause: HistoryEvent) -> bool:
 # Services
 
 
+def _stories(episode: Episode) -> dict[str, list[str]]:
+    """Return each story with its services. Standbys matter only if no service was affected."""
+    told = [(each.service, _story(each, episode)) for each in _told_effects(episode)]
+    told = told or [
+        (x.service, f"{'started' if x.is_started else 'stopped'} as a standby on {x.node}")
+        for x in episode.standbys
+    ]
+    alike: dict[str, list[str]] = {}
+    for service, story in told:
+        alike.setdefault(story, []).append(service)
+    return alike
+
+
 def _story(effect: ServiceEffect, episode: Episode) -> str:
     """Return a predicate such as "stopped answering on a (port 3306 closed) and moved to b"."""
     clauses = [*effect.troubles[:NAMED_MAX], *_ending(effect, episode)]
@@ -247,11 +257,12 @@ def _story(effect: ServiceEffect, episode: Episode) -> str:
 
 
 def _with_subject(services: Sequence[str], story: str) -> str:
-    """Services that have only moved or started share a sentence."""
+    """Services with the same story share a sentence. Details in parentheses stay as they are."""
     *first, last = services
-    if first and re.match("(moved|started) ", story) and " and " not in story:
-        return f"{', '.join(first)} and {last} {story}"
-    return ". ".join(f"{each} {story}" for each in services)
+    if not first:
+        return f"{last} {story}"
+    plural = re.sub(r"\(.*?\)|[^\s(]+", lambda word: _PLURALS.get(word[0], word[0]), story)
+    return f"{', '.join(first)} and {last} {plural}"
 
 
 def _ending(effect: ServiceEffect, episode: Episode) -> Iterator[str]:

@@ -348,6 +348,8 @@ class HistoryBuilder:
             if not problem and task in ("start", "promote"):
                 status = self._picture.outline.status
                 self._effects.note_start(self._episode.effects, resource, status)
+            if not problem and (change := self._effects.find_standby_change(resource, node, task)):
+                self._episode.standbys[change.service, node] = change
         # While a node is lost, the start of a stateless address also waits for the network.
         is_usual = not (action.probed_address and self._gone_ms)
         if not problem and is_usual and began_ms is not None and began_ms <= self._now_ms:

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from paceline.history.causes import problem_of
 from paceline.history.intents.comparison import Configured, ConfiguredService, services_in
-from paceline.model.history import STOPPED_OUTSIDE, Outage, ServiceEffect
+from paceline.model.history import STOPPED_OUTSIDE, Outage, ServiceEffect, StandbyChange
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.service.check_result import CheckResult
 from paceline.model.service.check_settings import COMMAND_CHECK, parse_target
@@ -114,6 +114,14 @@ class Effects:
         """A resource was started or promoted. On a standby, that does not affect its service."""
         if self._owners.get(base_name(resource)) not in self._places:
             self.note(effects, resource, status)
+
+    def find_standby_change(self, resource: str, node: str, task: str) -> StandbyChange | None:
+        """Return what an action that has succeeded means, if it concerns only a standby."""
+        name = self._owners.get(base_name(resource), "")
+        if task in ("start", "stop") and self._places.get(name, node) != node:
+            is_started = task == "start"
+            return StandbyChange(service=name, resource=resource, node=node, is_started=is_started)
+        return None
 
     def note_result(
         self,

@@ -136,6 +136,7 @@ def _entry_of(group: Sequence[Named]) -> Entry:
         outages=_outages_of(episodes),
         client_outages=tuple(one for each in episodes for one in each.client_outages),
         effects=_effects_of(episodes),
+        standbys=tuple({(x.service, x.node): x for e in episodes for x in e.standbys}.values()),
         phases=(),
         steps=(),
     )

@@ -16,6 +16,7 @@ from paceline.model.history import (
     HistoryEvent,
     Outage,
     ServiceEffect,
+    StandbyChange,
     Step,
 )
 from paceline.model.identifiers import ActionId
@@ -47,6 +48,8 @@ class OpenEpisode:
         self.had_quorum = True
         self.client_outages: list[Outage] = []
         self.effects: dict[str, ServiceEffect] = {}
+        self.standbys: dict[tuple[str, str], StandbyChange] = {}
+        """The last change for each service and node."""
         self._steps: list[Step] = []
         self._flying: dict[str, int] = {}
         self._fencings: dict[str, int] = {}
@@ -208,6 +211,7 @@ class OpenEpisode:
             steps=tuple(self._steps),
             had_quorum=self.had_quorum,
             effects=tuple(self.effects.values()),
+            standbys=tuple(self.standbys.values()),
         )
 
 

@@ -124,6 +124,15 @@ class ServiceEffect(Struct, frozen=True, kw_only=True):
         return base_name(outage.resource) in self.resources
 
 
+class StandbyChange(Struct, frozen=True, kw_only=True):
+    """A service's server was started or stopped on a node, while the service ran on another."""
+
+    service: str
+    resource: str
+    node: str
+    is_started: bool
+
+
 class Episode(Struct, frozen=True, kw_only=True):
     """All from a cause until the cluster was at rest again; `ended_ms` is 0 until then.
 
@@ -148,6 +157,7 @@ class Episode(Struct, frozen=True, kw_only=True):
     had_quorum: bool = True
     is_cut: bool = False
     effects: tuple[ServiceEffect, ...] = ()
+    standbys: tuple[StandbyChange, ...] = ()
 
     @property
     def has_fault(self) -> bool:

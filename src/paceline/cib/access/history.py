@@ -100,6 +100,11 @@ class Hidden:
                 for one in episode.effects
                 if not self.is_in(*one.resources, *one.timers, *one.places, *one.troubles)
             ),
+            standbys=tuple(
+                one
+                for one in episode.standbys
+                if not self.is_in(one.service, one.resource, one.node)
+            ),
         )
 
     def _step(self, step: Step) -> Step:

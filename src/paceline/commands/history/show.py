@@ -117,7 +117,8 @@ def show_episode(request: Request, ports: Ports) -> Outcome:
     source, episode = whole_episode(request, ports, *get_episode(ports, request.arguments[0]))
     name = source.name_of(episode)
     entry = entry_around(request, ports, source, episode)
-    is_plain = bool(entry.whole.effects) and not (is_json or request.has("full"))
+    is_of_services = bool(entry.whole.effects or entry.whole.standbys)
+    is_plain = is_of_services and not (is_json or request.has("full"))
     if is_plain:
         episode = without_internals(episode)
     reasons = [] if is_plain else _reasons(request, source, episode)
@@ -126,7 +127,7 @@ def show_episode(request: Request, ports: Ports) -> Outcome:
         more = {"reasons": list(reasons), "changes": to_builtins(changes)}
         return as_json({**_record(name, episode, entry), **more})
     lines = [f"Incident {name} began at {time_text(episode.began_ms, has_ms=True)}."]
-    lines += [entry_line(entry)] if entry.whole.effects or entry.parts[1:] else []
+    lines += [entry_line(entry)] if is_of_services or entry.parts[1:] else []
     lines += time_line(episode, is_full=request.has("full"))
     if others := [f"{x}  {episode_line(each)}" for x, each in other_parts(entry, name)]:
         lines += _section(request, "Other steps of this entry, each with its own timeline:", others)

@@ -50,7 +50,7 @@ def happening_of(entry: Entry) -> Happening:
     elif episode.outages or episode.client_outages:
         level = Level.OFF if is_planned(episode) else Level.WARNING
     else:
-        level = Level.WELL if episode.deeds else Level.OFF
+        level = Level.WELL if episode.deeds and episode.had_quorum else Level.OFF
     what, outcome = entry_words(entry)
     return Happening(
         name=entry.name, time_ms=episode.began_ms, level=level, what=what, outcome=outcome

@@ -1,13 +1,14 @@
 """`why` of a service that `service add` has made, without its scores, rules and marks."""
 
 from collections.abc import Iterator, Sequence
+from shlex import join
 
 from msgspec.structs import replace
 
 from paceline.display.checks import check_text
 from paceline.display.decisions import decision_text, explain_marks
 from paceline.display.problems import names_text
-from paceline.display.reasons.causes import HELD, cause_text, leaving_text
+from paceline.display.reasons.causes import HELD, cause_text, leaving_text, why_stopped
 from paceline.display.reasons.scores import contribution_text
 from paceline.display.reasons.stateless import stateless_lines
 from paceline.model.explanation import Explanation, NodeVerdict
@@ -24,10 +25,19 @@ _WAITS = ("awaits-network", "awaits-server", "leaves-after-server")
 
 
 def without_scores(explanation: Explanation) -> Explanation:
-    """Leave out the comparison of the nodes that could run a resource."""
+    """Leave out the comparison of the nodes. `refusal_lines` names those that cannot run it."""
     causes = tuple(each for each in explanation.causes if each.code not in BY_SCORES)
-    verdicts = () if explanation.node_next else explanation.verdicts
-    return replace(explanation, causes=causes, verdicts=verdicts)
+    return replace(explanation, causes=causes, verdicts=())
+
+
+def refusal_lines(parts: Sequence[Explanation], asked: str | None) -> Iterator[str]:
+    """Yield why the node `asked` cannot run a service, or why none can run one of its parts."""
+    homeless = [each for each in parts if not each.node_next and not why_stopped(each.causes)]
+    for lead in (homeless or (parts if asked else ()))[:1]:
+        copies = {x.node_next for x in parts if base_name(x.resource) == base_name(lead.resource)}
+        for each in lead.verdicts:
+            if each.refusal and asked in (None, each.node) and each.node not in copies:
+                yield f"{each.node} cannot run it: {_refusal_text(each)}."
 
 
 def is_staying(parts: Sequence[Explanation], node: str) -> bool:
@@ -42,9 +52,9 @@ def is_staying(parts: Sequence[Explanation], node: str) -> bool:
 
 
 def staying_lines(
-    now: Snapshot, service: Service, parts: Sequence[Explanation], node: str
+    now: Snapshot, service: Service, parts: Sequence[Explanation], node: str, asked: str | None
 ) -> Iterator[str]:
-    """Yield why a service stays on the node where it serves, and how the other nodes stand."""
+    """Yield why a service stays on `node`, and how the node `asked` or all others stand."""
     main, name = service.resources[0], service.name
     here = [each for each in parts if node in each.nodes_now]
     held = [cause_text(x, each.resource) for each in here for x in each.causes if x.code in HELD]
@@ -57,7 +67,7 @@ def staying_lines(
     else:
         yield f"{name} stays on {node} because it is {'healthy' if verdict else 'running'} there."
     yield from filter(None, (trouble, *held[:1]))
-    yield from _standby_lines(now, service, parts, here[0])
+    yield from _standby_lines(now, service, parts, here[0], asked)
     yield from stateless_lines(here[0])
 
 
@@ -82,13 +92,18 @@ def trouble_lines(now: Snapshot, service: Service) -> Iterator[str]:
 
 
 def _standby_lines(
-    now: Snapshot, service: Service, parts: Sequence[Explanation], lead: Explanation
+    now: Snapshot,
+    service: Service,
+    parts: Sequence[Explanation],
+    lead: Explanation,
+    asked: str | None,
 ) -> Iterator[str]:
     main, free = service.resources[0], []
     marks, obstacles = explain_marks(now, main), find_obstacles(now.status.readiness, main)
     siblings = (x for x in parts if base_name(x.resource) == base_name(lead.resource))
     copies = {node for each in siblings for node in each.nodes_now}
-    for each in (one for one in lead.verdicts if one.node not in lead.nodes_now):
+    others = (each for each in lead.verdicts if each.node not in lead.nodes_now)
+    for each in (one for one in others if asked in (None, one.node)):
         if each.refusal and each.node not in copies:
             yield f"{each.node} cannot run it: {_refusal_text(each)}."
         elif each.node in marks:
@@ -99,6 +114,8 @@ def _standby_lines(
             free.append(each.node)
     if free:
         yield f"{names_text(free)} {'is its standby' if len(free) == 1 else 'are its standbys'}."
+    if free and asked:
+        yield f"To move it there:  {join(('paceline', 'service', 'move', service.name, asked))}"
 
 
 def _refusal_text(verdict: NodeVerdict) -> str:
