@@ -46,3 +46,13 @@ def test_booth_knows_the_options_that_stand_in_its_program(tmp_path: Path) -> No
 def test_status_is_no_error_on_a_node_where_booth_does_not_run(programs: Programs) -> None:
     programs.make("booth", status=7)
     assert BoothProgram(programs.environment).ask("status", "booth").strip() == ""
+
+
+def test_booth_that_hangs_is_said_to_time_out(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "booth").write_text("#!/bin/sh\nexec sleep 60\n")
+    (tmp_path / "booth").chmod(0o755)
+    monkeypatch.setattr(booth_tools, "LOOK_MS_MAX", 50)
+    with pytest.raises(UnreachableError, match="`booth list` timed out"):
+        BoothProgram({"PATH": str(tmp_path)}).ask("list", "booth")

@@ -189,7 +189,7 @@ class CommandLine:
         self.files = FilesInMemory()
         self.checkpoints = CheckpointsInMemory()
         self.editor = EditorInMemory()
-        self._style = style
+        self.program, self._style = "pcs", style
         self.now_ms = NOW_MS
         self.open_peers: Callable[[], Peers] = _not_here
         self.waits: Waits = SILENT
@@ -197,7 +197,7 @@ class CommandLine:
     def __call__(self, line: str) -> tuple[int, str, str]:
         terminal = TerminalInMemory()
         session = Session(
-            program="pcs",
+            program=self.program,
             user="root",
             cwd="/",
             environment={"PACELINE_STYLE": self._style},

@@ -16,12 +16,14 @@ pytestmark = [pytest.mark.lab, pytest.mark.long]
 
 Case = partial(following.Case, on="worker1")
 COMMAND_S_MAX = 300
-ADD = "paceline service add address vip --address 192.168.222.30/24 --stateless"
+VIP = "192.168.222.30"
+ADD = f"paceline service add address vip --address {VIP}/24 --stateless"
+AUTHENTICATE = f"paceline host auth worker3 -u hacluster -p {PASSWORD}"
 UPDATE = "paceline service update vip"
 SCRIPT = "/etc/check-vip"
 ADD_WITNESS = (
     "grep -q 'model: net' /etc/corosync/corosync.conf || { "
-    f"paceline host auth worker3 -u hacluster -p {PASSWORD} && "
+    f"{AUTHENTICATE} && "
     "paceline quorum device add model net host=worker3 algorithm=ffsplit; }"
 )
 
@@ -112,17 +114,44 @@ CASES = {
             lambda x: x.wait(20),
             on("worker1", "paceline resource defaults update side=one"),
             on("worker2", "paceline resource defaults update side=two"),
+            on("worker2", "paceline node attribute worker2 rack=7"),
             "paceline resource defaults update more=one",
+            "paceline resource defaults update most=one",
             ACCEPT,
         ],
         run_on="worker2",
-        shows="side=two",
+        shows="side=two.*rack=7",
         undo=[on("worker2", "rm -f /var/lib/paceline/cib.superseded/*")],
     ),
     "Corosync stopped under the daemon": Case(
         "corosync-down",
         ["paceline service move vip worker1", "corosync-cfgtool -H --force"],
         on="worker2",
+    ),
+    "key for remote nodes deleted": Case(
+        "remote-key-missing",
+        [
+            f"{AUTHENTICATE} && paceline cluster node add-remote worker3 --wait",
+            "paceline resource move worker3 worker1",
+            on("worker2", "rm /etc/pacemaker/authkey /var/lib/paceline/cluster/remote-authkey"),
+        ],
+        then="fencing-disabled",
+        undo=["paceline cluster node remove-remote worker3"],
+    ),
+    "one of three nodes has no route": Case(
+        "check-partly-failed",
+        [
+            f"{AUTHENTICATE} && paceline cluster node add worker3 --start --wait",
+            "paceline service move vip worker1",
+            lambda x: x.lab.node("worker2").shell(f"ip route add prohibit {VIP}").check(),
+            f"paceline service check add vip tcp://{VIP}:2224",
+        ],
+        run_on="worker2",
+        shows="Permission denied",
+        undo=[
+            on("worker2", f"ip route del prohibit {VIP}"),
+            "paceline cluster node remove worker3",
+        ],
     ),
     "quorum device client stopped": Case(
         "qdevice-stopped",
@@ -146,7 +175,7 @@ CASES = {
 
 @pytest.fixture(scope="module")
 def cluster() -> Iterator[Cluster]:
-    """worker3 is the witness of the last cases."""
+    """worker3 is a spare machine, and the witness of the last cases."""
     need_programs("/usr/bin/corosync-qnetd", "/usr/sbin/corosync-qdevice")
     with CheckedLab("advice", nodes=3) as lab:
         set_up(lab, lambda _: None, Shape(names={"worker1": "worker1", "worker2": "worker2"}))

@@ -201,7 +201,7 @@ def property_problems(known: Known) -> Iterator[Problem]:
             title="a migration from or to Pacemaker is in progress",
             cause="A migration from or to Pacemaker is in progress: recovery and fencing are"
             " suspended, and resources that run under Pacemaker are not shown.",
-            remedies=(Remedy(text="See", command="paceline adopt status"),),
+            remedies=(Remedy(text="See what is left to do", command="paceline adopt status"),),
         )
     if is_true(view.option("maintenance-mode")):
         yield Problem(

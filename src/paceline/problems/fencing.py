@@ -64,6 +64,7 @@ def fencing_problems(known: Known) -> Iterator[Problem]:
             " is still running, its resources will run on two nodes at once (split brain)."
             f" Fencing is needed for {names_text(needing)}.",
             remedies=(enable,) if view.has_devices or view.has_watchdogs else (_CREATE, enable),
+            caused_by=("adoption",),  # Its hold disables fencing, and must not be broken.
         )
     elif view.is_fencing_enabled and not view.has_devices and not view.has_watchdogs:
         without = Remedy(

@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from shlex import join
+from shlex import join, quote
 
 from paceline.display.dates import date_text, length_text
 from paceline.display.problems import names_text
@@ -211,7 +211,8 @@ def _superseded(report: NodeReport) -> Iterator[Problem]:
             *(
                 Remedy(
                     text=f"On {name}, see what it has, and repeat the changes that you still need",
-                    command=join(("pcs", "-f", path, "config")),
+                    # As in pcs, `config` leaves out the nodes' attributes.
+                    command=f"pcs -f {quote(path)} config && pcs -f {quote(path)} node attribute",
                 )
                 for path in paths
             ),

@@ -13,9 +13,11 @@ TABLES = {
     "problems/advice/test_advice_in_cluster.py": "CASES",
     "problems/advice/test_advice_in_pair.py": "CASES",
     "problems/advice/test_advice_on_hosts.py": "CASES",
+    "problems/advice/test_advice_in_migration.py": "CASES",
     "sim/admins/test_problems.py": "TROUBLES",
     "commands/test_design_check.py": "MISTAKES",
     "lab/test_advice_live.py": "CASES",
+    "lab/test_advice_under_systemd.py": "CASES",
     "lab/test_lost_redundancy.py": "cured_on",
 }
 """Dictionaries of cases. A case begins with its code, or is listed under the problem's id."""
@@ -36,9 +38,6 @@ NOT_FOLLOWED = {
     "it has the commands of failed-earlier": ("check-moved",),
     "it has the command of commits-wait": ("primary-cut-off",),
     "the command needs a folder that only the user can choose": ("files-unknown",),
-    "it needs a set-up on real nodes that no test has made yet": (
-        "adoption", "check-partly-failed", "no-ticket", "remote-key-missing", "unit-enabled",
-    ),
 }  # fmt: skip
 """Do not add to this: write a test."""
 

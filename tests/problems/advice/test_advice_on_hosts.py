@@ -121,6 +121,17 @@ CASES = {
         [WEB, "paceline resource update web-ip ip=192.168.222.77 --force"],
         options=SITE,
     ),
+    "ticket not granted": Case(
+        "no-ticket",
+        [
+            "paceline booth setup sites 192.0.2.50 192.0.2.60 arbitrators 192.0.2.70",
+            "paceline booth ticket add main",
+            WEB,
+            "paceline constraint ticket add main web",
+        ],
+        shows="TICKETS:\nlist of booth",
+        options=SITE,
+    ),
     "no fence device": Case(
         "no-fence-device",
         ["paceline stonith delete power --force"],

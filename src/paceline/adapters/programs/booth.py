@@ -34,6 +34,8 @@ class BoothProgram:
         words = (found, command, "-c", name, *at_site, *((ticket,) if ticket else ()))
         limit_ms = ASK_MS_MAX if ticket else LOOK_MS_MAX
         done = run_bounded(words, {"LC_ALL": "C", "PATH": self._path}, limit_ms, waits=self._waits)
+        if done.has_timed_out:
+            raise UnreachableError(f"`{PROGRAM} {command}` timed out after {limit_ms // 1000} s")
         if done.rc != 0 and (command, done.rc) != ("status", NOT_RUNNING):
             said = "\n".join((done.err or done.out).decode(errors="replace").splitlines())
             raise UnreachableError(said or f"{PROGRAM} failed with exit status {done.rc}")

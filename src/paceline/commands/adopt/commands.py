@@ -40,8 +40,9 @@ def show(request: Request, ports: Ports) -> Outcome:
     if not is_held(root):
         return Outcome(text=f"No migration is in progress: {side} manages the cluster")
     return Outcome(
-        text="The cluster is on hold. When all nodes run the same cluster manager, run: paceline "
-        "adopt finish"
+        text="The cluster is on hold. 'paceline adopt node' migrates a node to Paceline, and "
+        "'paceline adopt back' to Pacemaker.\n"
+        "When all nodes run the same cluster manager, run: paceline adopt finish"
     )
 
 
