@@ -477,6 +477,11 @@ class Resource(ResourceAsItIs):
         """Return its score on a node; minus INFINITY where it is not known at all."""
         return self.scores.get(name, MINUS_INFINITY)
 
+    def may_be_demoted_on(self, node: "Node") -> bool:
+        """Say whether its demotion there was interrupted. It still counts as promoted."""
+        records = node.status.activations if node.status is not None else ()
+        return any((x.resource, x.interrupted) == (self.agent_id, "demote") for x in records)
+
     def find_action(
         self, task: str, node: "Node | None" = None, interval_ms: int = 0
     ) -> "Action | None":

@@ -133,6 +133,7 @@ def rebuild_without_node3(cluster):
     cluster.do(Line(argv=("pcs", "stonith", "confirm", "node3", "--force"), vouches_off="node3"))
 
 
+@pytest.mark.safety("0.4.0")
 def test_old_node_does_not_overwrite_a_rebuilt_cluster():
     with calm_cluster(is_empty=True) as cluster:
         rebuild_without_node3(cluster)
@@ -173,3 +174,27 @@ def test_node_that_refuses_changes_ends_the_restart_that_a_power_cut_has_interru
         plug_in(cluster, "node2")
         assert "Newer" in resources(cluster, "node1")
         assert (cluster.nodes_of("R"), cluster.violations()) == (["node1"], [])
+
+
+@pytest.mark.safety("0.7.0")
+def test_fencing_without_quorum_does_not_give_up_the_changes_of_its_target():
+    with calm_cluster(nodes=2, is_empty=True, quorum_device="ffsplit") as cluster:
+        engine, first = cluster.world.engine, cluster.machine("node1")
+        cluster.change("pcs property set no-quorum-policy=ignore")
+        unplug(cluster, "node1")
+        cluster.wait(60)
+        cluster.do(f"pcs resource create Newer {SERVICE}", on="node2")
+        unplug(cluster, "node2")
+        first.unplugged -= 1
+        first.power_on()
+        while not engine.is_up(first.node_id):
+            cluster.wait(0.01)
+        engine.veto(first.node_id, is_vetoed=True)
+        cluster.wait(90)
+        assert cluster.fenced() == ["node1", "node2"]
+        engine.veto(first.node_id, is_vetoed=False)
+        cluster.wait(30)
+        assert "waiting for node2" in cluster.run(f"pcs resource create Mine {SERVICE}").err
+        plug_in(cluster, "node2")
+        assert "Newer" in resources(cluster, "node1")
+        assert set_aside(cluster) == []

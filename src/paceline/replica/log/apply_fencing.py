@@ -30,6 +30,9 @@ WITH_DEVICELESS = 4
 WITH_CANCELLED_FENCING = 6
 """From this feature level on, a fencing that is cancelled because its target has returned stays in
 the fencing history."""
+WITH_KEPT_ELECTORS = 8
+"""From this feature level on, a node that is fenced by a view without quorum stays in the
+electorate. Such a view has not examined whether that node's journal is newer."""
 NO_NODE_ID = NodeId(0)
 """The id of a node that Corosync does not know. Real ids begin at 1 (corosync.conf(5))."""
 
@@ -167,7 +170,9 @@ def _mark_fenced(state: State, view: View, entry: FenceReported) -> tuple[NodeCh
     if row is None or (row.boot_id, row.incarnation) != (entry.boot_id, entry.incarnation):
         state.want_plan(f"{entry.target} is a new life, and not barred any more")
         return ()
-    is_awaited = row.node_id in view.proposal.awaited
+    is_awaited = row.node_id in view.proposal.awaited or (
+        not view.is_quorate and state.core.value.level >= WITH_KEPT_ELECTORS
+    )
     mark_node_down(state, entry.target, Presence.OFF, is_fenced=True, is_awaited=is_awaited)
     off = Presence.OFF.value
     return (NodeChanged(node=entry.target, before=row.presence.value, after=off),)

@@ -20,6 +20,7 @@ from paceline.replica.log.apply_activations import (
     end_locks,
     forget_inactive,
     has_activations,
+    note_interruption,
 )
 from paceline.replica.log.apply_remotes import forget_arrivals, lose_holders
 from paceline.replica.log.entries import GraceOver, Guarded, Hello, Left
@@ -36,6 +37,8 @@ which asks for that node to be fenced."""
 WITH_ANSWERED_LEAVES = 5
 """From this feature level on, members confirm the `Left` of a node that leaves resources running,
 and those that leave earlier are its custodians (`member.left_running`)."""
+WITH_UNFINISHED_DEMOTIONS = 8
+"""From this feature level on, a demotion in flight on a lost member marks its record."""
 SHUTDOWN_ATTRIBUTE = "shutdown"
 """The node attribute by which a daemon asks to leave. It does not apply to the next incarnation."""
 EXECUTOR_RESTARTED = "the member that fenced began anew or was cut off"
@@ -296,14 +299,18 @@ def _keep_flights_as_pending(state: State, executor: NodeName) -> None:
     """Add the operations in flight on a lost member to its history, as pending.
 
     They may have taken effect, so the scheduler must count their resources as running. A demotion
-    is left out, because it may equally not have: its resource must still count as promoted.
+    is left out, because it may equally not have: its resource must still count as promoted. Its
+    record is marked instead, so that nothing starts on that promotion.
     """
     for flight in state.flights.values():
-        is_unknown = flight.executor == executor and flight.action.task != "demote"
-        row = pending_row(flight) if is_unknown else None
-        if row is not None and flight.action.node not in state.remotes:
-            table = state.history_of(flight.action.node)
-            table.put((row.resource, row.entry_id), row)
+        action = flight.action
+        if flight.executor != executor or action.node in state.remotes:
+            continue
+        if action.task == "demote":
+            if state.core.value.level >= WITH_UNFINISHED_DEMOTIONS:
+                note_interruption(state, action.node, action.resource, action.task)
+        elif (row := pending_row(flight)) is not None:
+            state.history_of(action.node).put((row.resource, row.entry_id), row)
 
 
 def _forget_finished_results(state: State, node: NodeName) -> None:

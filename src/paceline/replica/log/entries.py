@@ -32,7 +32,7 @@ from paceline.replica.remote.messages import Hold
 MAGIC = b"PCLN"
 FORMAT = 1
 """The wire format that this release writes. It grows when older releases cannot read an entry."""
-FEATURE_LEVEL = 7
+FEATURE_LEVEL = 8
 """The rules that this release can apply. The cluster works at the lowest level of its members.
 
     2: a fencing lists the members that can carry it out; attribute changes can delay the next plan.
@@ -44,6 +44,8 @@ FEATURE_LEVEL = 7
        follows the clock, and a node that starts alone with a quorum device.
     6: the additions of release 0.5.0, which docs/reference/formats.md lists.
     7: no new entries; all members know the kinds and options of services that came after 0.5.0.
+    8: no new entries; a node that was fenced without quorum is still awaited for its journal, and a
+       demotion counts as interrupted as soon as its daemon is gone.
 """
 COMPRESSED = 1
 """The flag of a frame whose body is compressed with zlib."""

@@ -172,6 +172,8 @@ def _up(
             was_promoted = rsc.role_on.get(chosen.name) is Role.PROMOTED
             if not was_promoted or needs_stop or (rsc.failed and rsc.on_fail is OnFail.DEMOTE):
                 promote.require(reason or "promoting")
+        elif not rsc.blocked and rsc.may_be_demoted_on(chosen):
+            promote.block(f"the demotion of {rsc.id} was interrupted")
     return start, promote
 
 

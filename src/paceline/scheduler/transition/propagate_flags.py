@@ -341,6 +341,7 @@ def _is_harmless(first: Action) -> bool:
             return False
         name = first.node.name
         is_down = name in rsc.dead_on or rsc.in_flight.get(name) == INVERSE[first.task]
+        is_down |= first.task == "promote" and rsc.may_be_demoted_on(first.node)
         stop = rsc.find_action("stop", first.node)
         is_fenced = stop is not None and stop.is_pseudo
         return first.node in rsc.running_on and not (is_down or is_fenced)
