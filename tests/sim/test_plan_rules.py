@@ -11,6 +11,7 @@ from paceline.cib.parse.document import snapshot_of_file
 from paceline.model.activation import Activation, ActiveRole
 from paceline.model.identifiers import ActionId, NodeName, ResourceId
 from paceline.model.plan import ActionKind, Agent, Finding, Plan, PlannedAction
+from paceline.model.status import Reach
 from paceline.scheduler import schedule
 from paceline.sim.generators.mixed import NOW_S
 from paceline.sim.generators.scene import ERROR, NOT_RUNNING, REMOTE, STATEFUL, Scene
@@ -301,6 +302,28 @@ def test_resource_on_a_remote_node_is_up_if_its_connection_is_opened_again(
         scene.is_now("n1", "lost")
 
     assert broken_rules(behind_a_lost_member, plan_of(steps)) == expected
+
+
+@pytest.mark.parametrize(("rc", "expected"), [(0, set()), (NOT_RUNNING, {Rule.ORDERED})])
+def test_record_on_a_remote_node_without_a_lease_counts_while_its_connection_runs(
+    rc: int, expected: set[Rule]
+) -> None:
+    scene = Scene(random.Random(0), nodes=2)
+    ordered(scene)
+    scene.primitive("far", REMOTE)
+    scene.seen("far")
+    scene.ran("far", "n1", "monitor", rc=rc)
+    snapshot = snapshot_of_file(etree.tostring(scene.root), NOW_S * 1000)
+    agent = Agent(agent_class="ocf", provider="heartbeat", agent_type="Dummy")
+    records = (Activation(resource=ResourceId("a"), agent=agent),)
+    nodes = tuple(
+        replace(x, is_online=False, reach=Reach.UNSEEN, activations=records)
+        if x.name == "far"
+        else x
+        for x in snapshot.status.nodes
+    )
+    snapshot = replace(snapshot, status=replace(snapshot.status, nodes=nodes))
+    assert {each.rule for each in check_plan(snapshot, plan_of("start b n2"))} == expected
 
 
 @pytest.mark.parametrize(

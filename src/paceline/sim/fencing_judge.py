@@ -14,6 +14,7 @@ from paceline.replica.requests import FenceNode
 from paceline.sim.cibs import BMC_DELAY_MS
 from paceline.sim.client_network import GATEWAY, ClientNetwork
 from paceline.sim.clock import MS, Clock
+from paceline.sim.daemon import Daemon
 from paceline.sim.devices import FenceDevices, LedgerEntry
 from paceline.sim.engine import SimulatedEngine
 from paceline.sim.harm_judge import HarmJudge
@@ -54,10 +55,15 @@ class FencingJudge:
         """When all fencings began, also those that failed without asking a device."""
         self._thawed_us: dict[NodeName, list[int]] = {}
         """When the daemon of each node went on after it was frozen."""
+        self._lives_us: dict[NodeName, dict[Daemon, tuple[int, int]]] = {}
+        """When each daemon of each node handled its first event, and its latest."""
         devices.on_off = self._check_survivor
 
     def saw_event(self, machine: Machine, event: Event, effects: tuple[Effect, ...]) -> None:
         """Note requests by hand and stalls, and check each command."""
+        if machine.daemon is not None:
+            lives, now_us = self._lives_us.setdefault(machine.name, {}), self._clock.now_us
+            lives[machine.daemon] = (lives.get(machine.daemon, (now_us,))[0], now_us)
         if isinstance(event, Submitted) and isinstance(event.request, FenceNode):
             self._requested_us[event.request.target] = self._clock.now_us
         if isinstance(event, LoopStalled):
@@ -94,13 +100,22 @@ class FencingJudge:
         return requested_us is not None and self._clock.now_us < requested_us + BY_HAND_MS * MS
 
     def _has_rejoined(self, executor: Machine, target: Machine) -> bool:
-        """Say whether the target is back, and nothing can have been recovered without it."""
+        """Say whether the target is back, and nothing can have been recovered without it.
+
+        Its Corosync alone is not enough: only its daemon can say what has run there meanwhile.
+        """
         rulebook = self._judge.ledger.of_node(executor.name)
         waits_for_fencing = rulebook.no_quorum_policy != "ignore" and all(
             rulebook.rules_of(name).requires not in ("quorum", "nothing")
             for name in rulebook.service_names
         )
-        is_back = self._engine.together_us(executor.node_id, target.node_id) > REJOINED_MS * MS
+        now_us = self._clock.now_us
+        met_us = now_us - self._engine.together_us(executor.node_id, target.node_id)
+        is_back = any(
+            (now_us if daemon is target.daemon else last_us) - max(first_us, met_us)
+            > REJOINED_MS * MS
+            for daemon, (first_us, last_us) in self._lives_us.get(target.name, {}).items()
+        )
         return is_back and waits_for_fencing and self._harm.is_sound(target)
 
     def _has_only_old_failures(self, began_us: int) -> bool:

@@ -39,6 +39,7 @@ raised  the product's program broke
 """
 
 import hashlib
+from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
@@ -131,6 +132,8 @@ class Judge:
         self._sequence = OrderJudge(services, self._are_in_one_group, self.accuse)
         services.on_agent_end = self._sequence.saw_end
         planner.on_plan, planner.on_computed = self.ledger.saw_plan, self._check_plan
+        self._stopped_twice: set[str] = set()
+        """The resources that a plan has stopped on several nodes, and none has started since."""
         self._contents: dict[str, bytes] = {}
         self._versions: dict[NodeName, str] = {}
         self._parents: dict[str, str] = {}
@@ -172,6 +175,7 @@ class Judge:
 
     def _saw_start(self, copy: Copy) -> None:
         self._trace.tell(copy.node, f"{copy.resource} runs")
+        self._stopped_twice.discard(copy.resource)
         self._copies.saw_active(copy, is_promotion=False)
         self.on_start(copy)
 
@@ -183,6 +187,8 @@ class Judge:
         """S12, for every plan that is computed."""
         for violation in check_plan(snapshot, plan) if plan.actions else ():
             self.accuse("S12", snapshot.status.coordinator, str(violation))
+        stops = Counter(each.resource for each in plan.actions if each.task == "stop")
+        self._stopped_twice |= {name for name, count in stops.items() if count > 1}
 
     def _are_in_one_group(self, one: NodeName, other: NodeName) -> bool:
         return self.sees(one, other) and self.sees(other, one)
@@ -558,6 +564,7 @@ class Judge:
         """L2 before anybody cleans up: where all are idle, nothing is left to do by what is known.
 
         A refresh makes everything be looked at anew, and would hide a result that nobody acted on.
+        What `multiple-active=stop_only` has stopped is meant to stay so until the next event.
         """
         if any(_why_busy(machine, len(machines)) for machine in machines):
             return
@@ -565,6 +572,13 @@ class Judge:
         first = daemons[0].replica
         status = first.status()
         plan = planner.plan(first.configuration, status)
+        rulebook = self.ledger.read(first.configuration)
+        if any(
+            rulebook.rules_of(each.resource).meta.get("multiple-active") == "stop_only"
+            for each in plan.actions
+            if each.task == "start" and each.resource in self._stopped_twice
+        ):
+            return
         words = _left_to_do(plan)
         if words and not planner.is_balancing(first.configuration, status, plan):
             self.accuse(

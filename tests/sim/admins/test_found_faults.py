@@ -120,3 +120,44 @@ def test_unseen_node_that_is_removed_is_fenced_before_its_resources_are_recovere
         cluster.wait(20)
         assert "Started" in cluster.do("pcs status resources d")
         assert "node3" not in cluster.do("pcs status nodes")
+
+
+def test_dependent_does_not_start_on_a_promotion_whose_demotion_has_lost_its_daemon() -> None:
+    with calm_cluster(is_empty=True) as cluster:
+        cluster.change(
+            "pcs resource create P ocf:heartbeat:Stateful promotable",
+            "pcs resource create D ocf:heartbeat:Dummy",
+            "pcs constraint order promote P-clone then D",
+            "pcs constraint location D prefers node2",
+            "pcs resource move P-clone node3 --promoted",
+        )
+        before = len(cluster.events("D"))
+        cluster.do("pcs resource clear P-clone", "crm_resource -B -r P-clone --promoted -N node3")
+        while cluster.world.services.working.get(("P", "node3")) != "demote":
+            cluster.wait(0.002)
+        cluster.machine("node3").kill_daemon()
+        cluster.wait(60)
+        assert cluster.events("D")[before:] == ["stop D node2", "start D node2"]
+        assert cluster.violations() == []
+
+
+def test_repairs_drop_the_entry_of_a_removed_node_that_an_old_file_has_brought_back() -> None:
+    with calm_cluster(nodes=4, is_empty=True, has_watchdogs=True) as cluster:
+        cluster.change("pcs cluster cib /root/old.xml", "pcs cluster node remove node4")
+        cluster.do("pcs cluster cib-push /root/old.xml --config")
+        while cluster.world.operators.repair():
+            cluster.wait(1)
+        assert "node4" not in cluster.do("cibadmin --query --scope nodes")
+
+
+def test_repairs_wait_for_a_node_that_still_stops_for_an_interrupted_removal() -> None:
+    with calm_cluster(nodes=4, is_empty=True) as cluster:
+        operators, leaving = cluster.world.operators, cluster.machine("node4")
+        cluster.change("pcs resource create R ocf:heartbeat:Dummy", "pcs resource move R node4")
+        leaving.agents.troubles["R", "stop"] = Trouble("hang", 1)
+        remove = Line(argv=("pcs", "cluster", "node", "remove", "node4"))
+        operators.type(remove, cluster.machine("node1"))
+        while cluster.world.services.working.get(("R", "node4")) != "stop":
+            cluster.wait(0.01)
+        operators.stop_work()
+        assert operators.repair() == "a call of an interrupted command does not end on node4"

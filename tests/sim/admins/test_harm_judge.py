@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator
 import pytest
 from calm_cluster import CalmCluster, calm_cluster
 
+from paceline.replica.member.fencing import orders
 from paceline.sim.admins.drills import Drills
 from paceline.sim.faults import HOUR_MS
 
@@ -84,3 +85,32 @@ def test_lone_start_drill_fails_if_the_survivor_cannot_fence() -> None:
         cluster.world.devices.trouble = "dead"
         drills(cluster).start_alone(*cluster.world.machines)
         assert rules(cluster) == ["L7"]
+
+
+@pytest.mark.parametrize("has_daemon", [True, False])
+def test_fencing_of_a_returned_node_is_needless_only_if_its_daemon_is_back(
+    cluster: CalmCluster, monkeypatch: pytest.MonkeyPatch, has_daemon: bool
+) -> None:
+    world, lost = cluster.world, cluster.machine("node3")
+    cluster.change("pcs stonith update power pcmk_delay_base=15s")
+    monkeypatch.setattr(orders, "may_stay", lambda *_: False)
+    world.engine.cut([frozenset({lost.node_id})])
+    cluster.wait(5)
+    if not has_daemon:
+        monkeypatch.setattr(lost, "start_daemon", lambda: None)
+        lost.kill_daemon()
+    world.engine.heal()
+    cluster.wait(20)
+    assert cluster.fenced() == ["node3"]
+    assert ("N6" in rules(cluster)) is has_daemon
+
+
+def test_resource_that_stop_only_has_stopped_is_no_missed_work(cluster: CalmCluster) -> None:
+    world, other = cluster.world, cluster.machine("node2")
+    cluster.change("pcs resource meta R multiple-active=stop_only")
+    (copy,) = world.services.copies_of("R")
+    world.services.start("R", other.name, copy.life, copy.identity)
+    cluster.change("pcs resource refresh R")
+    assert cluster.nodes_of("R") == []
+    world.judge.check_nothing_missed(world.machines, world.planner)
+    assert "L2" not in rules(cluster)

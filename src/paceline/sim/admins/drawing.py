@@ -131,7 +131,8 @@ def restore(sight: Sight, first: bytes) -> tuple[Line, ...]:
             if node.get("uname") not in members and node.get("type") != "remote":
                 section.remove(node)
         for node in parse_cib(sight.cib).iterfind("configuration/nodes/node"):
-            if section.find(f"node[@uname='{node.get('uname')}']") is None:
+            exists = node.get("uname") in members or node.get("type") == "remote"
+            if exists and section.find(f"node[@uname='{node.get('uname')}']") is None:
                 bare = deepcopy(node)
                 del bare[:]
                 section.append(bare)

@@ -44,6 +44,8 @@ class Network:
         """Returns the output of corosync-quorumtool, in runs that simulate it."""
         self.distort: Callable[[ClusterStatus], ClusterStatus] | None = None
         """Changes the status that commands read, to inject a bug."""
+        self.calls: list[Process] = []
+        """What the API services do for commands. It goes on if the command is killed."""
         self._load_nodes = load_nodes
         self._processes: list[Process] = []
 
@@ -167,7 +169,8 @@ class Peers:
             except Exception as error:  # A bug: the command raises it, and the judge reports that.
                 answers[place] = error
 
-        return self._network.spawn(host.machine, serve)
+        self._network.calls.append(self._network.spawn(host.machine, serve))
+        return self._network.calls[-1]
 
 
 class EngineTools:

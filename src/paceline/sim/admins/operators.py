@@ -297,6 +297,8 @@ class Operators:
                 host.machine.is_gone = True
         if any(job.process.is_alive for job in self._repair):
             return f"{self._repair[-1].line} does not end"
+        for call in (each for each in self.network.calls if each.is_alive):
+            return f"a call of an interrupted command does not end on {call.machine.name}"
         able = self._able() or self._able(may_be_blank=True)
         able = [m for m in able if m.daemon and m.daemon.replica.status().is_quorate]
         if not able and not all(machine.has_cluster for machine in members):

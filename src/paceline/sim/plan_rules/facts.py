@@ -4,6 +4,7 @@ from collections import defaultdict
 
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.snapshot import Snapshot
+from paceline.model.status import Reach
 from paceline.sim.plan_rules.copies import Copy, find_copies, find_recorded
 from paceline.sim.plan_rules.graph import Graph
 from paceline.sim.plan_rules.nodes import Members
@@ -36,6 +37,7 @@ class Facts:
             if each.name not in self.members.names and each.name not in self.resources.containers
             if self.operations(self.resources.get(each.name), "start")
         }
+        self._unseen = {each.name for each in snapshot.status.nodes if each.reach is Reach.UNSEEN}
         self._copies: defaultdict[str, list[Copy]] = defaultdict(list)
         recorded = find_recorded(snapshot.status, self.members.down | self.members.silent)
         found = {(each.name, each.node): each for each in recorded}
@@ -94,14 +96,15 @@ class Facts:
     def reconnected(self, resource: Resource) -> list[Copy]:
         """Return the copies on remote nodes whose connection this plan opens again.
 
-        They have run on meanwhile, even if only a record shows them, or nobody waits for them.
+        They have run on meanwhile, even if only a record shows them, or nobody waits for them. The
+        same holds if the connection still counts as open, and only its lease was lost in a merge.
         """
-        recorded = find_recorded(self.snapshot.status, self._reconnected)
+        nodes = self._reconnected | {x for x in self._unseen if not self._is_unreachable(x)}
+        recorded = find_recorded(self.snapshot.status, nodes)
         return [
             each
             for each in (*self._copies[resource.name], *recorded)
-            if each.node in self._reconnected
-            and self.resources.get(each.name).name == resource.name
+            if each.node in nodes and self.resources.get(each.name).name == resource.name
         ]
 
     def recorded(self, resource: Resource) -> list[Copy]:
