@@ -104,6 +104,7 @@ missing_programs() {
     have ipmi_sim || is_dnf_system || say openipmi - "the BMCs of the guide's cluster"
     have ipmitool || say ipmitool ipmitool "its fence agent calls it"
     have fence_ipmilan || say fence-agents fence-agents-all "the fence agents that the guide names"
+    missing_witness
     have sshd || say openssh-server openssh-server "paceline init and fence_virsh log in with ssh"
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || have initdb ||
         say postgresql postgresql-server "a replicated database as a resource"
@@ -121,8 +122,6 @@ missing_large() {
     have ha_cluster_exporter || is_dnf_system ||
         say prometheus-hacluster-exporter - "metrics of a cluster, over our tools"
     have stonith || is_dnf_system || say cluster-glue - "Linux-HA's fence plug-ins"
-    have corosync-qnetd || say corosync-qnetd corosync-qnetd "an arbiter for two nodes"
-    have corosync-qdevice || say corosync-qdevice corosync-qdevice "the nodes' end of it"
     have redis-server || say redis-server redis "a replicated store as a resource"
     have unbound || say unbound unbound "the guide's resolver"
     have host || say bind9-host bind-utils "its check and its client"
@@ -212,6 +211,12 @@ missing_alternatives() {
     [ -d $alternatives ] || say alternatives - "keepalived, Patroni and etcd, unpacked in $alternatives"
     [ ! -d $alternatives ] || [ -d $alternatives-dns ] || say alternatives - "Unbound and dig, unpacked in $alternatives-dns"
     missing_bmcs
+    missing_witness
+}
+
+missing_witness() {
+    have corosync-qnetd || say corosync-qnetd corosync-qnetd "a witness for two nodes"
+    have corosync-qdevice || say corosync-qdevice corosync-qdevice "the nodes' end of it"
 }
 
 missing_bmcs() {
@@ -327,7 +332,7 @@ enabled() {
 services() {
     for package in "$@"; do
         case $package in
-            corosync) say corosync ;;
+            corosync | corosync-qnetd | corosync-qdevice) say "$package" ;;
             pcs) say pcsd pcsd-ruby pacemaker corosync ;;
             crmsh | pacemaker | resource-agents-paf) say pacemaker corosync ;;
             booth-pacemaker) say booth booth-arbitrator pacemaker ;;

@@ -1,4 +1,4 @@
-"""Two systemd nodes with a root file system of their own, and with BMCs.
+"""Two systemd nodes with BMCs, and possibly with a root file system of their own.
 
 A third node, with this machine's files, is their switch, their BMCs and their client.
 """
@@ -85,7 +85,10 @@ def serve_bmc(client: SystemdNode, node: str, folder: Path) -> Iterator[None]:
 
 @contextmanager
 def make_rack(
-    kind: type[Rack], folders: pytest.TempPathFactory, root: Path, package: Path
+    kind: type[Rack],
+    folders: pytest.TempPathFactory,
+    root: Path | None = None,
+    package: Path | None = None,
 ) -> Iterator[Rack]:
     """Boot the nodes. Each has the package in /mnt."""
     bmcs = folders.mktemp("bmcs")
@@ -96,7 +99,8 @@ def make_rack(
         made = kind(client, {}, bmcs)
         for name in BMC_PORTS:
             folder = folders.mktemp(name)
-            shutil.copy(package, folder)
+            if package:
+                shutil.copy(package, folder)
             made.nodes[name] = stack.enter_context(CheckedSystemdNode(folder, name, root=root))
             stack.enter_context(serve_bmc(client, name, bmcs / name))
             made.plug_in(made.nodes[name])

@@ -25,7 +25,7 @@ def test_every_step_of_the_walk_through_holds(capfd: pytest.CaptureFixture[str])
     assert "[your machine]$ paceline lab crash worker2" in told.out
 
 
-@pytest.mark.long
+@pytest.mark.smoke
 def test_readme_part_leaves_a_cluster_that_survives_the_next_crash(capfd) -> None:
     need_lab()
     need_programs("/usr/sbin/fence_ipmilan", "/usr/bin/ipmi_sim")

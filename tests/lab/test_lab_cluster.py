@@ -81,7 +81,6 @@ def test_enabled_node_leaves_cleanly_and_rejoins_when_it_reboots(running: Lab) -
     assert len(running.ledger()) == fenced
 
 
-@pytest.mark.smoke
 def test_crashed_node_is_fenced_before_its_address_is_elsewhere(running: CheckedLab) -> None:
     wait_until(lambda: online(running, "worker1"), "both nodes to be online")
     wait_until(lambda: holder(running) != "", "the address to be somewhere")

@@ -27,7 +27,6 @@ def added() -> Iterator[tuple[Database, str]]:
         yield database, database.add("--synchronous", "--rejoin=auto")
 
 
-@pytest.mark.smoke
 def test_replication_password_is_not_shown_anywhere(added: tuple[Database, str]) -> None:
     database, printed = added
     node = database.lab.nodes[1]
@@ -38,7 +37,6 @@ def test_replication_password_is_not_shown_anywhere(added: tuple[Database, str])
     assert password not in printed + shown
 
 
-@pytest.mark.smoke
 def test_no_commit_is_lost_in_a_power_cut_a_partition_and_a_switchover(
     added: tuple[Database, str],
 ) -> None:

@@ -175,7 +175,6 @@ def test_take_over_that_fails_puts_the_unit_back(nodes: Nodes) -> None:
         node.run("systemctl reset-failed")
 
 
-@pytest.mark.smoke
 def test_unit_fails_over(nodes: Nodes) -> None:
     run(nodes[1], "systemctl enable --now pages")
     fail_over_and_remove(*add(nodes, "unit --unit pages --port 80"))

@@ -11,7 +11,7 @@ from tests.sim.test_service_failover import COLD, play_seed, play_unjudged
 
 from paceline.sim.cli import main
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.seeds
 
 # The story, its details, the rules that it violates, and the failed requests with failover and
 # without. Five requests are one second of downtime.
@@ -77,6 +77,7 @@ def test_move_for_one_missing_page_drops_the_requests_of_a_spike():
     assert (result.failed, result.failed_without) == pytest.approx((1101, 157), rel=0.1)
 
 
+@pytest.mark.long
 def test_only_the_listed_seeds_of_a_range_do_harm(capsys):
     main(["services", "--seeds", "1..120"])
     found = re.findall(r"seed (\d+) .*?\): (\S+) at .* (\d+) failed", capsys.readouterr().out)
