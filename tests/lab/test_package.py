@@ -109,19 +109,23 @@ def make_git_url(folder: Path) -> str:
     return f"git+{folder.as_uri()}"
 
 
-@pytest.mark.parametrize("make", [make_wheel, make_git_url])
-def test_install_works_by_pip_and_uninstall_undoes_it(
-    nodes: tuple[SystemdNode, SystemdNode], tmp_path: Path, make: Callable[[Path], str]
-) -> None:
-    node, place = nodes[0], f"/opt/{make.__name__}"
+def install_with_pip(node: SystemdNode, place: str, source: str) -> None:
     # Its libraries are those of this checkout's environment: nothing is asked of an index.
     libraries = sysconfig.get_path("purelib")
     done(node, f"{sys.executable} -m venv {place}")
     done(node, f"echo {libraries} > $(echo {place}/lib/python3*/site-packages)/libraries.pth")
     alone = "--no-index --no-deps --no-build-isolation"
-    done(node, f"{place}/bin/pip install --quiet {alone} {make(tmp_path)}")
+    done(node, f"{place}/bin/pip install --quiet {alone} {source}")
     assert place in done(node, f"{place}/bin/python -c 'import paceline; print(paceline.__file__)'")
     assert "Installed Paceline" in done(node, f"{place}/bin/paceline install")
+
+
+@pytest.mark.parametrize("make", [make_wheel, make_git_url])
+def test_install_works_by_pip_and_uninstall_undoes_it(
+    nodes: tuple[SystemdNode, SystemdNode], tmp_path: Path, make: Callable[[Path], str]
+) -> None:
+    node, place = nodes[0], f"/opt/{make.__name__}"
+    install_with_pip(node, place, make(tmp_path))
     for brought in PLACES:
         done(node, f"ls {brought}")
     assert "DLM" in done(node, "OCF_ROOT=/none paceline resource describe ocf:pacemaker:controld")

@@ -35,6 +35,7 @@ SET_UP = (
 )
 FETCH = f"curl --silent --show-error --fail --max-time 10 --noproxy '*' http://{ADDRESS}/"
 UNTOUCHED = "systemctl show -p MainPID nginx corosync; ip -4 -brief address"
+CONFIGURATION = "cibadmin --query --scope resources; cibadmin --query --scope constraints"
 
 
 def install(node: SystemdNode, package: Path) -> str:
@@ -77,7 +78,7 @@ def test_upgrade_moves_nothing_fails_no_request_and_sends_no_alert(
 ) -> None:
     active, standby, client = nodes
     before = [run(node, UNTOUCHED) for node in (active, standby)]
-    skipped = len(read_observations(client))
+    skipped, configuration = len(read_observations(client)), run(active, CONFIGURATION)
     for node in (standby, active):
         assert "Restarted paceline.service" in install(node, packages[1])
     time.sleep(AFTERWARDS_S)
@@ -86,6 +87,15 @@ def test_upgrade_moves_nothing_fails_no_request_and_sends_no_alert(
     assert {line.split()[4] for line in of_kind(lines, "route")} == {"200"}
     assert of_kind(lines, "alert") == []
     assert [run(node, UNTOUCHED) for node in (active, standby)] == before
+    assert run(active, CONFIGURATION) == configuration
+
+
+def test_journal_checkpoints_and_history_of_the_last_release_open_whole(nodes: Nodes) -> None:
+    for node in nodes[:2]:
+        assert "journal-damaged" not in run(node, "cat /var/log/paceline/paceline.log")
+        assert "added the web service web" in run(node, "paceline history | xargs -d '\\n'")
+        first = run(node, "paceline config checkpoint").split()[1].rstrip(":")
+        assert "nginx" in run(node, f"paceline config checkpoint diff {first} live")
 
 
 def test_api_service_stopped_loading_modules_before_any_was_replaced(nodes: Nodes) -> None:
