@@ -122,14 +122,13 @@ class Comparison:
         return "\n".join((self.introduction, *self._table(found), "", *origins)) + "\n"
 
     def _table(self, found: Mapping[str, Series]) -> list[str]:
-        lines = [
-            ["", "runs", *(title for _, title, _ in self.columns)],
-            ["---"] * (len(self.columns) + 2),
-        ]
+        measured = {key for series in found.values() for row in series.rows for key in row}
+        columns = [each for each in self.columns if each[0] in measured]
+        lines = [["", "runs", *(title for _, title, _ in columns)], ["---"] * (len(columns) + 2)]
         for each in self.contenders:
             if each.name in found:
                 rows = found[each.name].rows
-                cells = (spread(rows, key, places) for key, _, places in self.columns)
+                cells = (spread(rows, key, places) for key, _, places in columns)
                 lines.append([each.title, str(len(rows)), *cells])
         return [f"| {' | '.join(line)} |" for line in lines]
 

@@ -118,7 +118,7 @@ PARTS = (
     _part("small_files", 3, "", "--every 100", files=("small-files",), needs_kits=True),
     _part("agreement", 3, needs_kits=True),
     _part(
-        "soak", 122, "--minutes 120", "--minutes 2", packages="--pacemaker --browser", is_long=True
+        "soak", 122, "--minutes 120", "--minutes 2", packages="--pacemaker --tests", is_long=True
     ),
     _part(
         "false_alarms",

@@ -4,8 +4,10 @@
 
 Three nodes repeat one round of changes and failures, while browsers, a metrics scraper and a
 webhook watch. After each round the configuration is the same again, and the two nodes that never
-fail are sampled. The exit status is 1 if something grows. Results go to bench/results/soak.json and
-into their own section of bench/RESULTS.md; every sample goes to build/soak.tsv.
+fail are sampled. Beside them, a client writes to the database of a pair with a witness, which
+suffers faults too. The exit status is 1 if something grows, a commit is lost or a watchdog fires.
+Results go to bench/results/soak.json and into their own section of bench/RESULTS.md; every sample
+goes to build/soak.tsv.
 """
 
 import argparse
@@ -14,7 +16,7 @@ import statistics
 import time
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
-from itertools import count
+from itertools import count, cycle
 from pathlib import Path
 from typing import NamedTuple
 
@@ -32,6 +34,9 @@ from paceline.daemon.settings import Settings
 from paceline.lab import Lab
 from paceline.lab.cluster import set_up
 from paceline.lab.page import PageDoors
+from paceline.lab.postgresql.database import DISK_MIB, Database
+from paceline.lab.postgresql.faults import Fault, Kind
+from paceline.lab.postgresql.main import play
 
 HERE = Path(__file__).resolve().parent
 KEPT = RESULTS / "soak.json"
@@ -42,6 +47,13 @@ TOKEN_MS = 3000
 VICTIM = "worker3"
 """The node that fails. It is not sampled, because each boot would hide a leak."""
 ROUNDS_PER_CRASH = 3
+ROUNDS_PER_DATABASE_FAULT = 15
+"""Several minutes, in which the pair must bear the load without a reset."""
+DATABASE_FAULTS = tuple(
+    Fault(kind=kind, hits_primary=hits_primary, standby=0, lagging=0)
+    for hits_primary in (True, False)
+    for kind in Kind
+)
 ROUNDS_MIN = 4
 """One for each quarter of the run."""
 WAIT_SECONDS_MAX = 300
@@ -146,6 +158,42 @@ class Trend(msgspec.Struct, frozen=True, kw_only=True):
     is_good: bool
 
 
+class Committed(msgspec.Struct, frozen=True, kw_only=True):
+    """What came of the pair with a witness. `violations` has lost commits and second primaries."""
+
+    faults: int
+    acknowledged: int
+    resets: int
+    violations: tuple[str, ...]
+
+
+class Pair:
+    """Two nodes with watchdogs, a witness and PostgreSQL in adaptive mode."""
+
+    def __init__(self, lab: Lab) -> None:
+        """Make the cluster and the service. Raises LabError."""
+        self.database = Database(lab, has_witness=True)
+        self.database.set_up_cluster()
+        self.database.add("--mode=adaptive", "--rejoin=auto")
+        self._faults, self._count = cycle(DATABASE_FAULTS), 0
+        self._violations: list[str] = []
+
+    def suffer(self) -> None:
+        """Inject the next fault, and wait until the pair is whole again. Raises LabError."""
+        self._count += 1
+        self._violations += play(self.database, [next(self._faults)], print)
+
+    def judge(self) -> Committed:
+        """Look for each commit that was acknowledged so far on both nodes. Raises LabError."""
+        acknowledged = len(self.database.acknowledged())
+        return Committed(
+            faults=self._count,
+            acknowledged=acknowledged,
+            resets=len(self.database.lab.watchdog_resets()),
+            violations=tuple(dict.fromkeys(self._violations + self.database.judge())),
+        )
+
+
 class Soaked(msgspec.Struct, frozen=True, kw_only=True):
     """What a run did, and what came of it."""
 
@@ -158,6 +206,8 @@ class Soaked(msgspec.Struct, frozen=True, kw_only=True):
     alerts: int
     trends: tuple[Trend, ...]
     origin: Origin
+    pair: Committed | None = None
+    """None in the results of releases before 0.7.0."""
 
 
 def main(words: list[str]) -> int:
@@ -170,6 +220,9 @@ def main(words: list[str]) -> int:
     with ExitStack() as stack:
         lab = stack.enter_context(Lab(f"soak-{os.getpid()}", nodes=3, token_ms=TOKEN_MS))
         _fill(lab)
+        other = Lab(f"soak-db-{os.getpid()}", nodes=3, disk_mib=DISK_MIB, watchdogs=True)
+        pair = Pair(stack.enter_context(other))
+        stack.enter_context(pair.database.clients())
         names = [node.name for node in lab.nodes if node.name != VICTIM]
         watchers = stack.enter_context(lab.client.start(["python3", "-c", WATCHERS, *names]))
         urls = stack.enter_context(PageDoors(lab, 0)).urls
@@ -179,7 +232,8 @@ def main(words: list[str]) -> int:
             )
             for at in range(given.browsers)
         ]
-        nodes = _soak(lab, names, browsers, given.minutes)
+        nodes = _soak(lab, names, browsers, pair, given.minutes)
+        committed = pair.judge()
         counts = watchers.communicate("", timeout_s=WAIT_SECONDS_MAX).check().out
     alerts, scrapes, failed_scrapes = map(int, counts.split())
     soaked = Soaked(
@@ -192,11 +246,13 @@ def main(words: list[str]) -> int:
         alerts=alerts,
         trends=tuple(judge(measure, nodes) for measure in MEASURES),
         origin=origin_now("bench", "soak", *words),
+        pair=committed,
     )
     print(_report(soaked))
     if not given.no_record:
         KEPT.write_bytes(msgspec.json.format(msgspec.json.encode(soaked), indent=1) + b"\n")
-    return 0 if all(trend.is_good for trend in soaked.trends) else 1
+    is_flat = all(trend.is_good for trend in soaked.trends)
+    return 0 if is_flat and not (committed.violations or committed.resets) else 1
 
 
 def _fill(lab: Lab) -> None:
@@ -212,7 +268,7 @@ def _run(lab: Lab, script: str) -> None:
 
 
 def _soak(
-    lab: Lab, names: Sequence[str], browsers: Sequence[Browser], minutes: int
+    lab: Lab, names: Sequence[str], browsers: Sequence[Browser], pair: Pair, minutes: int
 ) -> list[list[Sample]]:
     """Repeat the round until the time is over. Return each node's samples."""
     usages = {name: NodeUsage(lab.node(name)) for name in names}
@@ -223,6 +279,8 @@ def _soak(
     with SAMPLES.open("w", encoding="utf-8", buffering=1) as table:
         print("seconds", "node", *(each.title for each in MEASURES), sep="\t", file=table)
         for number in count(1):
+            if number % ROUNDS_PER_DATABASE_FAULT == 1:
+                pair.suffer()
             _do_round(lab, browsers, number)
             seconds = round(time.monotonic() - began_s)
             for name, usage in usages.items():
@@ -318,6 +376,17 @@ def _report(soaked: Soaked) -> str:
         f" ({soaked.failed_scrapes} more failed) and {soaked.alerts} alerts.\n\n"
         "| | first quarter | second | third | last | verdict |\n"
         f"| --- | --- | --- | --- | --- | --- |\n{''.join(rows)}"
+        f"{_describe_pair(soaked.pair) if soaked.pair else ''}"
+    )
+
+
+def _describe_pair(pair: Committed) -> str:
+    verdict = "; ".join(pair.violations) or "both nodes have all, and were never primaries at once"
+    return (
+        "\nBeside them, a client wrote to PostgreSQL in adaptive mode, on a pair with a witness and"
+        f" watchdogs.\nPower cuts, partitions and switchovers: {pair.faults}."
+        f" Resets by a watchdog: {pair.resets}.\n"
+        f"Acknowledged commits: {pair.acknowledged:,}; {verdict}.\n"
     )
 
 

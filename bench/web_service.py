@@ -62,6 +62,7 @@ class Runs:
         for name, fault, victim, survivor in (
             ("hang_second", lab.hang, second, first),
             ("hang_first", lab.hang, first, second),
+            ("freeze", lab.freeze, first, second),
             ("power_cut", lab.crash, first, second),
             *([("plug", partial(pull_plug, lab), second, first)] if needs_no_device else []),
         ):
@@ -145,6 +146,7 @@ COMPARISON = Comparison(
         ("move_failed", "failed", 0),
         ("hang_second", "second node hangs", 1),
         ("hang_first", "first node hangs", 1),
+        ("freeze", "its programs hang, and its kernel answers", 1),
         ("power_cut", "power cut", 1),
         ("plug", "pulled plug", 1),
         ("pause", "pause", 1),
