@@ -185,7 +185,8 @@ def _parse_arguments() -> argparse.Namespace:
 
 def _find_progress(logs: Path) -> Progress | None:
     try:
-        return Progress(logs / "progress" / f"{source_digest(without=DURATIONS)}.tsv")
+        # All other files count: tests read the manual too.
+        return Progress(logs / "progress" / f"{source_digest(f':!{DURATIONS}')}.tsv")
     except subprocess.CalledProcessError as error:
         print(f"This run cannot be continued later: {error.stderr.decode().strip()}")
         return None

@@ -347,6 +347,11 @@ def test_command_runs_seeds_and_prints_their_stories(capsys):
     assert all(each in out for each in ("TROUBLE", "decides", "marks", "0 of 3 seeds"))
 
 
+@pytest.mark.parametrize(("allowed", "status"), [("0", 1), ("1", 0)])
+def test_command_passes_with_as_many_violations_as_are_allowed(allowed, status):
+    assert main(["services", "--seeds", "61", "--allow", allowed]) == status
+
+
 @pytest.mark.parametrize(
     "seed",
     [

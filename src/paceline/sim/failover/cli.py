@@ -44,7 +44,8 @@ def main(arguments: Sequence[str]) -> int:
         print(_format_costs(results))
     if failed:
         print("failing seeds:", *failed)
-    return 1 if failed else 0
+    has_raised = len(results) < len(chosen.seeds)
+    return 1 if has_raised or len(failed) > chosen.allow else 0
 
 
 def _format_costs(results: Mapping[int, Result]) -> str:
@@ -77,4 +78,5 @@ def _parser() -> argparse.ArgumentParser:
     add = parser.add_argument
     add("--seeds", type=seed_range, default="1..10", metavar="A..B", help="a range, or one seed")
     add("--story", action="store_true", help="print the troubles, decisions, marks and actions")
+    add("--allow", type=int, default=0, metavar="N", help="pass if at most N seeds violate a rule")
     return parser
