@@ -45,6 +45,7 @@ def test_writing_replaces_a_link_instead_of_following_it(tmp_path: Path) -> None
     assert ((tmp_path / "other").read_text(), (tmp_path / "link").read_text()) == ("kept", "new")
 
 
+@pytest.mark.safety("0.5.0")
 def test_disk_is_read_past_a_stale_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     disk = tmp_path / "disk"
     disk.write_bytes(bytes(1 << 20))

@@ -103,6 +103,7 @@ def refusal(writable, wanted):
         (private("paceline-new"), "/cib/status", "/cib"),
     ],
 )
+@pytest.mark.safety("0.3.1")
 def test_own_name_needs_its_declared_right(wanted, too_little, enough):
     assert "so it needs write on" in refusal(too_little, wanted)
     assert refusal(enough, wanted) == ""

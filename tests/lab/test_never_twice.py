@@ -42,6 +42,7 @@ def wait_for_new_plan(cluster: WatchedCluster) -> None:
 
 
 @pytest.mark.parametrize("is_orderly", [False, True], ids=["killed", "stopped"])
+@pytest.mark.safety("0.4.0")
 def test_node_that_left_is_remembered_when_all_other_daemons_restart(
     cluster: WatchedCluster, is_orderly: bool
 ) -> None:
@@ -93,6 +94,7 @@ def test_node_is_fenced_first_when_maintenance_mode_ends_without_it(
     ],
     ids=["resource-discovery", "enable-startup-probes"],
 )
+@pytest.mark.safety("0.2.0")
 def test_restarted_daemon_remembers_a_service_that_is_not_probed(
     cluster: WatchedCluster, blindness: str
 ) -> None:

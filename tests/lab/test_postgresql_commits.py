@@ -18,6 +18,8 @@ from paceline.lab.postgresql.database import (
     Database,
     wait_for,
 )
+from paceline.lab.postgresql.faults import Task
+from paceline.lab.postgresql.main import play
 
 pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long]
 
@@ -49,6 +51,17 @@ def test_dialogue_and_web_ui_propose_the_adaptive_mode() -> None:
         assert "Replication: adaptive" in one.shell("paceline service show db").out
 
 
+@pytest.mark.safety("0.4.0")
+def test_no_commit_is_lost_after_alter_system_has_ended_the_wait_for_standbys() -> None:
+    step = Task(chore="ALTER SYSTEM ends the waiting, then a power cut")
+    with (
+        service(3, "--mode=synchronous", "--rejoin=auto") as database,
+        database.clients(),
+        database.lab.booting_at_once(),
+    ):
+        assert play(database, [step], print) == []
+
+
 @pytest.fixture(scope="module")
 def database() -> Iterator[Database]:
     with service(2, "--mode=adaptive", "--rejoin=auto") as made:
@@ -64,6 +77,7 @@ def follow_advice(database: Database, node: str, command: str) -> None:
 
 
 @pytest.mark.expects("paceline")
+@pytest.mark.safety("0.6.0")
 def test_no_commit_is_lost_after_the_advice_on_a_lowered_role(database: Database) -> None:
     lab, (primary, (standby,)) = database.lab, at_rest(database)
     database.administer(primary, "alter role client set synchronous_commit = off")

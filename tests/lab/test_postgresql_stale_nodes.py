@@ -17,6 +17,7 @@ REFUSE_VOTES = """table inet votes {
 """
 
 
+@pytest.mark.safety("0.5.0")
 def test_diverged_primary_confirms_nothing_and_is_not_elected_until_it_is_rewound() -> None:
     with service(2, "--mode=synchronous") as database, database.clients():
         lab = database.lab
@@ -66,6 +67,7 @@ def test_running_standby_that_missed_the_election_with_more_wal_confirms_nothing
         wait_for("a commit", database.acknowledges_commit)
 
 
+@pytest.mark.safety("0.5.0")
 def test_no_stored_configuration_promotes_a_stale_standby() -> None:
     with service(2, "--mode=adaptive", "--rejoin=auto") as database, database.clients():
         lab = database.lab

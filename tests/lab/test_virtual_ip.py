@@ -30,6 +30,7 @@ def lab():
         ("cidr_netmask=24", f"{DISABLE}; ip address add 10.30.0.2/24 dev public1"),
     ],
 )
+@pytest.mark.safety("0.4.0")
 def test_stop_removes_the_address(lab, options, trouble):
     def run(script):
         return lab.nodes[0].shell(f"set -e; {script}").check().out

@@ -183,6 +183,7 @@ def test_primary_that_has_shut_down_cleanly_votes_with_its_last_checkpoint() -> 
     assert winner(server("a", 1, 40), reports=reports) is None
 
 
+@pytest.mark.safety("0.4.0")
 def test_reachable_node_with_newer_data_is_never_passed_over() -> None:
     assert winner(server("a", 1, 40), policy=LIMITED) == "a"
     for reports in (stopped("c", 50), stopped("b", 50), stopped("c", 0, phase=Phase.RECOVERING)):

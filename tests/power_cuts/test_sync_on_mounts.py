@@ -30,6 +30,7 @@ def examine(cluster, node):
     return cluster.site().nodes.ask(node, Examine(declared=cluster.declared))
 
 
+@pytest.mark.safety("0.6.0")
 def test_missing_bind_mount_deletes_nothing(cluster):
     a, b = cluster.nodes.values()
     for node in (a, b):
@@ -98,6 +99,7 @@ def test_mount_that_appears_after_the_plan_is_not_written(cluster):
 
 @pytest.mark.parametrize("owner", "ab")
 @pytest.mark.parametrize("is_remembered", [True, False])
+@pytest.mark.safety("0.6.0")
 def test_returning_node_does_not_rewrite_a_shared_folder(cluster, owner, is_remembered):
     """Only one node mounts it, as from an NFS server on the other."""
     a, b = cluster.nodes.values()

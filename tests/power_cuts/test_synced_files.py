@@ -20,6 +20,7 @@ def cluster(disks, tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("count", [1, FSYNCS_MAX + 5])
 @pytest.mark.parametrize("victim", ["source", "receiver"])
+@pytest.mark.safety("0.6.0")
 def test_synced_files_survive_and_the_next_sync_spreads_no_damage(cluster, disks, victim, count):
     source = cluster.nodes["a"]
     for name in ("edited", *(f"new/{number}" for number in range(count))):

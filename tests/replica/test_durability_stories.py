@@ -559,6 +559,7 @@ def test_waiting_node_goes_on_when_a_person_vouches_for_the_other() -> None:
 
 @pytest.mark.parametrize("is_changed", [True, False])
 @pytest.mark.parametrize("is_rebooted", [False, True])
+@pytest.mark.safety("0.2.0")
 def test_change_after_a_vouching_wins_over_the_absent_copy(is_changed, is_rebooted) -> None:
     bus, _ = old_and_new()
     for _ in range(5):  # worker1 opens more views than worker2 will.
@@ -755,6 +756,7 @@ def test_journal_stays_short_although_each_daemon_writes_only_a_few_records() ->
         assert len(bus["worker1"].records) <= CHECKPOINT_RECORDS
 
 
+@pytest.mark.safety("0.7.0")
 def test_change_acknowledged_after_an_undecodable_record_survives_the_next_restart() -> None:
     bus = started(Bus("worker1"), "worker1")
     bus["worker1"].records += (b"not a record",)

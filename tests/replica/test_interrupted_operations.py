@@ -98,6 +98,7 @@ def test_interrupted_promotion_is_repeated_where_the_primary_is_to_stay(make, st
 
 
 @pytest.mark.parametrize("task", ["migrate_to", "migrate_from"])
+@pytest.mark.safety("0.3.1")
 def test_interrupted_migration_is_stopped_before_the_next_start(make, task):
     site = make()
     site.configure(MIGRATING, ON_2)

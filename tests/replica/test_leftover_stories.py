@@ -23,6 +23,7 @@ def left_behind(site, resources=OLD):
 @pytest.mark.parametrize("end", ["release", "return"])
 @pytest.mark.parametrize("are_restarted", [False, True])
 @pytest.mark.parametrize("rest", ["", service("Old", key="other")], ids=["deleted", "redefined"])
+@pytest.mark.safety("0.4.0")
 def test_successor_waits_for_a_leftover_on_an_absent_node(make, end, are_restarted, rest):
     site = left_behind(make(fencing=False))
     site.configure(rest, attributes=AWAY)

@@ -100,6 +100,7 @@ def test_new_server_that_was_not_connected_yet_is_remembered_through_a_power_cut
     assert (site.where(), commands(site)) == (["one"], ["paceline release R far"])
 
 
+@pytest.mark.safety("0.4.0")
 def test_name_that_leads_to_another_machine_is_no_proof_and_the_way_back_is_open(make):
     site = with_remotes(make)
     for machine, node in (("two", "worker3"), ("one", "worker2")):
@@ -133,6 +134,7 @@ def left_running(make, **shape):
 
 
 @pytest.mark.parametrize("fencing", [True, False])
+@pytest.mark.safety("0.4.0")
 def test_member_on_a_new_machine_says_nothing_about_the_old_one(make, fencing):
     site = left_running(make, fencing=fencing)
     assert (site.where(), commands(site)) == (["worker2"], ["paceline release R worker2"])

@@ -336,6 +336,7 @@ def test_time_beside_a_device_does_not_count_across_a_loss_of_quorum():
     assert (bus.status().fencing[-1].state, len(bus.logged("watchdog-awaited"))) == ("pending", 2)
 
 
+@pytest.mark.safety("0.7.0")
 def test_watchdog_does_not_count_for_a_node_that_came_back_while_a_device_was_tried():
     """It has missed its fencing request, so it feeds its watchdog until it is lost again."""
     bus = Guard(resources=device(), bus={"fence_agent": lambda _: None})

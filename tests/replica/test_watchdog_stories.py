@@ -251,6 +251,7 @@ def test_watchdog_does_not_count_for_a_node_that_left_a_resource_running() -> No
 
 
 @pytest.mark.parametrize(("had_quorum", "wait_ms"), [(True, 16_000), (False, 28_000)])
+@pytest.mark.safety("0.7.0")
 def test_wait_covers_the_time_in_which_the_lost_node_may_count_the_devices_vote_too(
     had_quorum: bool, wait_ms: int
 ) -> None:

@@ -160,6 +160,7 @@ UNSEEN = pytest.mark.parametrize("unseen", [Reach.UNSEEN, None])
 
 
 @UNSEEN
+@pytest.mark.safety("0.3.1")
 def test_nothing_starts_that_may_run_in_an_unmanaged_guest_that_was_never_asked(unseen):
     node, near = guest(is_managed="false"), history(vm="runs", far="stopped", app="stopped")
     assert "start app" not in waits(node, unseen, near=near)

@@ -130,6 +130,7 @@ def start_alone(world, node):
     assert not world.kernel.wait_for(world.find_primary, 30)
 
 
+@pytest.mark.safety("0.5.0")
 def test_no_node_trusts_the_old_records_of_one_that_started_alone(start):
     world = start(3, Mode.ADAPTIVE)
     inject(world, "power-cut", "n3", then_s=20)
@@ -295,6 +296,7 @@ def faults_of(world, node):
 
 
 @pytest.mark.parametrize("event", ["lost report", "upgrade", "stricter mode"])
+@pytest.mark.safety("0.6.0")
 def test_the_guarantee_returns_only_when_a_lowered_session_has_ended(start, monkeypatch, event):
     world = start(2, Mode.ASYNCHRONOUS if event == "stricter mode" else Mode.ADAPTIVE)
     primary, partition, note = world.find_primary(), world.membership.find_working(), ModelJobs.note

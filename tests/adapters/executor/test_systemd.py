@@ -461,6 +461,7 @@ def test_slow_start_does_not_hold_back_a_restart_of_the_daemon(tmp_path: Path) -
         (True, "control-group", "timeout", False),
     ],
 )
+@pytest.mark.safety("0.7.0")
 def test_stop_waits_for_a_server_that_systemd_has_given_up_on(
     tmp_path: Path, sends_sigkill: bool, kill_mode: str, result: str, is_awaited: bool
 ) -> None:

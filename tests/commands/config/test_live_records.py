@@ -107,6 +107,7 @@ SIMILAR_WAYS = (
         *(pytest.param(line, marks=pytest.mark.long) for line in SIMILAR_WAYS),
     ],
 )
+@pytest.mark.safety("0.5.0")
 def test_setting_comes_back_and_the_records_stay(cluster, line):
     cluster.run(line.replace("CHECKPOINT", str(cluster.checkpoint)))
     assert attributes(cib(cluster)) == NOW | {SETTING: "then"}

@@ -46,6 +46,7 @@ def test_disk_is_mounted_before_the_server_and_is_kept(cluster):
     assert f"The data on {DISK} was kept." in cluster.run("paceline service remove web")
 
 
+@pytest.mark.safety("0.5.0")
 def test_file_system_on_drbd_is_seen_in_spite_of_a_stale_cache(cluster):
     said = {"sh-dev": "/dev/drbd0", "sh-ll-dev": "/dev/sdb", "dstate": "UpToDate/UpToDate"}
     said |= {"role": "Secondary/Secondary", "dump": "fence-peer"}

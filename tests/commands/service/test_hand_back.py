@@ -60,6 +60,7 @@ def test_warm_unit_of_an_earlier_release_returns_to_all_nodes(pair: Pair):
     assert started(pair) == [UNBOUND, UNBOUND]
 
 
+@pytest.mark.safety("0.7.0")
 def test_cold_unit_returns_only_to_the_node_that_ran_it_last(pair: Pair):
     pair.system("node2").units["unbound"] = UnitState(is_installed=True)
     pair.run(f"{DNS} --prefer node2")

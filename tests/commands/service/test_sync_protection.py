@@ -47,6 +47,7 @@ def keep_writing(cluster, names, path):
 
 @pytest.mark.parametrize("path", [DATA, f"{DATA}-wal"])
 @pytest.mark.parametrize(("mode", "found"), [("r+", {Harm.OPEN: 1}), ("r", {})])
+@pytest.mark.safety("0.6.0")
 def test_file_that_is_open_for_writing_is_protected_with_its_journal(cluster, path, mode, found):
     cluster.nodes["a"].write(path, "new")
     with (cluster.nodes["b"].root / DATA).open(mode):

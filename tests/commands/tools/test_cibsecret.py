@@ -124,6 +124,7 @@ def running(name):
 
 
 @pytest.mark.parametrize("line", ["set A state two", "-C set A state two", "-C delete A state"])
+@pytest.mark.safety("0.2.0")
 def test_value_that_may_identify_a_running_copy_is_not_changed(line):
     place = running("state")
     said = place.run(*line.split())

@@ -35,6 +35,7 @@ def node(site: Site, disk: DiskImage) -> RealNode:
     return made
 
 
+@pytest.mark.safety("0.6.0")
 def test_configuration_of_an_existing_database_survives(node: RealNode, disk: DiskImage) -> None:
     folder = node.path.with_name("etc")
     texts = {"pg_ident.conf": "admins root postgres\n", "conf.d/own.conf": "work_mem = 8MB\n"}
@@ -46,6 +47,7 @@ def test_configuration_of_an_existing_database_survives(node: RealNode, disk: Di
     assert {name: node.files.read(name) for name in texts} == texts
 
 
+@pytest.mark.safety("0.6.0")
 def test_interrupted_copy_does_not_pass_for_the_old_data(node: RealNode, disk: DiskImage) -> None:
     class CutAfterCopying(LocalInstance):
         def run(self, program: str, *words: str | Path, text: str = "") -> str:

@@ -77,6 +77,7 @@ def test_advice_ends_only_the_sessions_with_the_old_value(
     assert {level_in(each) for each in spared} == {"on"}
 
 
+@pytest.mark.safety("0.6.0")
 def test_running_statement_keeps_the_servers_old_value(one: RealNode, checks: Checks) -> None:
     def set_level(level: str) -> None:
         one.sql(f"alter system set synchronous_commit = {level}; select pg_reload_conf()")

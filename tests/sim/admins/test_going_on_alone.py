@@ -295,6 +295,7 @@ def test_node_whose_address_still_answers_is_refused():
 
 
 @pytest.mark.parametrize("has_rebooted", [False, True])
+@pytest.mark.safety("0.7.0")
 def test_watchdogs_do_not_count_while_two_sides_can_have_quorum(has_rebooted):
     with database_on_node1(nodes=5, has_watchdogs=True) as cluster:
         dead = ("node2", "node3", "node4", "node5")

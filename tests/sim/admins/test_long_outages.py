@@ -15,6 +15,7 @@ WHERE = [("switch", "node1"), ("rack", "node1"), ("rack", "node2")]
 @pytest.mark.parametrize(
     "seconds", [645, *(pytest.param(x, marks=long) for x in (*range(660, 920, 15), 3600, 7200))]
 )
+@pytest.mark.safety("0.7.0")
 def test_end_of_a_long_outage_switches_no_node_off(seconds, part, node):
     assert play(Story(outages_s=(seconds,), part=part, node=node)) == []
 
@@ -26,6 +27,7 @@ def test_silent_gateway_alone_shows_a_long_outage(seconds):
 
 @pytest.mark.parametrize(("part", "node"), WHERE)
 @pytest.mark.parametrize("has_gateway", [True, pytest.param(False, marks=long)])
+@pytest.mark.safety("0.7.0")
 def test_repeated_outage_switches_no_node_off(part, node, has_gateway):
     assert play(Story(outages_s=(14,) * 4, part=part, node=node, has_gateway=has_gateway)) == []
 

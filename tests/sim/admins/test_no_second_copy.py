@@ -82,6 +82,7 @@ def wait_online(cluster):
     ],
     ids=["unmanaged", "stop-fails-without-fencing", "stop-fails-and-blocks"],
 )
+@pytest.mark.safety("0.2.0")
 def test_no_second_primary_when_the_demotion_is_blocked(cluster, obstacle):
     create_primary(
         cluster,
@@ -145,6 +146,7 @@ def come_back(cluster):
     assert cluster.fenced() == []
 
 
+@pytest.mark.safety("0.2.0")
 def test_service_is_not_started_again_when_its_node_leaves_in_maintenance(cluster):
     leave_in_maintenance(cluster)
     for command in ("pcs status", "paceline why R"):
@@ -195,6 +197,7 @@ def test_shutdown_lock_keeps_services_for_their_node(cluster):
 # No probe can find what was started.
 
 
+@pytest.mark.safety("0.2.0")
 def test_old_service_is_stopped_when_a_parameter_changes_before_a_refresh(cluster):
     create(cluster, "node2", "ocf:heartbeat:Dummy key=old")
     cluster.change(
@@ -207,6 +210,7 @@ def test_old_service_is_stopped_when_a_parameter_changes_before_a_refresh(cluste
 
 
 @pytest.mark.parametrize("node", ["node2", "node1"], ids=["in-place", "with-a-move"])
+@pytest.mark.safety("0.2.0")
 def test_old_agent_stops_the_service_when_the_agent_changes(cluster, node):
     create(cluster, "node2")
     cluster.push(
@@ -279,6 +283,7 @@ def check_recovery_waits_for_confirmation(cluster):
     cluster.world.engine.heal()
 
 
+@pytest.mark.safety("0.2.0")
 def test_expired_rule_does_not_turn_fencing_off(cluster):
     cluster.do("""cibadmin --create -o crm_config --xml-text '
         <cluster_property_set id="window">

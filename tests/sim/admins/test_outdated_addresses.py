@@ -66,6 +66,7 @@ def test_copy_at_an_outdated_address_blocks_a_second_one(without_node1, change, 
 
 
 @pytest.mark.parametrize("change", [READDRESS, DELETE])
+@pytest.mark.safety("0.5.0")
 def test_remote_node_stays_until_it_is_reached_after_all_members_have_rebooted(change):
     with calm_cluster(nodes=3, is_empty=True, remotes=1) as cluster:
         cluster.change(*CREATE, "pcs property set maintenance-mode=true")

@@ -102,6 +102,7 @@ def test_option_makes_no_watchdog_and_status_says_so(cluster):
     assert "watchdog fencing" not in cluster.do("pcs status --full")
 
 
+@pytest.mark.safety("0.3.1")
 def test_dry_run_of_a_push_shows_the_stop_and_changes_nothing(cluster):
     cluster.change(f"pcs resource create Agent {DUMMY}")
     cluster.do("pcs cluster cib new.xml", "pcs -f new.xml resource disable Agent")

@@ -120,6 +120,7 @@ def test_last_of_two_nodes_may_enter_maintenance_and_stop(device):
         assert cluster.events("R") == ["start R node1"]
 
 
+@pytest.mark.safety("0.7.0")
 def test_second_stop_does_not_disarm_what_the_first_one_kept_armed():
     with calm_cluster(is_empty=True) as cluster:
         create(cluster, "node1")
