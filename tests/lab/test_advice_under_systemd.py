@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from tests.harness.labs import CheckedSystemdNode
+from tests.harness.waiting import wait_until
 from tests.problems.advice.following import Case, do, follow
 
 from paceline.lab.systemd_node import NAME, SystemdNode
@@ -21,11 +22,12 @@ SET_UP = (
     "paceline property set stonith-enabled=false",
 )
 UNIT = r"[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
+WRITE_UNIT = f"printf '{UNIT}' >/etc/systemd/system/app.service && systemctl daemon-reload"
 CASES = {
     "unit enabled again": Case(
         "unit-enabled",
         [
-            f"printf '{UNIT}' >/etc/systemd/system/app.service && systemctl daemon-reload",
+            WRITE_UNIT,
             "paceline resource create app systemd:app --wait",
             "systemctl enable app",
         ],
@@ -50,3 +52,20 @@ def test_first_step_works(tmp_path: Path, name: str) -> None:
     with CheckedSystemdNode(tmp_path) as node:
         do(Cluster(node), SET_UP, NAME)
         follow(Cluster(node), CASES[name])
+
+
+def test_history_names_a_manual_stop_and_its_command_prevents_the_restart(tmp_path: Path) -> None:
+    maintenance = "paceline service maintenance app"
+    with CheckedSystemdNode(tmp_path) as node:
+        cluster = Cluster(node)
+
+        def history() -> str:
+            return node.run("paceline history").stdout
+
+        add = "paceline service add unit app --unit app"
+        do(cluster, (*SET_UP, WRITE_UNIT, add, "systemctl stop app"), NAME)
+        wait_until(lambda: "was started again" in history(), history)
+        assert "app.service was stopped outside the cluster" in history()
+        assert f"Before such work, run: {maintenance}" in history()
+        do(cluster, (maintenance, "systemctl stop app", "sleep 15"), NAME)
+        assert node.run("systemctl is-active app").stdout == "inactive\n"
