@@ -623,6 +623,15 @@ class Lack(Enum):
     SERVER = "server"
 
 
+class Followers(NamedTuple):
+    """Adjacent members of a group that are heard together (`long_groups`)."""
+
+    wishes: dict[str, int]
+    """The sum of their scores, for each node that none of them is banned from."""
+    rest: Colocation
+    """The colocation of the next member with the last of them."""
+
+
 class WorkingAddress(NamedTuple):
     """An address that serves clients at `holder`, and what other nodes lack to do the same."""
 
@@ -675,6 +684,8 @@ class Work:
         """Carrying this placement out will lead to another one."""
         self.working_addresses: dict[Resource, WorkingAddress] = {}
         """By the first primitive of each service, which chooses the node for all."""
+        self.followers: dict[Resource, Followers] = {}
+        """By the first of those members, while their group is placed."""
         self.to_forget: list[Resource] = []
         """Removed resources whose history goes with a later plan, once they were stopped."""
         self.retries: dict[tuple[str, str], int] = {}

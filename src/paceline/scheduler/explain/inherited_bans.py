@@ -24,7 +24,7 @@ def inherited_bans(
         own = [each for each in bans if each.code not in (*_TIES, *_OF_THE_NODE)]
         if own and current is not rsc:
             return tuple((ResourceId(current.id), each) for each in own[:1])
-        for tie in (each for each in bans if each.code in _TIES):
+        for tie in (x for x in bans if x.code in _TIES and len(queue) < FOLLOWED_MAX):
             others = (each for each in _tied(work, current, tie, node) if each not in queue)
             queue.extend(list(others)[: FOLLOWED_MAX - len(queue)])
     return ()

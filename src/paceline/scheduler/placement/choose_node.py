@@ -1,14 +1,14 @@
 """How one primitive gets its node: it hears everybody it is tied to, then chooses."""
 
-from paceline.model.values.scores import INFINITY, MINUS_INFINITY
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.placement.colocation import (
-    add_dependents,
     apply_to_dependent,
     has_influence,
     note_heard,
     this_with,
     with_this,
 )
+from paceline.scheduler.placement.long_groups import add_followers
 from paceline.scheduler.placement.node_order import find_best_node, sort_nodes
 from paceline.scheduler.placement.utilization import consume, filter_by_capacity, release
 from paceline.scheduler.state.remote import expect_connected
@@ -72,7 +72,7 @@ def _hear_primary(work: Work, rsc: Resource, c: Colocation, place: Place) -> Non
 def _hear_dependent(work: Work, rsc: Resource, c: Colocation) -> None:
     before = rsc.scores
     rsc.is_merging = True
-    rsc.scores = add_dependents(work, before, c.dependent, c, c.score, INFINITY)
+    rsc.scores = add_followers(work, before, c)
     rsc.is_merging = False
     note_heard(work, rsc, before, c)
 

@@ -79,10 +79,9 @@ def _past_unmanaged(group: Resource, child: Resource) -> list[Colocation]:
     Usually the first member hears the group's colocations and the others go with it. One that is
     unmanaged stays where it is whatever it heard, so who comes after it must hear them too.
     """
-    earlier = group.children[: group.children.index(child)]
-    if all(each.is_managed for each in earlier):
-        return []
-    return [each for each in group.this_with if each.score >= INFINITY]
+    required = [each for each in group.this_with if each.score >= INFINITY]
+    earlier = group.children[: group.children.index(child)] if required else ()
+    return [] if all(each.is_managed for each in earlier) else required
 
 
 def _gather_with_this(rsc: Resource) -> list[Colocation]:

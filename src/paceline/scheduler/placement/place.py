@@ -7,6 +7,7 @@ placed; only clones try tentatively (`clones`).
 
 from paceline.scheduler.placement.choose_node import place_primitive
 from paceline.scheduler.placement.interrupted_moves import is_between_members, reopen
+from paceline.scheduler.placement.long_groups import sum_followers
 from paceline.scheduler.work import Kind, Node, Resource, Role, Work
 
 
@@ -54,6 +55,7 @@ def _place_group(
     if rsc.is_allocating:
         return None
     rsc.is_allocating = True
+    sum_followers(work, rsc)
     first: Node | None = None
     for index, child in enumerate(rsc.children):
         node = place(work, child, prefer, is_tentative=is_tentative)

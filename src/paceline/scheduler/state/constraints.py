@@ -5,6 +5,8 @@ promotion). Colocations are entered with both resources, sets taken apart. Order
 between actions in `ordering`, when there are actions; here is only said what their words mean.
 """
 
+from functools import cache
+
 from paceline.cib.constraint_sets import colocation_links
 from paceline.cib.parse.attributes import score_or
 from paceline.cib.rule_evaluation import RuleContext, expand_submatches, is_rule_true, pick_values
@@ -313,10 +315,11 @@ def apply_stickiness(work: Work) -> None:
 
     Of two holders of a stateless address, the one that has the clients gets it, and at least 1.
     """
+    find_holder = cache(find_staying_holder)
     for rsc in work.primitives():
         if not rsc.is_managed:
             continue
-        staying = find_staying_holder(rsc.top) if rsc.stateless_address else None
+        staying = find_holder(rsc.top) if rsc.stateless_address else None
         if staying is not None and staying.name in rsc.scores:
             score = max(1, rsc.stickiness)
             work.score(rsc, staying.name, score, "stickiness", "resource-stickiness")

@@ -64,7 +64,7 @@ def find_staying_holder(top: Resource) -> Node | None:
         starts = (row.position for row in rows if row.task == "start")
         return is_intact, bool(held), is_heard, max(starts, default=-1)
 
-    holders = (node for rsc in doubled for node in rsc.running_on)
+    holders = dict.fromkeys(node for rsc in doubled for node in rsc.running_on)
     return max((x for x in holders if x.is_online and not x.is_unclean), key=rank, default=None)
 
 
