@@ -96,7 +96,7 @@ def test_many_addresses_are_asked_for_together_and_each_is_validated_alone(tmp_p
 
     configured, size = add("excerpts")
     monkeypatch.setattr(working_copy, "FEW_COMMANDS", 100)
-    monkeypatch.setattr(parts, "_MEMBERS_ONE_BY_ONE_MAX", 100)
+    monkeypatch.setattr(parts, "MEMBERS_ONE_BY_ONE_MAX", 100)
     assert size < 5 and configured == add("whole")[0]
 
 
@@ -119,3 +119,15 @@ def test_update_gives_an_older_service_the_idle_interval_and_keeps_the_users_own
         said.count("idle-interval=") == said.count("meta vip-ip paceline-idle-interval=30min") > 0
     )
     assert "restart" not in said
+
+
+def test_update_replaces_many_addresses_in_their_place_with_two_changes_of_the_group(pair):
+    def members(numbers):
+        more = [f"192.168.222.{number}" for number in numbers]
+        return ",".join(more), ["dns-ip", *(f"dns-ip-{each}" for each in more)]
+
+    pair.run(f"{DNS} --more-addresses {members(range(40, 44))[0]}")
+    more, wanted = members((40, *range(60, 85), 43))
+    said = pair.run(f"paceline service update dns --more-addresses {more}")
+    assert pair.run("pcs resource group list").split()[1:-1] == wanted
+    assert (said.count(" group "), said.count("resource delete")) == (1, 1)

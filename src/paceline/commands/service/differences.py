@@ -5,13 +5,16 @@ Only what differs between the plans is changed, so what the user has set with `p
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import groupby
 
 from paceline.commands.service.lookup import parameter_of
 from paceline.commands.service.parts import (
+    MEMBERS_ONE_BY_ONE_MAX,
     Operation,
     Part,
     Resource,
     Words,
+    create_and_join,
     operation_words,
     pairs,
     render,
@@ -52,20 +55,32 @@ def resource_changes(
     """Yield the commands that create, change and delete primitives."""
     were, wanted = resources_in(old), resources_in(new)
     successors: dict[str, str] = {}
+
+    def kind_of(resource: Resource) -> tuple[str, bool]:
+        return resource.group, resource.id not in present and resource.id not in were
+
     # From the last to the first, so that a new member of a group has its successor.
-    for name, resource in reversed(wanted.items()):
-        if name in present:
-            yield from _changes(were.get(name, resource), resource, present[name])
-        elif name not in were:
-            successor = successors.get(resource.group)
-            create, *others = render(resource)
-            yield (*create, "before", successor) if successor else create
-            yield from others
-        if resource.group:
-            successors[resource.group] = name
-    for name in were:
-        if name in present and name not in wanted:
-            yield ("resource", "delete", name)
+    for (group, is_new), found in groupby(reversed(wanted.values()), kind_of):
+        run = list(found)
+        if is_new:
+            yield from _creations(run, group, successors.get(group, ""))
+        for each in (x for x in run if x.id in present):
+            yield from _changes(were.get(each.id, each), each, present[each.id])
+        if group:
+            successors[group] = run[-1].id
+    if gone := [name for name in were if name in present and name not in wanted]:
+        yield ("resource", "delete", *gone)
+
+
+def _creations(backwards: Sequence[Resource], group: str, successor: str) -> Iterator[Words]:
+    if group and len(backwards) > MEMBERS_ONE_BY_ONE_MAX:
+        yield from create_and_join(group, backwards[::-1], successor)
+        return
+    for resource in backwards:
+        create, *others = render(resource)
+        yield (*create, "before", successor) if successor else create
+        yield from others
+        successor = resource.id if group else ""
 
 
 def _changes(old: Resource, new: Resource, present: Primitive) -> Iterator[Words]:

@@ -1,13 +1,13 @@
 """The parts of a service as typed values, and the pcs commands that create them. Pure."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import groupby
 from typing import assert_never
 
 Words = tuple[str, ...]
 """A pcs command without `pcs`."""
-_MEMBERS_ONE_BY_ONE_MAX = 20
+MEMBERS_ONE_BY_ONE_MAX = 20
 """More members are created alone and then join their group, which each command would validate."""
 
 
@@ -121,13 +121,18 @@ def render(*parts: Part) -> tuple[Words, ...]:
     for group, run in groupby(parts, _group_of):
         first, *others = run
         commands += _commands(first)
-        if group and len(others) > _MEMBERS_ONE_BY_ONE_MAX:
-            members = resources_in(others).values()
-            commands += (words for each in members for words in _create(replace(each, group="")))
-            commands.append(("resource", "group", "add", group, *(each.id for each in members)))
+        if group and len(others) > MEMBERS_ONE_BY_ONE_MAX:
+            commands += create_and_join(group, resources_in(others).values())
         else:
             commands += (words for each in others for words in _commands(each))
     return tuple(commands)
+
+
+def create_and_join(group: str, members: Collection[Resource], before: str = "") -> Iterator[Words]:
+    """Yield commands that create the members alone, and one that adds them all to the group."""
+    yield from (words for each in members for words in _create(replace(each, group="")))
+    place = ("--before", before) if before else ()
+    yield ("resource", "group", "add", group, *(each.id for each in members), *place)
 
 
 def _group_of(part: Part) -> str:
