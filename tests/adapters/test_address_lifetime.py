@@ -192,3 +192,21 @@ def test_work_does_not_grow_with_the_square_of_the_addresses(net, monkeypatch):
         net.give(net.node, each)
     monkeypatch.setattr(network_tables, "query", query := Mock(wraps=netlink.query))
     assert count_reads(many) == count_reads(many[:1])
+
+
+@ONLY_IPV4
+def test_no_address_is_overlooked_because_another_goes_while_the_table_is_read(net, monkeypatch):
+    """An address that a renewal has brought back would otherwise stay."""
+    gone, *staying = (f"10.9.{number // 200}.{number % 200 + 1}" for number in range(600))
+    add = "".join(f"address add {each}/32 dev eth0\n" for each in (gone, *staying))
+    net.node.run(f"echo '{add}' | ip -batch -")
+    removals, split = [f"ip address delete {gone}/32 dev eth0"], netlink.split_messages
+
+    def split_after_a_removal(datagram):
+        if removals:
+            net.node.run(removals.pop())
+        return split(datagram)
+
+    monkeypatch.setattr(netlink, "split_messages", split_after_a_removal)
+    with net.node.entered():
+        assert {*staying} <= {str(each.address) for each in network_tables.read_addresses(4)}

@@ -13,23 +13,40 @@ REPLACE, CREATE = 0x100, 0x400
 _REQUEST, _ACKNOWLEDGE, _DUMP = 0x1, 0x4, 0x300
 _ERROR, _DONE = 2, 3
 _TYPE_BITS = 0x3FFF
+_INTERRUPTED, _FLAGS = 0x10, struct.Struct("6xH")
+"""NLM_F_DUMP_INTR, and where a message has its flags."""
+READINGS_MAX = 5
+"""How often a table is read if it keeps changing meanwhile. The last reading may lack a row."""
 
 
 def query(protocol: int, kind: int, request: bytes, *, is_dump: bool = True) -> list[bytes]:
     """Return the rows of a table, or the one that the request names. Raises OSError."""
-    rows: list[bytes] = []
     flags = _REQUEST | _DUMP if is_dump else _REQUEST
+    message = _HEADER.pack(_HEADER.size + len(request), kind, flags) + request
+    for _ in range(READINGS_MAX):
+        rows, is_consistent = _read(protocol, message, ROWS_MAX if is_dump else 1)
+        if is_consistent:
+            break
+    return rows
+
+
+def _read(protocol: int, message: bytes, rows_max: int) -> tuple[list[bytes], bool]:
+    """A long table comes in parts. If a row goes between two parts, the kernel skips another."""
+    rows: list[bytes] = []
+    is_consistent = True
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, protocol) as kernel:
-        kernel.send(_HEADER.pack(_HEADER.size + len(request), kind, flags) + request)
-        while len(rows) < (ROWS_MAX if is_dump else 1):
-            for found, body in split_messages(kernel.recv(DATAGRAM_BYTES)):
+        kernel.send(message)
+        while len(rows) < rows_max:
+            datagram = kernel.recv(DATAGRAM_BYTES)
+            is_consistent &= not _FLAGS.unpack_from(datagram)[0] & _INTERRUPTED
+            for found, body in split_messages(datagram):
                 if found not in (_ERROR, _DONE):
                     rows.append(body)
                 elif code := -number(body):
                     raise OSError(code, os.strerror(code))
                 else:
-                    return rows
-    return rows
+                    return rows, is_consistent
+    return rows, is_consistent
 
 
 def change(protocol: int, kind: int, request: bytes, *, flags: int = 0) -> None:
