@@ -246,3 +246,18 @@ def test_addresses_that_were_probed_together_are_claimed_one_by_one(net, monkeyp
         wait_until(lambda: probe_many(net, addresses) == wanted, "one claim to end")
     finally:
         first[0].claim(claimed, 0)
+
+
+@pytest.mark.parametrize("net", [("198.51.100.", 24)], indirect=True, ids=["IPv4"])
+def test_address_whose_turn_is_far_off_is_claimed_when_another_node_probes(net, monkeypatch):
+    monkeypatch.setattr(address_probes, "CLAIM_MS", 60_000)
+    monkeypatch.setattr(address_probes, "CLAIMS_PER_GAP", 0)
+    addresses, first = [f"{net.prefix}{number}" for number in range(40, 90)], []
+    probe_many(net, addresses, first.append)
+    net.node, net.other = net.other, net.node
+    monkeypatch.setattr(address_probes, "REQUESTS", 200)  # The first may be slow to answer.
+    try:
+        assert probe_many(net, addresses) == dict.fromkeys(addresses, Obstacle.CLAIMED)
+    finally:
+        for each in addresses:
+            first[0].claim(each, 0)

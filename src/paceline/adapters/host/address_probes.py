@@ -33,6 +33,8 @@ from paceline.replica.events import AddressProbed
 
 GATHER_S = 0.002
 """Requests belong together until none has come for this long. The driver makes them in slices."""
+CLAIMS_PER_GAP = 32
+"""How many of the addresses that were probed together are claimed unasked in each round."""
 
 Item = TypeVar("Item")
 
@@ -157,12 +159,24 @@ class AddressProbes:
         ])  # fmt: skip
 
     def _keep_claiming(self, link: Solicitor, addresses: list[Address]) -> None:
-        while addresses:
+        """Repeat the requests of a few addresses in turn, and at once for one that another probes.
+
+        Many addresses take long to start, so requests for all of them would flood the network.
+        """
+        while True:
             held, now_s = {each.address for each in tables.read_addresses(4)}, time.monotonic()
             addresses = [x for x in addresses if x not in held and now_s < self._claimed_until_s[x]]
-            for address in addresses:
+            if not addresses:
+                return
+            due, others = addresses[:CLAIMS_PER_GAP], addresses[CLAIMS_PER_GAP:]
+            addresses, silent = others + due, set(others)
+            for address in due:
                 link.ask(address, NO_SENDER)
-            time.sleep(max(0.0, now_s + REQUEST_GAP_MS / 1000 - time.monotonic()))
+            for _ in _receive_until_next_request(link):
+                for address in silent & link.claims.keys():
+                    silent.remove(address)
+                    link.ask(address, NO_SENDER)
+                link.claims.clear()
 
     def _answer(self, events: Sequence[AddressProbed]) -> None:
         """Deliver them in one turn of the loop, so that their starts begin together."""
