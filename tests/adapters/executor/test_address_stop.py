@@ -22,17 +22,18 @@ DELETE = "ip address delete $OCF_RESKEY_ip/24 dev eth0"
         pytest.param("true", DELETE, 2, 0, id="overlooked"),
         pytest.param(f"{DELETE}; false", "true", 2, 0, id="removed by another stop"),
         pytest.param("false", "true", 1, 1, id="failed"),
-        pytest.param("true", "true", 2, 0, id="not the agent's"),
+        pytest.param("true", f'[ "$run" = 2 ] || {DELETE}', 3, 0, id="overlooked twice"),
+        pytest.param("true", "true", 4, 0, id="not the agent's"),
     ],
 )
-def test_stop_is_repeated_once_if_the_kernel_contradicts_it(
+def test_stop_is_repeated_if_the_kernel_contradicts_it(
     site, make_operation, tmp_path, address, first, later, runs, rc
 ):
     agent, log = site.folders.ocf_root / "resource.d/heartbeat/IPaddr2", tmp_path / "runs"
     agent.parent.mkdir(parents=True)
     agent.write_text(
         f'#!/bin/sh\n[ "$1" = stop ] || exit 0\necho >>{log}\n'
-        f'if [ "$(wc -l <{log})" = 1 ]; then {first}; else {later}; fi\n'
+        f'run=$(wc -l <{log})\nif [ "$run" = 1 ]; then {first}; else {later}; fi\n'
     )
     agent.chmod(0o755)
     made = make_operation("stop", parameters=(("ip", address),))

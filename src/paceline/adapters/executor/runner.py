@@ -51,6 +51,7 @@ from paceline.adapters.executor.started import StartedBook
 from paceline.adapters.executor.systemd import SystemdUnits
 from paceline.adapters.executor.unit_journal import journal_commands
 from paceline.adapters.executor.virtual_ip import (
+    STOP_RUNS_MAX,
     as_local_failure,
     find_missing_interface,
     is_stop_in_doubt,
@@ -364,16 +365,16 @@ class AgentRunner:
             return
         missing = find_missing_interface(operation.action)
 
-        def answered(answer: Answer) -> None:
-            on_answer(as_local_failure(answer, operation.action, missing))
+        def run(number: int) -> None:
+            self._run_command(operation, command, secrets, partial(answered, number), is_lsb=False)
 
-        def answered_first(answer: Answer) -> None:
-            if is_stop_in_doubt(answer, operation.action):
-                self._run_command(operation, command, secrets, answered, is_lsb=False)
+        def answered(number: int, answer: Answer) -> None:
+            if number < STOP_RUNS_MAX and is_stop_in_doubt(answer, operation.action):
+                run(number + 1)
             else:
-                answered(answer)
+                on_answer(as_local_failure(answer, operation.action, missing))
 
-        self._run_command(operation, command, secrets, answered_first, is_lsb=False)
+        run(1)
 
     async def _run_address(
         self, operation: Operation, agent: Agent, secrets: Secrets, on_answer: AnswerHandler

@@ -22,6 +22,8 @@ from paceline.model.plan import Agent, PlannedAction
 from paceline.model.status import OperationOutcome
 from paceline.model.values.booleans import is_true
 
+STOP_RUNS_MAX = 4
+"""A repeated stop can miss its address again. One that still remains is on another interface."""
 _NOT_CONFIGURED = 6
 _ANY_PORT = 9
 
