@@ -248,3 +248,36 @@ def test_monitor_does_not_rest_while_the_interfaces_cannot_be_read(node, runs, m
         await wait_for_rest(runs)
 
     node.play(story, **RESTING)
+
+
+@pytest.mark.parametrize(
+    ("task", "fault", "monitor", "rc", "run_count"),
+    [
+        ("start", "true", {}, 0, 0),
+        ("monitor", "true", {}, 0, 0),
+        ("start", "true", {"meta": ()}, 0, 1),
+        ("start", "true", {"ip": "198.51.100.1"}, 0, 1),
+        ("start", f"ip address delete {ADDRESS}/24 dev eth0", {}, 7, 1),
+        ("validate-all", "true", {}, 0, 1),
+    ],
+    ids=["started", "probed", "no idle interval", "other parameters", "gone", "not started"],
+)
+def test_first_monitor_runs_the_agent_only_if_its_result_is_unknown(
+    node, runs, task, fault, monitor, rc, run_count
+):
+    node.may_repair, rarely = False, RESTING | {"interval_ms": 3_600_000}
+
+    async def story():
+        runs.get_nowait()
+        node.execute("cancel", cancels="monitor", interval_ms=3_600_000)
+        node.execute(task)
+        await node.results(2)
+        node.run(fault)
+        await asyncio.sleep(0.5)
+        node.execute("monitor", **rarely | monitor)
+        assert ((await node.results(3))[-1], runs.qsize()) == (rc, run_count)
+        if not run_count:
+            node.run(f"ip address delete {ADDRESS}/24 dev eth0")
+            assert (await node.results(4))[-1] == 7
+
+    node.play(story)

@@ -1,8 +1,9 @@
 """Follow the virtual IPs in the kernel, and put back one that something else has removed.
 
 A monitor runs at once when its address leaves its place, and may rest while it stays there
-(`model.idle_monitors`). If the node's own address has gone too, as during `ifdown` and `ifup`, a
-restart could only fail. The monitor then runs when that address returns, or at its usual time.
+(`model.idle_monitors`). That includes its first run after a successful start or probe. If the
+node's own address has gone too, as during `ifdown` and `ifup`, a restart could only fail. The
+monitor then runs when that address returns, or at its usual time.
 
 NetworkManager and systemd-networkd remove foreign addresses whenever they apply their settings.
 The usual recovery would wait for the next monitor, and then restart all that depends on the
@@ -38,6 +39,7 @@ RETRY_S = 1.0
 """The pause after a reading that has failed, as for a lack of file descriptors."""
 REPAIRS_MAX, REPAIRS_S = 5, 60.0
 """An address that is removed more often than this counts as failed."""
+_IN_PLACE = Answer(outcome=OperationOutcome.DONE, rc=0)
 
 OnAnswer = Callable[[Answer], None]
 
@@ -64,6 +66,8 @@ class AddressRepair:
         self._run, self._hurry = run, hurry
         self._policy: RepairPolicy | None = None
         self._active: dict[ResourceId, tuple[Recurring, IPv4Address | IPv6Address]] = {}
+        self._found: dict[ResourceId, PlannedAction] = {}
+        """The start or probe that has just left a resource active, until its first monitor."""
         self._places: dict[bytes, set[tuple[str, str]]] = {}
         """The interfaces and prefix lengths of each address of this machine."""
         self._networks: dict[Network, set[bytes]] = {}
@@ -127,8 +131,10 @@ class AddressRepair:
         if self._watch.has_news():
             self._has_news.set()  # The descriptor no longer shows it.
             return False
-        address = self._active[action.resource][1]
-        return find_idle_place(action) in self._places.get(address.packed, ())
+        return self._was_seen(action, self._active[action.resource][1])
+
+    def _was_seen(self, monitor: PlannedAction, address: IPv4Address | IPv6Address) -> bool:
+        return find_idle_place(monitor) in self._places.get(address.packed, ())
 
     def _is_missing(self, address: IPv4Address | IPv6Address) -> bool:
         return address.packed not in self._places and self._has_network(address)
@@ -141,10 +147,17 @@ class AddressRepair:
     def give_up(self, resource: ResourceId) -> None:
         """Repair nothing until a monitor has found this resource active again."""
         self._active.pop(resource, None)
+        self._found.pop(resource, None)
+
+    def take_result(self, action: PlannedAction, answer: Answer) -> None:
+        """Take the result of an operation that does not recur."""
+        if action.task in ("start", "monitor") and _is_success(answer) and find_idle_place(action):
+            self._found[action.resource] = action
 
     def run(self, recurring: Recurring, on_answer: OnAnswer) -> None:
         """Run a recurring operation once. It must have its resource's turn until it answers."""
         action = recurring.operation.action
+        found = self._found.pop(action.resource, None)
         if (address := find_address(action)) is None:
             self._run(recurring.operation, on_answer)
             return
@@ -162,7 +175,12 @@ class AddressRepair:
                 self._tasks.add(task)
                 task.add_done_callback(self._tasks.discard)
 
-        self._run(recurring.operation, answered)
+        is_known = found is not None and found.parameters == action.parameters
+        if is_known and recurring.idle_ms and self._was_seen(action, address):
+            # The next reading has it run if the address has gone since the last one.
+            asyncio.get_running_loop().call_soon(answered, _IN_PLACE)
+        else:
+            self._run(recurring.operation, answered)
 
     async def _repair(self, monitor: Recurring, failure: Answer, on_answer: OnAnswer) -> None:
         resource, is_restored = monitor.operation.action.resource, False

@@ -217,6 +217,7 @@ class AgentExecutor:
 
             def ended(answer: Answer) -> None:
                 self._single_operations -= 1
+                self.addresses.take_result(operation.action, answer)
                 self._lanes.done(turn)
                 self._keep_output(operation, answer)
                 self._say(operation, answer, began_ms, began_ms, queue_ms)

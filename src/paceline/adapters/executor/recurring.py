@@ -39,10 +39,15 @@ class Recurring:
         action = self.operation.action
         return action.resource, action.task, action.interval_ms
 
+    @property
+    def idle_ms(self) -> int:
+        """Its idle interval; 0 if it has none."""
+        return number_or(dict(self.operation.action.meta).get(ACTION_META), 0)
+
     def begin_rest(self, now_ms: int) -> None:
         """Begin the idle interval after a run, if the operation has one."""
         action = self.operation.action
-        if idle_ms := number_or(dict(action.meta).get(ACTION_META), 0):
+        if idle_ms := self.idle_ms:
             self.rests_until_ms = now_ms + wait_ms((action.resource, action.task, idle_ms), now_ms)
 
     def take(self, outcome: OperationOutcome, rc: int, *, run_ms: int) -> bool:
