@@ -119,3 +119,16 @@ def test_many_addresses_are_announced_together():
         cluster.wait(10)
         first_ms = {address: at_ms for at_ms, _, address in reversed(heard)}.values()
         assert len(first_ms) == 30 and max(first_ms) - min(first_ms) < 3_000
+
+
+def test_many_addresses_that_started_in_turn_are_refreshed_together():
+    with calm_cluster(nodes=2, is_empty=True) as cluster:
+        create = "pcs resource create ip{0} ocf:heartbeat:IPaddr2 ip=192.0.2.{0} group site --force"
+        cluster.push(*map(create.format, range(1, 41)), "pcs resource meta site ordered=false")
+        cluster.change()
+        cluster.wait(7)
+        cluster.change(create.format(41))
+        cluster.wait(45)
+        heard = listen(cluster)
+        cluster.wait(40)
+        assert len(heard) == 2 * 41 and len({at_ms for at_ms, _, _ in heard}) == 2

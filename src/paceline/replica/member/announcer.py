@@ -63,6 +63,8 @@ class _Held:
     """When it is announced next. Set by `_announce`, and postponed by `REJOIN_MS`."""
     repeats_ms: list[int] = field(default_factory=lambda: list(REPEATS_MS))
     """The short pauses that are left. Each announcement uses one up."""
+    is_settled: bool = False
+    """All repeats are done, so the next announcement is only a refresh."""
 
 
 class Announcer:
@@ -121,6 +123,8 @@ class Announcer:
         due.sort(key=lambda x: (-len(x.repeats_ms), x.due_ms, x.address.ip))
         for held in due if len(due) > QUEUE_MAX else due[:1]:
             self._announce(held)
+        if len(due) > QUEUE_MAX:
+            self._align_refreshes(now_ms)
         next_ms = min(each.due_ms for each in self._held.values())
         self._outlet.set_timer(self._next_timer, max(next_ms - now_ms, GAP_MS))
         self._outlet.set_timer(self._gap_timer, GAP_MS)
@@ -211,11 +215,18 @@ class Announcer:
 
     def _announce(self, held: _Held) -> None:
         """Announce an address, schedule the next time, and test its interface if that is idle."""
-        pause_ms = held.repeats_ms.pop(0) if held.repeats_ms else REFRESH_MS
+        held.is_settled = not held.repeats_ms
+        pause_ms = REFRESH_MS if held.is_settled else held.repeats_ms.pop(0)
         held.due_ms = self._outlet.now_ms + pause_ms
         self._outlet.emit(AnnounceAddress(address=held.address.ip))
         if held.address.interface not in self._testing:
             self._test(held.address.interface)
+
+    def _align_refreshes(self, now_ms: int) -> None:
+        """Refresh all addresses at one time. Each round costs as much as all their records."""
+        for held in self._held.values():
+            if held.is_settled:
+                held.due_ms = now_ms + REFRESH_MS - now_ms % REFRESH_MS
 
     def _test(self, interface: str) -> None:
         """Test an interface's network, or forget the interface if it has no address left."""

@@ -81,11 +81,11 @@ class Evidence:
 
     def link(self, node: str, address: str) -> Link:
         """Return a node's link towards an address. One that is unknown has a carrier."""
-        links = self.observations[node].links if node in self.observations else ()
-        for each in links:
-            if each.address == address:
-                return each
-        return Link(address=address)
+        return self._links.get((node, address)) or Link(address=address)
+
+    @cached_property
+    def _links(self) -> dict[tuple[str, str], Link]:
+        return {(n, x.address): x for n, each in self.observations.items() for x in each.links}
 
     def hears_service(self, node: str) -> bool:
         """Say whether all of the service's addresses answer on a standby's links."""
