@@ -532,7 +532,9 @@ class State:
         """
         if not request_id:
             return
-        order = tuple(known for known in self.answer_order.value if known != request_id)
+        order = self.answer_order.value
+        if request_id in self.answers:
+            order = tuple(known for known in order if known != request_id)
         self.answers.put(request_id, answered)
         self.answer_order.value = (*order, request_id)[-ANSWERS_MAX:]
         for old in order[: max(0, len(order) + 1 - ANSWERS_MAX)]:

@@ -7,11 +7,11 @@ gets further additions from `presumed` and `planned_restarts`.
 Activation records appear without their parameters, which can contain passwords.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from functools import partial
+from functools import lru_cache, partial
 from types import MappingProxyType
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -19,10 +19,10 @@ from paceline.model.activation import Activation
 from paceline.model.health.node_report import REPORT_ATTRIBUTE
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import ActionKind
-from paceline.model.service.check_result import results_in, runs_checks
+from paceline.model.service.check_result import CheckResult, results_in, runs_checks
 from paceline.model.service.databases import REPORT_PREFIX, DatabaseReport
-from paceline.model.service.decision import decisions_in
-from paceline.model.service.readiness import readiness_in
+from paceline.model.service.decision import Decision, decisions_in
+from paceline.model.service.readiness import Readiness, readiness_in
 from paceline.model.status import (
     ClusterStatus,
     HistoryEntry,
@@ -48,7 +48,7 @@ from paceline.replica.member.stateless.pair import is_pair
 FLIGHTS_SHOWN_MAX = 10
 """How many in-flight actions `status --internals` lists."""
 
-T = TypeVar("T")
+Attributes = tuple[tuple[str, str], ...]
 RowsOf = Callable[[NodeName], tuple[HistoryEntry, ...]]
 """Returns the operation history that a status is to show for a node."""
 
@@ -120,6 +120,12 @@ def read_status(
     }
     coordinator = view.coordinator if view is not None else NodeName("")
     row = state.nodes.get(coordinator)
+    # The results are public attributes while a member of an earlier release is present.
+    published = [
+        _read_published(state.private_attributes.get(node.name) or (), node.attributes)
+        for node in members
+        if node.is_online and not node.is_unresponsive
+    ]
     return ClusterStatus(
         now_ms=now_ms,
         is_quorate=is_quorate,
@@ -140,9 +146,9 @@ def read_status(
         behind=behind,
         refusals=state.refusals.value,
         repetitions=repetitions,
-        checks=tuple(x for node in members for x in _published(state, node, results_in)),
-        readiness=tuple(x for node in members for x in _published(state, node, readiness_in)),
-        decisions=tuple(x for node in members for x in _published(state, node, decisions_in)),
+        checks=tuple(x for each in published for x in each.checks),
+        readiness=tuple(x for each in published for x in each.readiness),
+        decisions=tuple(x for each in published for x in each.decisions),
         databases=tuple(x for node in members if node.is_online for x in _databases(state, node)),
     )
 
@@ -155,17 +161,18 @@ def _databases(state: State, node: NodeStatus) -> Iterator[DatabaseReport]:
                 yield parse_stored(value, dict[str, object])
 
 
-def _published(
-    state: State, node: NodeStatus, read: Callable[[Iterable[tuple[str, str]]], list[T]]
-) -> list[T]:
-    """Return what a member's API service has published in attributes, decoded by `read`.
+class _Published(NamedTuple):
+    checks: Sequence[CheckResult] = ()
+    readiness: Sequence[Readiness] = ()
+    decisions: Sequence[Decision] = ()
 
-    Return nothing if the node no longer keeps those results up to date.
-    """
-    # They are public attributes while a member of an earlier release is present.
-    attributes = (*(state.private_attributes.get(node.name) or ()), *node.attributes)
-    results = read(attributes) if node.is_online and not node.is_unresponsive else []
-    return results if results and runs_checks(attributes) else []
+
+@lru_cache(maxsize=32)  # The history reads the status after every entry.
+def _read_published(private: Attributes, public: Attributes) -> _Published:
+    """Return what a member's API service has published; nothing if that service is down."""
+    attributes = (*private, *public)
+    found = _Published(results_in(attributes), readiness_in(attributes), decisions_in(attributes))
+    return found if any(found) and runs_checks(attributes) else _Published()
 
 
 def with_private_attributes(status: ClusterStatus, state: State) -> ClusterStatus:
