@@ -4,6 +4,8 @@ import os
 import re
 import shutil
 import signal
+import subprocess
+import sys
 from ipaddress import ip_address
 from itertools import permutations
 from unittest.mock import Mock
@@ -210,3 +212,10 @@ def test_no_address_is_overlooked_because_another_goes_while_the_table_is_read(n
     monkeypatch.setattr(netlink, "split_messages", split_after_a_removal)
     with net.node.entered():
         assert {*staying} <= {str(each.address) for each in network_tables.read_addresses(4)}
+
+
+def test_renewing_process_loads_no_library():
+    """It runs on every node that holds a stateless address, and each would cost it megabytes."""
+    code = f"import sys, {AddressRenewer.__module__}; print(*sys.modules)"
+    loaded = subprocess.run([sys.executable, "-c", code], capture_output=True, check=True).stdout
+    assert not {b"msgspec", b"lxml", b"asyncio"} & {*loaded.split()}

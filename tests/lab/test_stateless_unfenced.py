@@ -8,7 +8,7 @@ from tests.harness.waiting import wait_until
 
 from paceline.lab.cluster import PASSWORD, set_password
 from paceline.lab.layout import CLIENT, PUBLIC, address
-from paceline.model.address_probe import LIFETIME_S
+from paceline.model.address_lifetime import LIFETIME_S
 
 pytestmark = [pytest.mark.lab, pytest.mark.long]
 

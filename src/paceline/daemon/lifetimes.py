@@ -5,7 +5,7 @@ from pathlib import Path
 
 from paceline.adapters.host.address_renewer import AddressRenewer
 from paceline.daemon.notes import NoteLog
-from paceline.model.address_probe import RENEWAL_S
+from paceline.model.address_lifetime import RENEWAL_S
 
 
 class LifetimeKeeper:

@@ -36,6 +36,7 @@ from paceline.adapters.host.own_build import full_version
 from paceline.adapters.host.reset import reset_machine
 from paceline.adapters.machine_id import read_machine_id
 from paceline.adapters.node_paths import HISTORY_FOLDER, node_paths
+from paceline.adapters.process.free_memory import return_free_pages
 from paceline.adapters.process.loop_turns import LoopTurns
 from paceline.adapters.process.requirements import find_unmet_requirement
 from paceline.adapters.process.sched_priority import Urgency, go_first, is_engine_urgent
@@ -101,6 +102,8 @@ SHUTDOWN_MS_MAX = 30 * 60 * 1000
 """A clean leave waits for the agents' stops; systemd's own limit comes before this."""
 THREADS = 4
 """For what holds the loop too long: a look at a submitted configuration, at files, at processes."""
+RETURN_MEMORY_S = 60
+"""The C library would keep what the largest change or status has needed."""
 CLOSE_MS_MAX = 2_000
 JOIN_MS_MAX = 10_000
 """After a planned restart, clients wait so long for a daemon that has joined the others."""
@@ -550,6 +553,7 @@ class Daemon:
         keepers = [
             asyncio.ensure_future(restarting),
             asyncio.ensure_future(self._feed_watchdog()),
+            asyncio.ensure_future(_keep_returning_memory()),
             asyncio.ensure_future(self._leave_when_asked(driver, identity)),
             asyncio.ensure_future(edit.bring_in(driver, answerer)),
             asyncio.ensure_future(report_remote_key(driver, identity, read_key)),
@@ -666,6 +670,12 @@ def _folders(settings: Settings, boot_id: str) -> AgentFolders:
         secrets=node_paths(os.environ).secrets,
         variables=settings.variables,
     )
+
+
+async def _keep_returning_memory() -> None:
+    while True:
+        await asyncio.sleep(RETURN_MEMORY_S)
+        return_free_pages()
 
 
 def main() -> int:

@@ -17,9 +17,6 @@ SILENT_MS_MIN = 500
 longer. It may be short, because a node whose Corosync is only slow still answers the probe."""
 TAKEOVER_MS = SILENT_MS_MIN + REQUESTS * REQUEST_GAP_MS
 """About how long after its holder's loss a successor begins to start an address."""
-LIFETIME_S, RENEWAL_S = 8, 1
-"""Without fencing, the kernel removes an address this long after its last renewal. The difference
-lets a daemon start on a busy machine, after it was killed together with the renewing process."""
 UNHEARD_PREFIX = "#unheard-"
 """With a resource's id, the attribute of a node that no host has answered since it took that,
 or gave it up to another holder."""

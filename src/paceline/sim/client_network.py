@@ -8,9 +8,9 @@ from collections.abc import Callable
 from functools import partial
 from typing import Protocol
 
+from paceline.model.address_lifetime import LIFETIME_S
 from paceline.model.address_probe import (
     CLAIM_MS,
-    LIFETIME_S,
     REQUEST_GAP_MS,
     REQUESTS,
     REQUESTS_MAX,

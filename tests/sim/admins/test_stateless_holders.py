@@ -4,7 +4,7 @@ import pytest
 from test_stateless import TAKEN_S, clients_at, holders, most_holders, web
 from test_stateless_shown import said
 
-from paceline.model.address_probe import LIFETIME_S
+from paceline.model.address_lifetime import LIFETIME_S
 
 NO_FENCING = "pcs property set stonith-enabled=false"
 

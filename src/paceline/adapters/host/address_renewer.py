@@ -19,7 +19,7 @@ from pathlib import Path
 import paceline
 from paceline.adapters.host.address_lifetime import FOREVER, set_lifetimes
 from paceline.adapters.host.network_tables import Address
-from paceline.model.address_probe import LIFETIME_S, RENEWAL_S
+from paceline.model.address_lifetime import LIFETIME_S, RENEWAL_S
 
 FOLDER = "address-lifetimes"
 _RENEW, _RELEASE = ".renew", ".release"
