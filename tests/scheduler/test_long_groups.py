@@ -42,9 +42,13 @@ def make_scene(seed, count, disturbances):
     return scene
 
 
-@pytest.mark.parametrize("first_seed", range(0, 120, 30))
-def test_every_choice_is_made_by_the_same_scores(first_seed, monkeypatch):
-    for seed in range(first_seed, first_seed + 30):
+RARE_SEEDS = (219, 229, 396)
+"""A node that can run nothing, a member placed out of turn, and a negative score in the sum."""
+
+
+@pytest.mark.parametrize("seeds", [range(60), range(60, 120), RARE_SEEDS])
+def test_every_choice_is_made_by_the_same_scores(seeds, monkeypatch):
+    for seed in seeds:
         snapshot = snapshot_of(make_scene(seed, 7, 1 + seed % 7))
         summed = run(snapshot).choices
         with monkeypatch.context() as patch:

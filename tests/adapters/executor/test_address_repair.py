@@ -173,7 +173,7 @@ async def wait_for_rest(runs):
     ("given", "fault"),
     [
         ({}, f"ip address delete {ADDRESS}/24 dev eth0"),
-        ({}, FLUSH),
+        pytest.param({}, FLUSH, marks=pytest.mark.smoke),
         ({}, "ip link delete eth0"),
         ({}, "ip link set eth0 down; ip link set eth0 name other"),
         (IPV6, "ip address delete 2001:db8::30/64 dev eth0"),
@@ -281,3 +281,27 @@ def test_first_monitor_runs_the_agent_only_if_its_result_is_unknown(
             assert (await node.results(4))[-1] == 7
 
     node.play(story)
+
+
+def test_first_monitor_runs_the_agent_after_a_start_that_has_failed(node, runs):
+    async def story():
+        runs.get_nowait()
+        node.given |= {"arp_interval": "0"}  # The agent refuses this, whatever the kernel shows.
+        node.execute("start")
+        node.execute("monitor", **RESTING)
+        assert await node.results(2) == [6, 6]
+
+    node.play(story)
+
+
+def test_news_that_a_resting_monitor_takes_from_the_kernel_is_still_followed(node, runs):
+    node.may_repair = False
+
+    async def story():
+        await wait_for_rest(runs)
+        node.run(f"ip address delete {ADDRESS}/24 dev eth0")
+        (monitor,) = node.executor._recurring.values()
+        assert not node.executor.addresses.is_in_place(monitor)  # Before the loop has turned.
+        assert await node.results(1) == [7]
+
+    node.play(story, **RESTING | {"interval_ms": 3_600_000})
