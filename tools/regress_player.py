@@ -38,6 +38,8 @@ ADDED_FIELDS = (
 """Fields that the world reads and 0.6.0 lacks, with the value that says what it did."""
 ADDED_PARTS = (("paceline.replica.member.engine_crashes", "paceline.sim.pair.restarter"),)
 """Modules that 0.6.0 lacks, each with its driver in the world, which then does nothing."""
+SPLIT_MODULES = (("paceline.model.address_lifetime", "paceline.model.address_probe"),)
+"""Modules that 0.6.0 lacks, each with the one that had their names."""
 
 
 class _Idle:
@@ -85,6 +87,9 @@ def _import_with_todays_world(release: Path) -> None:
     for module, driver in ADDED_PARTS:
         if find_spec(module) is None:
             sys.modules[driver] = cast(ModuleType, _Idle())
+    for module, earlier in SPLIT_MODULES:
+        if find_spec(module) is None:
+            sys.modules[module] = import_module(earlier)
     spec = spec_from_file_location("paceline.sim", CHECKOUT / "src/paceline/sim/__init__.py")
     if spec is None:
         raise ImportError("this checkout has no simulator")
