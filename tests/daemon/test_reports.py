@@ -235,7 +235,7 @@ def renew(times, then=""):
 
 renew(1)
 assert watch.read_if_changed() is not None
-renew(5)
+renew(300)
 assert not watch.has_news()
 renew(20_000, then="addr del 192.0.2.9/24 dev two")  # The queue has no room for the deletion.
 assert watch.read_if_changed() is not None

@@ -17,6 +17,9 @@ _NEWS_GROUPS = 0x1 | 0x10 | 0x100
 """RTMGRP_LINK, RTMGRP_IPV4_IFADDR and RTMGRP_IPV6_IFADDR."""
 NEWS_MAX = 1000
 """How many notifications are taken at once."""
+BUFFER_BYTES = 400_000
+"""Room for about as many. With the default, the renewals of 300 addresses overflow each second."""
+_SO_RCVBUFFORCE = 33
 _NEW_ADDRESS, _TYPE, _SUBJECT = struct.pack("H", 20), slice(4, 6), slice(16, 44)
 """RTM_NEWADDR, and where it has its type, and its interface, prefix length and address."""
 
@@ -110,6 +113,9 @@ class InterfaceWatch:
         try:
             kind = socket.SOCK_RAW | socket.SOCK_NONBLOCK
             self._news = socket.socket(socket.AF_NETLINK, kind, socket.NETLINK_ROUTE)
+            self._news.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, BUFFER_BYTES)
+            with suppress(PermissionError):  # In a container, `rmem_max` is the limit.
+                self._news.setsockopt(socket.SOL_SOCKET, _SO_RCVBUFFORCE, BUFFER_BYTES)
             self._news.bind((0, _NEWS_GROUPS))
         except OSError:
             self.close()
