@@ -10,7 +10,7 @@ from readme_table import NotMeasuredError
 
 TABLES = {"README.md": readme_table.with_table, "docs/guide/tuning.md": guide_table.with_table}
 """The other pages that show results, each with the function that updates its table."""
-NEVER_MEASURED = ("addresses",)
+NEVER_MEASURED: tuple[str, ...] = ()
 """New benchmarks, whose sections may be empty. Remove a name when its results are recorded."""
 INTRODUCTION = """\
 # Benchmark results
