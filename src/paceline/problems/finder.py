@@ -59,6 +59,7 @@ def find_problems(known: Known) -> tuple[Problem, ...]:
     found = without_confirmed_off(known, found)
     # The checks name causes. If they know none, the forecast still decides whether all is well.
     found = with_maintenance(known, found) or list(readiness.failover_problems(known))
+    found = list(readiness.once_for_each_node(known, found))
     roots = group_by_cause(found, known.acknowledgements, known.now_ms)
     return in_service_terms(known.snapshot.configuration, roots)
 

@@ -41,18 +41,16 @@ FIRST_RESULT_MS = 60_000
 """How long a node that has joined may take to examine itself."""
 
 
-def readiness_problems(known: Known) -> Iterator[Problem]:
-    """Yield what the nodes have found when they examined themselves for each service."""
-    if known.is_live and known.sees_configuration:
-        yield from _once_for_each_node(known, list(_of_each_service(known)))
+def once_for_each_node(known: Known, problems: Sequence[Problem]) -> Iterator[Problem]:
+    """Report a fault of a node, such as a missing route, under the first service that it harms.
 
-
-def _once_for_each_node(known: Known, problems: Sequence[Problem]) -> Iterator[Problem]:
-    """Report a fault of a node, such as a missing route, under the first service that it harms."""
-    names = {x.resources[0]: x.name for x in read_services(known.snapshot.configuration).values()}
+    A problem that has another cause, such as a maintenance, stays apart. That cause would hide the
+    other services' problems too, and their alerts.
+    """
+    ids = {each.id for each in problems}
     alike: dict[object, list[Problem]] = {}
     for each in problems:
-        if each.code in ("not-ready", "readiness-hint"):
+        if each.code in ("not-ready", "readiness-hint") and ids.isdisjoint(each.caused_by):
             fault = (each.code, each.key, each.title, each.evidence, each.remedies[:-1])
             alike.setdefault(fault, []).append(each)
         else:
@@ -63,13 +61,18 @@ def _once_for_each_node(known: Known, problems: Sequence[Problem]) -> Iterator[P
             continue
         verify = replace(first.remedies[-1], command="paceline service verify")
         yield replace(first, remedies=(*first.remedies[:-1], verify))
+        services = read_services(known.snapshot.configuration).values()
+        names = {each.resources[0]: each.name for each in services}
         for each in others:
             title = f"{names[each.subject.name]} has the same problem on {each.key}"
-            yield replace(each, title=title, caused_by=(*each.caused_by, first.id))
+            yield replace(each, title=title, caused_by=(first.id,))
 
 
-def _of_each_service(known: Known) -> Iterator[Problem]:
+def readiness_problems(known: Known) -> Iterator[Problem]:
+    """Yield what the nodes have found when they examined themselves for each service."""
     status = known.snapshot.status
+    if not known.is_live or not known.sees_configuration:
+        return
     for service in read_services(known.snapshot.configuration).values():
         main = service.resources[0]
         if is_disabled(known.view, main):

@@ -314,3 +314,15 @@ def test_missing_route_is_one_problem_for_all_services(cluster):
     assert {each["service"] for each in root["affected"]} == {"web", "mail"}
     assert root["remedies"][-1]["command"] == "paceline service verify"
     assert "-> mail has the same problem on node2" in cluster.run("paceline overview")
+
+
+@pytest.mark.parametrize(("paused", "other"), [("web", "mail"), ("mail", "web")])
+def test_maintenance_of_one_service_hides_no_fault_that_another_shares(cluster, paused, other):
+    cluster.run("paceline service add address mail --address 192.168.222.77/24")
+    answer(cluster.system("node1"), "ip", out="default via 192.168.222.1 dev eth0\n")
+    cluster.run("paceline service verify", 1)
+    cluster.run(f"paceline service maintenance {paused}")
+    (found,) = (x for x in overview(cluster)["concerns"] if x["id"] == f"not-ready:{other}:node2")
+    assert not found["root"]  # Only a root cause sends an alert.
+    assert "node2 has no default route" in found["title"]
+    assert "has the same problem" not in cluster.run("paceline overview")
