@@ -86,6 +86,36 @@ def test_probe_does_not_end_the_role_after_an_interrupted_change_of_it(
     assert (site.services["worker1", "P"], site.most_promoted, site.fenced) == ("promoted", 1, [])
 
 
+def test_demotion_that_a_cut_off_node_has_finished_does_not_stay_interrupted(make):
+    site = make(fencing=False)
+    site.configure(P)
+    site.slow = {"demote"}
+    site.score("P", worker2=10)
+    site.score("P", worker1=1000)
+    site.bus.regroup(["worker1", "worker3"], ["worker2"])
+    site.wait(3)
+    site.finish("worker2")
+    assert site.done[-1] == "stop P worker2"
+    site.configure(P, attributes={"worker2": {"maintenance": "true"}})
+    site.bus.regroup(["worker1", "worker2", "worker3"])
+    site.wait(3)
+    site.score("P", worker3=100_000)
+    assert site.services["worker3", "P"] == "promoted"
+
+
+def test_demotion_stays_interrupted_when_another_node_leaves(make):
+    site = make()
+    site.configure(P)
+    site.slow = {"demote"}
+    site.score("P", worker2=10)
+    site.score("P", worker1=1000)
+    site.kill_daemon("worker2")
+    site.configure(P, maintenance_mode="true")
+    site.start("worker2")
+    site.kill_daemon("worker3")
+    assert site.status().nodes[1].activations[0].interrupted == "demote"
+
+
 @pytest.mark.parametrize("state", ["promoted", "writing"])
 def test_interrupted_promotion_is_repeated_where_the_primary_is_to_stay(make, state):
     site = make()

@@ -38,6 +38,8 @@ WITH_STRICT_PROOFS = 5
 """From this feature level on, a record names its machine, its service and a killed operation."""
 WITH_NEIGHBOURS = 6
 """From this feature level on, a record names the similar resources that have run beside it."""
+WITH_UNFINISHED_DEMOTIONS = 8
+"""From this feature level on, a demotion in flight on a lost member marks its record."""
 
 
 def has_activations(state: State) -> bool:
@@ -347,6 +349,8 @@ def merge_activations(state: State, hellos: Sequence[Hello], *, had_activations:
         if row is not None and has_strict_proofs(state):
             state.nodes.put(hello.node, replace(row, machine=machine))
         enter_boot(state, hello.node, hello.boot_id, machine)
+        if hello.owned is not None:  # Otherwise it reports no records.
+            _unmark_demotions(state, hello.node)
         for record in hello.activations:
             known = find_activation(state, hello.node, record.resource)
             is_promoted_here = known is not None and known.role is ActiveRole.PROMOTED
@@ -359,6 +363,17 @@ def merge_activations(state: State, hellos: Sequence[Hello], *, had_activations:
         for node in sorted(state.history):
             if node not in present:
                 record_history(state, node)
+
+
+def _unmark_demotions(state: State, node: NodeName) -> None:
+    """Take back the guess that a lost member's demotions were interrupted. Its Hello knows.
+
+    It may have finished them and stopped the resources. No probe could then end a marked record.
+    """
+    if state.core.value.level >= WITH_UNFINISHED_DEMOTIONS:
+        for record in activations_on(state, node):
+            if record.interrupted == "demote":
+                _replace_record(state, record, replace(record, interrupted=""))
 
 
 def record_history(state: State, node: NodeName) -> None:

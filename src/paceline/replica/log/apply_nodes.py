@@ -15,6 +15,7 @@ from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import FencingRecord, OperationOutcome, Reach
 from paceline.replica.log.apply_activations import (
+    WITH_UNFINISHED_DEMOTIONS,
     activations_on,
     end_activations,
     end_locks,
@@ -37,8 +38,6 @@ which asks for that node to be fenced."""
 WITH_ANSWERED_LEAVES = 5
 """From this feature level on, members confirm the `Left` of a node that leaves resources running,
 and those that leave earlier are its custodians (`member.left_running`)."""
-WITH_UNFINISHED_DEMOTIONS = 8
-"""From this feature level on, a demotion in flight on a lost member marks its record."""
 SHUTDOWN_ATTRIBUTE = "shutdown"
 """The node attribute by which a daemon asks to leave. It does not apply to the next incarnation."""
 EXECUTOR_RESTARTED = "the member that fenced began anew or was cut off"
