@@ -439,3 +439,25 @@ def test_report_about_a_life_that_is_not_the_known_one_switches_nothing_off(targ
     ledger.plan(fence(1, target))
     assert not ledger.fenced(target, boot_id=boot_id, incarnation=0)
     assert [row.presence for row in ledger.state.nodes.values()] == ["present"] * 3
+
+
+@pytest.mark.parametrize(
+    ("level", "members", "is_kept"),
+    [(8, ("n1",), True), (7, ("n1",), False), (8, ("n1", "n2", "n3"), False)],
+)
+def test_fenced_node_stays_an_elector_only_without_quorum_and_from_level_8(level, members, is_kept):
+    ledger = Ledger(level=level)
+    ledger.plan(fence(1, "n3"))
+    ledger.view(*members)
+    ledger.fenced("n3")
+    assert (ledger.presence("n3"), 3 in ledger.state.core.value.electorate) == ("off", is_kept)
+
+
+@pytest.mark.parametrize(("level", "interrupted"), [(7, ""), (8, "demote")])
+def test_demotion_on_a_lost_member_marks_its_record_from_level_8(level, interrupted):
+    ledger = Ledger(level=level)
+    ledger.run("start", "A", "n2")
+    ledger.run("promote", "A", "n2")
+    ledger.plan(action(1, "demote", "A", "n2"))
+    ledger.view("n1", "n3")
+    assert [each.interrupted for each in ledger.state.activations.get("A")] == [interrupted]
