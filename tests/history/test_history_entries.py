@@ -199,6 +199,14 @@ def test_timeline_of_a_service_has_no_internal_attributes(cluster):
     assert "paceline-avoid" in cluster.run(f"paceline history show {name} --full")
 
 
+def test_why_proposes_no_move_during_a_maintenance(cluster):
+    cluster.run(f"{WEB} --warm")
+    cluster.run("pcs property set maintenance-mode=true")
+    said = cluster.run("paceline why web node2")
+    assert "node2 is its standby." in said
+    assert "To move it there" not in said
+
+
 def test_why_of_a_service_and_a_node_has_no_scores(cluster):
     cluster.run(f"{WEB} --warm")
     stays = "web stays on node1 because it is running there.\n"

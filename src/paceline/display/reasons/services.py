@@ -114,7 +114,7 @@ def _standby_lines(
             free.append(each.node)
     if free:
         yield f"{names_text(free)} {'is its standby' if len(free) == 1 else 'are its standbys'}."
-    if free and asked:
+    if free and asked and not any(each.code in HELD for each in lead.causes):
         yield f"To move it there:  {join(('paceline', 'service', 'move', service.name, asked))}"
 
 
