@@ -356,7 +356,12 @@ class AgentRunner:
     # The classes
 
     def _run_ocf(
-        self, operation: Operation, agent: Agent, secrets: Secrets, on_answer: AnswerHandler
+        self,
+        operation: Operation,
+        agent: Agent,
+        secrets: Secrets,
+        on_answer: AnswerHandler,
+        number: int = 1,
     ) -> None:
         command = ocf_command(operation, self._folders.ocf_root, self._base, node_id=self._node_id)
         if not _is_program(path := command.argv[0]):
@@ -365,16 +370,13 @@ class AgentRunner:
             return
         missing = find_missing_interface(operation.action)
 
-        def run(number: int) -> None:
-            self._run_command(operation, command, secrets, partial(answered, number), is_lsb=False)
-
-        def answered(number: int, answer: Answer) -> None:
+        def answered(answer: Answer) -> None:
             if number < STOP_RUNS_MAX and is_stop_in_doubt(answer, operation.action):
-                run(number + 1)
+                self._run_ocf(operation, agent, secrets, on_answer, number + 1)
             else:
                 on_answer(as_local_failure(answer, operation.action, missing))
 
-        run(1)
+        self._run_command(operation, command, secrets, answered, is_lsb=False)
 
     async def _run_address(
         self, operation: Operation, agent: Agent, secrets: Secrets, on_answer: AnswerHandler
