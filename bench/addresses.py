@@ -37,8 +37,7 @@ and have their defaults otherwise. keepalived has one instance, and the further 
 `virtual_ipaddress_excluded`.
 
 - *Idle* is the percentage of one processor that the active node uses over {IDLE_S} s, with all its
-  processes except Corosync. It begins {SETTLING_S} s after the move. With 300 addresses the standby
-  is then still asking the network for each of them, which goes on for over a minute.
+  processes except Corosync. It begins {SETTLING_S} s after the move.
 - *Pulled plug* is the time in seconds until the first address answers again, and until all do.
 - `service add` and `service move` are the times of these commands, in seconds.
   Both nodes share the machine's processors, and the agent runs once for each start and stop.

@@ -9,9 +9,20 @@ from tests.services.still_cluster import StillCluster
 from paceline.adapters.storage.passed_checks import NAME, read_passes, write_passes
 from paceline.display.decisions import decision_text
 from paceline.model.configuration import Configuration
+from paceline.model.health.node_report import DeadInterface
 from paceline.model.service.decision import AVOID_PREFIX, Condition
-from paceline.model.service.observation import Answer, Hearing, NewClient, Outcome, Passes, Traffic
+from paceline.model.service.observation import (
+    OBSERVATION_PREFIX,
+    Answer,
+    Hearing,
+    NewClient,
+    Observation,
+    Outcome,
+    Passes,
+    Traffic,
+)
 from paceline.model.snapshot import Snapshot
+from paceline.model.values.stored_json import parse_stored
 from paceline.services.checks.results import verdict_of
 from paceline.services.observer import Interfaces
 from paceline.services.questions import AskKernel, AskNetwork, AskServer, Publish, SavePasses
@@ -161,7 +172,7 @@ def test_node_that_failed_without_its_own_address_is_eligible_when_that_is_back(
     assert still.wait(4).mark("node2") == ("" if had_lost_it else "failed")
 
 
-def test_first_address_of_a_network_stands_for_the_others_until_its_answer_changes(tmp_path):
+def test_first_address_of_a_network_stands_for_the_others(tmp_path):
     cluster, further = ExampleCluster(tmp_path), ("192.0.2.11", "192.0.2.12", "198.51.100.10")
     for number, address in enumerate(further):
         cluster.run(f"pcs resource create ip{number} IPaddr2 ip={address} --group website")
@@ -177,11 +188,21 @@ def test_first_address_of_a_network_stands_for_the_others_until_its_answer_chang
         effects = still.wait(seconds).effects
         return {x.address for node, x in effects if node == "node3" and isinstance(x, AskNetwork)}
 
-    assert asked(10) == {"192.0.2.10", "198.51.100.10"}
-    working = still.hear
-    still.hear = lambda node: Hearing(gateway=False) if node == "node3" else working(node)
-    assert asked(7) == {"192.0.2.10", *further}
-    assert still.mark("node3") == "cut-off"
+    def published():
+        (text,) = (x for name, x in still.attributes["node3"].items() if OBSERVATION_PREFIX in name)
+        return [each.hearing for each in parse_stored(text, Observation).links]
+
+    firsts, working, nobody = {"192.0.2.10", "198.51.100.10"}, still.hear, Hearing(gateway=False)
+    assert asked(10) == firsts
+    still.hear = lambda node: nobody if node == "node3" else working(node)
+    assert asked(7) == firsts
+    assert (still.mark("node3"), published()) == ("cut-off", 4 * [nobody])
     still.hear = working
-    assert still.wait(10).mark("node3") == ""
-    assert asked(10) == {"192.0.2.10", "198.51.100.10"}
+    assert asked(10) == firsts
+    assert (still.mark("node3"), published()) == ("", 4 * [working("node3")])
+
+    # The first address has lost its carrier, and a smaller network does not include the next.
+    dead = DeadInterface(name="eth1", networks=("192.0.2.10/32",))
+    own = ("192.0.2.3/24", "198.51.100.3/24")
+    still.watches["node3"].follow_interfaces(Interfaces(addresses=own, dead=(dead,)), still.now_ms)
+    assert asked(10) == {"192.0.2.11", "198.51.100.10"}

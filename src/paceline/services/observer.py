@@ -113,8 +113,12 @@ class Observer:
         """When a failed run of the check command began that no second run has confirmed yet."""
         self._destination_ports: dict[str, int] = {}
         self._links = {each: Link(address=each) for each in watched.addresses}
-        self._firsts: dict[str, str] = {}
-        """For each further address in a local network, the first one there."""
+        self._alike = {each: [each] for each in watched.addresses}
+        """The addresses for which the network is asked, each with all that its answer counts for.
+
+        The answer shows whether the nodes and their neighbors reach each other, and that is the
+        same for all addresses of a network. Whether an address is in place is up to its monitor.
+        """
         self._traffic: tuple[Traffic | None, int] = None, 0
         self._crowded_ms = 0
         """When the kernel last showed many requests in progress."""
@@ -163,7 +167,8 @@ class Observer:
                 )
                 self._answered_ms.clear()
         own = [*map(ip_interface, interfaces.addresses if self._links else ())]
-        self._firsts = _find_firsts(self._watched.addresses, {each.network for each in own})
+        connected = [each.address for each in self._links.values() if each.has_carrier]
+        self._alike = _group_by_network(connected, {each.network for each in own})
         near = (each.ip for each in own if ip_address(self._watched.addresses[0]) in each.network)
         self.address = str(next(near, ""))
 
@@ -226,16 +231,14 @@ class Observer:
         matters = bool(standing.holders) or standing.marks.get(self._node) in NETWORK_MARKS
         # A check that passes shows that this node's network works, but not a gateway's return.
         is_shown = attention.is_checker and not (is_alarm or is_holder) and len(self._links) == 1
-        for link in self._links.values():
-            if not is_alarm and self._is_like_first(link):
-                continue
+        for link in (self._links[each] for each in self._alike):
             is_rare = (
                 is_shown
                 and watched.requests
                 and not (link.hearing and link.hearing.gateway is False)
             )
             network_ms = ROUTINE_MS if is_rare else min([NETWORK_MS, *urgent_ms])
-            if link.has_carrier and (is_alarm or (watched.may_move and matters)):
+            if is_alarm or (watched.may_move and matters):
                 yield AskNetwork(resource=name, address=link.address), network_ms
         if (command := watched.command) and self._node in standing.running:
             # A move waits for a standby to pass after the active node has failed.
@@ -268,11 +271,6 @@ class Observer:
         # Ahead of time: without a carrier, DNS may not work.
         if standing.database and (host := standing.database.hosts.get(self._node, "")):
             yield Resolve(resource=name, name=host), ROUTINE_MS
-
-    def _is_like_first(self, link: Link) -> bool:
-        """The first address of a network stands for the others, while their answers are its own."""
-        first = self._links.get(self._firsts.get(link.address, ""))
-        return first is not None and link.streak is not None and link.hearing == first.hearing
 
     def _own_questions(
         self, evidence: Evidence, attention: Attention
@@ -360,7 +358,8 @@ class Observer:
             take(question, self.as_judged(question.check, reply), streak)
         elif isinstance(question, AskNetwork):
             hearing = reply if isinstance(reply, Hearing) else None
-            self._take_hearing(self._links[question.address], hearing, streak)
+            for address in self._alike.get(question.address, ()):
+                self._take_hearing(self._links[address], hearing, streak)
         elif isinstance(question, AskKernel):
             traffic = self._as_published(reply, now_ms) if isinstance(reply, Traffic) else None
             self._traffic = traffic, now_ms
@@ -454,14 +453,14 @@ class Observer:
         self._links[link.address] = structs.replace(link, hearing=hearing, streak=streak)
 
 
-def _find_firsts(addresses: Sequence[str], networks: Set[Network]) -> dict[str, str]:
-    firsts: dict[frozenset[Network], str] = {}
-    found = {}
+def _group_by_network(addresses: Sequence[str], networks: Set[Network]) -> dict[str, list[str]]:
+    """Return the addresses of each network by the first one there. Any other stands alone."""
+    groups: dict[frozenset[Network] | str, list[str]] = {}
     for text in addresses:
-        near = frozenset(each for each in networks if ip_address(text) in each)
-        if near and (first := firsts.setdefault(near, text)) != text:
-            found[text] = first
-    return found
+        address = ip_address(text)
+        near = frozenset(each for each in networks if address in each)
+        groups.setdefault(near or text, []).append(text)
+    return {each[0]: each for each in groups.values()}
 
 
 def _with_destination(check: str, answer: Answer) -> str:
