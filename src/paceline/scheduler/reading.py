@@ -19,7 +19,11 @@ from paceline.scheduler.state.op_history import HistoryReader
 from paceline.scheduler.state.op_history_effects import finish_state
 from paceline.scheduler.state.remote import is_connected, settle_remote_node
 from paceline.scheduler.state.resources import settle_requires
-from paceline.scheduler.state.stateless import settle_stateless
+from paceline.scheduler.state.stateless import (
+    hurry_failed_stops,
+    leave_blocked_behind,
+    settle_stateless,
+)
 from paceline.scheduler.transition.activations import read_with_records
 from paceline.scheduler.work import Node, Work
 
@@ -39,10 +43,12 @@ def read_state(snapshot: Snapshot, *, with_reasons: bool = False) -> tuple[Work,
     narrow(work)
     start_scores(work)
     counts = FailCounts(work)
+    hurry_failed_stops(work, counts)
     reader = HistoryReader(work, counts)
     _read_histories(work, reader)
     start_scores(work)
     finish_state(work)
+    leave_blocked_behind(work)
     _settle_nodes(work)
     ban_by_failures(work, counts)
     return work, reader

@@ -5,6 +5,8 @@ have, bundles their replicas (`bundles`). What a resource does not say itself it
 holds it, then from the defaults.
 """
 
+from itertools import pairwise
+
 from paceline.cib.parse.attributes import duration_ms_or, leading_number, number_or, score_or
 from paceline.cib.rule_evaluation import RuleContext, pick_values
 from paceline.model.configuration import (
@@ -124,6 +126,19 @@ def _make_group(
             )
         rsc.children.append(child)
     return rsc
+
+
+def regroup(work: Work, group: Resource, members: list[Resource]) -> None:
+    """Put some members of an unordered group first, and keep only those together."""
+    own_id = f"group:{group.id}"
+    links = [each for each in work.colocations if each.id == own_id]
+    work.colocations = [each for each in work.colocations if each.id != own_id]
+    for each in links:
+        each.dependent.this_with.remove(each)
+        each.primary.with_this.remove(each)
+    for before, member in pairwise(members) if links else ():
+        add_colocation(work, Colocation(own_id, INFINITY, member, before, influence=None))
+    group.children = list(dict.fromkeys((*members, *group.children)))
 
 
 def add_colocation(work: Work, colocation: Colocation) -> None:

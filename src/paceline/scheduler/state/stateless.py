@@ -4,8 +4,11 @@ The daemon's probe of the network protects the addresses instead (`replica.membe
 """
 
 from paceline.model.address_probe import UNHEARD_PREFIX
+from paceline.model.service.retries import STREAK_PREFIX, read_streak
 from paceline.model.stateless import find_stateless, find_stateless_parts
 from paceline.model.status import OperationOutcome
+from paceline.scheduler.state.failures import FailCounts, on_fail_of
+from paceline.scheduler.state.resources import regroup
 from paceline.scheduler.work import Node, OnFail, Resource, Work
 
 
@@ -21,6 +24,33 @@ def settle_stateless(work: Work) -> None:
             rsc.multiple_active = "stop_unexpected"
             rsc.is_ordered = False  # Or the stop of a surplus copy would restart those after it.
             rsc.stateless_address = addresses.get(rsc.id, "")
+
+
+def hurry_failed_stops(work: Work, counts: FailCounts) -> None:
+    """Let the failed stop of an address expire within seconds, so that it is tried again.
+
+    Without fencing the address is blocked until then, and the others have moved without it.
+    """
+    for rsc in filter(counts.mentions, work.primitives()) if counts.is_any() else ():
+        if not rsc.stateless_address or on_fail_of(work, rsc, "stop", 0) != (OnFail.BLOCK, False):
+            continue
+        for node in counts.nodes:
+            if any(task == "stop" for task, _, _ in counts.operations(rsc, node)):
+                streak = read_streak(node.attributes.get(STREAK_PREFIX + rsc.id, ""))
+                rsc.failure_timeout_ms = min(rsc.failure_timeout_ms, 1000 * streak.pause_s)
+
+
+def leave_blocked_behind(work: Work) -> None:
+    """Place the other addresses of a group as if a blocked one were not in it.
+
+    They would follow it to a node whose server may have failed, or stay down if that node cannot
+    run them.
+    """
+    for top in work.resources:
+        if top.children and top.children[0].stateless_address:
+            free = [rsc for rsc in top.children if not rsc.blocked]
+            if 0 < len(free) < len(top.children):
+                regroup(work, top, free)
 
 
 def needs_no_quorum(rsc: Resource) -> bool:
