@@ -8,6 +8,7 @@ from tests.commands.system_in_memory import MemorySystem
 from paceline.commands.dispatch import working_copy
 from paceline.commands.resource import create as creating
 from paceline.commands.service import parts
+from paceline.commands.service.recipe import ADDRESS_META
 from paceline.ports.host_calls import Listener
 from paceline.replica import Replica
 
@@ -119,6 +120,16 @@ def test_update_gives_an_older_service_the_idle_interval_and_keeps_the_users_own
         said.count("idle-interval=") == said.count("meta vip-ip paceline-idle-interval=30min") > 0
     )
     assert "restart" not in said
+
+
+def test_update_gives_many_older_addresses_the_idle_interval_through_their_group(pair, monkeypatch):
+    more = ",".join(f"192.168.222.{number}" for number in range(60, 85))
+    with monkeypatch.context() as earlier:
+        earlier.delitem(ADDRESS_META, "paceline-idle-interval")
+        assert "idle-interval" not in pair.run(f"{DNS} --more-addresses {more}")
+    said = pair.run("paceline service update dns")
+    assert said.count("idle-interval=") == said.count("meta dns paceline-idle-interval=30min") == 1
+    assert "idle-interval" not in pair.run("paceline service update dns")
 
 
 def test_update_replaces_many_addresses_in_their_place_with_two_changes_of_the_group(pair):

@@ -21,9 +21,9 @@ from paceline.commands.service.parts import (
     resources_in,
 )
 from paceline.commands.service.recipe import ADDRESS_AGENT
-from paceline.model.configuration import Primitive
+from paceline.model.configuration import Configuration, Primitive
 from paceline.model.idle_monitors import IDLE_INTERVAL
-from paceline.model.resource_tree import own_meta
+from paceline.model.resource_tree import own_meta, primitives_in
 
 _ADDRESS_PARAMETERS = ("ip", "cidr_netmask", "nic")
 
@@ -72,6 +72,21 @@ def resource_changes(
         yield ("resource", "delete", *gone)
 
 
+def idle_interval_changes(parts: Sequence[Part], configuration: Configuration) -> Iterator[Words]:
+    """Yield the commands that give the idle interval to addresses that an earlier release made.
+
+    Many inherit it from their group, because each command would validate all of that.
+    """
+    planned = resources_in(parts).values()
+    wanted = {x.id: x.meta[IDLE_INTERVAL] for x in planned if IDLE_INTERVAL in x.meta}
+    for top in (x for x in configuration.resources if IDLE_INTERVAL not in own_meta(x)):
+        own = (each for each in primitives_in((top,)) if IDLE_INTERVAL not in own_meta(each))
+        lacking = {each.id: wanted[each.id] for each in own if each.id in wanted}
+        if len(lacking) > MEMBERS_ONE_BY_ONE_MAX:
+            lacking = {top.id: next(iter(lacking.values()))}
+        yield from (("resource", "meta", x, f"{IDLE_INTERVAL}={y}") for x, y in lacking.items())
+
+
 def _creations(backwards: Sequence[Resource], group: str, successor: str) -> Iterator[Words]:
     if group and len(backwards) > MEMBERS_ONE_BY_ONE_MAX:
         yield from create_and_join(group, backwards[::-1], successor)
@@ -94,10 +109,7 @@ def _changes(old: Resource, new: Resource, present: Primitive) -> Iterator[Words
     operations = operation_words(each for each in new.operations if each not in old.operations)
     if values or operations:
         yield ("resource", "update", new.id, *pairs(values), *operations)
-    meta = _changed(old.meta, new.meta)
-    if IDLE_INTERVAL in new.meta and IDLE_INTERVAL not in own_meta(present):
-        meta[IDLE_INTERVAL] = new.meta[IDLE_INTERVAL]  # An earlier release has made the address.
-    if meta:
+    if meta := _changed(old.meta, new.meta):
         yield ("resource", "meta", new.id, *pairs(meta))
 
 

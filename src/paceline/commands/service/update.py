@@ -41,7 +41,11 @@ from paceline.commands.service.answers import (
 )
 from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.control import check_managed
-from paceline.commands.service.differences import has_same_structure, resource_changes
+from paceline.commands.service.differences import (
+    has_same_structure,
+    idle_interval_changes,
+    resource_changes,
+)
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import (
@@ -138,6 +142,7 @@ def update(request: Request, ports: Ports, *, announces_outage: bool = False) ->
     commands = (
         *adjusting,
         *_resource_changes(job, old, plan),
+        *idle_interval_changes(plan.parts, read_configured(job)),
         *order_changes(job, plan, service, adjusting),
         # Deletions come first, because a new constraint replaces another for the same node.
         *sorted(locations, key=lambda words: words[1] != "delete"),
