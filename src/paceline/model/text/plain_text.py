@@ -15,7 +15,8 @@ from paceline.model.text.safe_output import LAYOUT_CONTROLS
 _UNFIT = re.compile("[\0-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff\ufffe\uffff]")
 _COLOUR = re.compile("\x1b\\[[0-9;?]*[ -/]*[@-~]")
 """ECMA-48's control sequences: what programs that take a pipe for a terminal colour with."""
-_JSON_ESCAPE = re.compile(rb"\\(?:u00(?!09|0a)([01][0-9a-fA-F]|7[fF])|([bfr])|.)", re.DOTALL)
+_JSON_ESCAPE = re.compile(rb"\\(?:u00(?!09|0a)([01][0-9a-fA-F]|7[fF])|([bfr])|\\)")
+"""It also matches an escaped backslash, whose second half would otherwise begin an escape."""
 _JSON_SHORT = {b"b": b"08", b"f": b"0c", b"r": b"0d"}
 _JSON_RAW = re.compile(rb"\x7f|\xc2[\x80-\x9f]|\xef\xbf[\xbe\xbf]")
 _LINE_ESCAPES = {0x09: "\\x09", 0x0A: "\\x0a"} | {
