@@ -36,6 +36,8 @@ ADDED_FIELDS = (
     ("paceline.api.readiness_watch", "ReadinessWatch", "VERIFY", ("service", "verify", "--local")),
 )
 """Fields that the world reads and 0.6.0 lacks, with the value that says what it did."""
+ADDED_EFFECTS = ("ReconnectQuorumDevice",)
+"""Effects that the world carries out and 0.6.0 never has."""
 ADDED_PARTS = (("paceline.replica.member.engine_crashes", "paceline.sim.pair.restarter"),)
 """Modules that 0.6.0 lacks, each with its driver in the world, which then does nothing."""
 SPLIT_MODULES = (("paceline.model.address_lifetime", "paceline.model.address_probe"),)
@@ -84,6 +86,9 @@ def _import_with_todays_world(release: Path) -> None:
         kind = getattr(import_module(module), name)
         if not hasattr(kind, field):
             setattr(kind, field, value)
+    effects = import_module("paceline.replica.effects")
+    for name in ADDED_EFFECTS:
+        vars(effects).setdefault(name, type(name, (), {}))
     for module, driver in ADDED_PARTS:
         if find_spec(module) is None:
             sys.modules[driver] = cast(ModuleType, _Idle())

@@ -39,6 +39,7 @@ from paceline.replica.effects import (
     ProbeAddress,
     ProbeNetwork,
     RaiseAlert,
+    ReconnectQuorumDevice,
     Reply,
     Say,
     Send,
@@ -90,6 +91,7 @@ EXPECTED: tuple[tuple[Effect, str, tuple[object, ...]], ...] = (
     (STANDING, "on_standing", (STANDING,)),
     (KeepVolatile(content=b"state"), "on_volatile", (b"state",)),
     (INPUT, "on_plan_input", (INPUT,)),
+    (ReconnectQuorumDevice(), "on_reconnect", ()),
     (FeedWatchdog(until_ms=9), "on_feed", (9,)),
     (Execute(operation=OPERATION, at_once=2), "execute", (OPERATION, 2)),
     (CancelRecurring(resource=ResourceId("R"), task="monitor", interval_ms=5),
@@ -135,6 +137,7 @@ def driven(*effects: Effect) -> SimpleNamespace:
         on_feed=hands.on_feed, on_plan_input=hands.on_plan_input, on_volatile=hands.on_volatile,
     )  # fmt: skip
     driver.on_line, driver.on_address = hands.on_line, hands.on_address
+    driver.on_reconnect = hands.on_reconnect
     driver.attach(engine=hands, executor=hands, journal=hands, planner=hands)  # type: ignore[arg-type]  # one for four
     return SimpleNamespace(driver=driver, hands=hands, loop=loop, clock=clock, replica=replica)
 

@@ -107,3 +107,31 @@ def test_running_pair_gets_both_without_a_stop_and_then_survives_a_pulled_plug(
     assert "get a certificate" in type_in(lab, "paceline init --add worker4")
     wait_until(lambda: "A,V" in run(first, "pcs quorum status | grep worker4"), "its vote")
     assert lab.watchdog_resets() == []
+
+
+def test_node_that_is_out_of_date_gives_the_vote_back_and_starts_nothing(lab: CheckedLab) -> None:
+    first, second = lab.nodes[:2]
+    follow(lab, section("witness", "Two machines and a witness"))
+    run(first, "pcs resource create data ocf:lab:Witness --disabled")
+    run(first, "pcs constraint location data prefers worker1=50; pcs resource enable data --wait")
+
+    def is_served() -> bool:
+        return "worker1" in first.shell("crm_resource -W -r data").out
+
+    def count_offers() -> int:
+        return run(second, "cat /var/log/paceline/paceline.log").count("vote-offered")
+
+    lab.cut("worker1", "worker2")
+    wait_until(lambda: "watchdog" in run(first, "pcs stonith history"), lambda: status(lab))
+    run(first, "systemctl stop corosync-qdevice")
+    wait_until(lambda: not is_served(), lambda: status(lab))
+    wait_until(lambda: "Quorate:          Yes" in second.shell("pcs quorum status").out, "the vote")
+    run(first, "systemctl start corosync-qdevice")
+    wait_until(is_served, lambda: status(lab))
+
+    offers = count_offers()
+    assert offers
+    run(first, "pcs resource unmanage data && pcs cluster stop worker1 --force")
+    wait_until(lambda: count_offers() >= offers + 2, "a wait longer than that for a watchdog")
+    assert "starting" not in lab.paths.witness("worker2").read_text()
+    assert lab.watchdog_resets() == []

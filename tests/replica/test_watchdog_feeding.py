@@ -202,21 +202,23 @@ def test_empty_history_is_not_enough_to_be_fed_without_quorum(before):
 
 
 @pytest.mark.parametrize("is_probing", [False, True])
-def test_node_that_awaits_its_partners_configuration_is_fed_if_it_is_idle(is_probing):
-    bus = Guard("worker1", "worker2", timeout="0")
-    bus.device_votes = 1
-    bus.split(["worker1", "worker2"])
+def test_node_without_a_view_is_fed_and_offers_the_vote_if_it_is_idle(is_probing):
+    bus = Guard(timeout="0")
+    bus.device_votes, bus.quorum_votes = 2, 3
+    bus.split(["worker1", "worker2", "worker3"])
     bus.request(configure(bus, "worker1", properties=options(stonith_watchdog_timeout="10s")))
     bus.tick(2000)
     bus.device_votes = 0
-    bus.lose("worker2")
+    bus.split(["worker1"])
     bus.tick(3000)
     bus.answers["monitor"] = None
     bus.plan(*[action(1, "monitor", "A", "worker1")] * is_probing)
-    bus.device_votes = 1
+    bus.device_votes = 2
     bus.split(["worker1"])
     bus.tick(6000)
-    assert (bus.figure("awaited-copies"), bus.fed_for_ms() < 0) == ("worker2", is_probing)
+    assert (bus.figure("awaited-copies"), bus.fed_for_ms() < 0) == ("worker2, worker3", is_probing)
+    bus.tick(5000)
+    assert len(bus.logged("vote-offered")) == (not is_probing)
 
 
 def test_member_that_is_to_be_switched_off_gives_up_the_rest_of_its_time():

@@ -53,6 +53,7 @@ from paceline.replica.effects import (
     ProbeAddress,
     ProbeNetwork,
     RaiseAlert,
+    ReconnectQuorumDevice,
     Reply,
     Say,
     Send,
@@ -131,6 +132,8 @@ class Driver:
         """Carries out what concerns the lines to remote nodes."""
         self.on_address: Callable[[AddressEffect], None] = lambda effect: None
         """Carries out what concerns virtual IPs and the clients' network."""
+        self.on_reconnect: Callable[[], None] = lambda: None
+        """Restarts this node's client of the quorum device."""
         self._after_event = after_event
         self._inbox: deque[Event] = deque()
         self._outbox: deque[bytes] = deque()
@@ -257,6 +260,8 @@ class Driver:
                 self._on_volatile(effect.content)
             case FeedWatchdog():
                 self._on_feed(effect.until_ms)
+            case ReconnectQuorumDevice():
+                self.on_reconnect()
             case Execute():
                 self._executor.execute(effect.operation, at_once=effect.at_once)
                 self._on_note(began_note(effect.operation))

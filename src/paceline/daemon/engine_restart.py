@@ -50,6 +50,7 @@ class EngineRestarter:
         self._links_ms = wait_for_links_ms(0)
         self._last: tuple[EngineOutage, int] | None = None
         """The last outage, and when it ended."""
+        self._reconnecting: asyncio.Future[None] | None = None
 
     def find_outage(self) -> EngineOutage | None:
         """Return the outage for the status, which has it until the new Corosync can have quorum."""
@@ -71,6 +72,15 @@ class EngineRestarter:
                     self._last = self.outage, self._clock.now_ms()
                 self.outage = None
                 self._is_lost.clear()
+
+    def reconnect_device(self) -> None:
+        """Restart the quorum device's client in the background (`replica.member.unused_vote`)."""
+        if self._reconnecting is None or self._reconnecting.done():
+            self._reconnecting = asyncio.ensure_future(self._restart_device())
+
+    async def _restart_device(self) -> None:
+        if failure := await _in_thread(self._services.restart_if_running, Service.QDEVICE):
+            self._say("error", "engine-restart-failed", f"{Service.QDEVICE}: {failure}")
 
     async def run(
         self,

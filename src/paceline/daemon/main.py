@@ -533,6 +533,7 @@ class Daemon:
             self._address_watch.hear,
         )
         driver.on_address = stateless.carry_out
+        driver.on_reconnect = link.restarter.reconnect_device
         if self._start_state == "standby":
             driver.feed(StartsHeld(is_held=True))
         inlet.open(driver)

@@ -325,7 +325,7 @@ class Init:
                     os.killpg(asker.pid, int(request.words[0]))
             case "reboot" | "poweroff":
                 self._go_down(asker, request)
-            case "start" | "stop" | "restart" | "reset-failed":
+            case "start" | "stop" | "restart" | "try-restart" | "reset-failed":
                 self._change_services(asker, request)
             case _:
                 self._answer(asker, self._look(request))
@@ -345,7 +345,10 @@ class Init:
             return
         if request.verb == "reset-failed" and not wanted:
             wanted = units.UNITS
-        self._handle(Wanted(asker=asker.number, verb=request.verb, units=wanted))
+        if request.verb == "try-restart":
+            wanted = tuple(x for x in wanted if self._runner.state(x.name) is State.ACTIVE)
+        verb = request.verb.removeprefix("try-")
+        self._handle(Wanted(asker=asker.number, verb=verb, units=wanted))
 
     def _look(self, request: Request) -> Answer:
         wanted, unknown = _find_units(request.words)

@@ -83,6 +83,10 @@ class FeedWatchdog(Struct, frozen=True, gc=False, kw_only=True):
     until_ms: int
 
 
+class ReconnectQuorumDevice(Struct, frozen=True, gc=False, kw_only=True):
+    """Restart this node's client of the quorum device. The node loses the device's vote by that."""
+
+
 class Execute(Struct, frozen=True, gc=False, kw_only=True):
     """Start an operation. `OperationFinished` follows; for a recurring one, at each new result.
 
@@ -297,6 +301,7 @@ Effect = (
     | KeepStanding
     | KeepVolatile
     | FeedWatchdog
+    | ReconnectQuorumDevice
     | Execute
     | CancelRecurring
     | Dial

@@ -97,6 +97,7 @@ from paceline.replica.member.status import (
     read_status,
     with_private_attributes,
 )
+from paceline.replica.member.unused_vote import UnusedVote
 from paceline.replica.member.volatile_keeper import VolatileKeeper
 from paceline.replica.requests import Shutdown
 from paceline.replica.steps import Steps
@@ -151,6 +152,14 @@ class Replica:
         self._coordinator = Coordinator(identity, log, outlet, settings, waits, self.status)
         emptiness = Emptiness(identity.node, log, settings, self._execution)
         self._watchdog = watchdog = OwnWatchdog(identity, log, outlet, settings, disk, emptiness)
+        self._unused_vote = UnusedVote(
+            log,
+            outlet,
+            settings,
+            corosync=self._membership.corosync,
+            fencing=self._fencing,
+            emptiness=emptiness,
+        )
         self._leaving = Leaving(
             identity,
             log,
@@ -471,7 +480,7 @@ class Replica:
 
         answering, coordinator, disk = self._answering, self._coordinator, self._disk
         execution, fencing, leaving = self._execution, self._fencing, self._leaving
-        membership, notes = self._membership, self._notes
+        membership, notes, vote = self._membership, self._notes, self._unused_vote
         progress, waits, watchdog = self._progress, self._waits, self._watchdog
         # Views
         subscribe(
@@ -482,7 +491,12 @@ class Replica:
         )
         subscribe(happened.HelloWanted, membership.hello_wanted)
         subscribe(happened.MemberDropped, membership.member_dropped)
-        subscribe(happened.CopiesAwaited, notes.copies_awaited, answering.copies_awaited)
+        subscribe(
+            happened.CopiesAwaited,
+            notes.copies_awaited,
+            answering.copies_awaited,
+            vote.copies_awaited,
+        )
         subscribe(happened.CopyDamaged, notes.copy_damaged)
         subscribe(happened.TransferWanted, membership.transfer_wanted)
         subscribe(
@@ -502,7 +516,7 @@ class Replica:
             answering.view_established,
             leaving.view_established,
         )
-        subscribe(happened.ViewOpened, leaving.view_opened)
+        subscribe(happened.ViewOpened, leaving.view_opened, vote.view_opened)
         # The disk
         subscribe(happened.StateTaken, disk.state_taken)
         subscribe(happened.EpochRaised, disk.epoch_raised, disk.keep_left_running)
@@ -538,7 +552,9 @@ class Replica:
         subscribe(happened.InterlockRefused, notes.interlock_refused, coordinator.interlock_refused)
         subscribe(happened.RecordReleased, notes.record_released, execution.record_released)
         subscribe(happened.FencingTooEarly, waits.fencing_too_early)
-        subscribe(happened.FencingEnded, notes.fencing_ended, disk.keep_left_running)
+        subscribe(
+            happened.FencingEnded, notes.fencing_ended, disk.keep_left_running, vote.fencing_ended
+        )
         # Nodes and requests
         subscribe(happened.NodeChanged, notes.node_changed, leaving.node_changed)
         subscribe(

@@ -42,6 +42,7 @@ from paceline.replica.effects import (
     ProbeAddress,
     ProbeNetwork,
     RaiseAlert,
+    ReconnectQuorumDevice,
     Reply,
     Say,
     Send,
@@ -146,6 +147,10 @@ class Surroundings(Protocol):
 
     def send(self, payload: bytes) -> bool:
         """Give the engine an entry; False where it takes none now."""
+        ...
+
+    def reconnect_device(self) -> None:
+        """Restart the client of the quorum device."""
         ...
 
     def hears(self, other: NodeId) -> bool:
@@ -484,6 +489,8 @@ class Daemon:
             case FeedWatchdog():
                 if (armed := self._around.feed_watchdog(effect.until_ms)) is not None:
                     self._post_local(armed)
+            case ReconnectQuorumDevice():
+                self._around.reconnect_device()
             case Execute():
                 operation = effect.operation
                 self._around.agents.execute(operation, self.life, self._report_operation)

@@ -215,10 +215,21 @@ class SimulatedEngine:
         """Let a frozen Corosync go on where it stood."""
         corosync = self.nodes[node_id]
         corosync.is_frozen = False
-        if self.device is not None and corosync.is_up and corosync.ring is not None:
-            self.device.hear(node_id, corosync.ring.members)
+        self.connect_device(node_id)
         self._wake_flush(corosync)
         self._reconsider()
+
+    def disconnect_device(self, node_id: NodeId) -> None:
+        """Close a node's connection to the quorum device."""
+        if self.device is not None:
+            self.device.lose(node_id, is_silent=False)
+
+    def connect_device(self, node_id: NodeId) -> None:
+        """Let the quorum device hear from a node again, if its Corosync runs."""
+        corosync = self.nodes[node_id]
+        is_running = corosync.is_up and not corosync.is_frozen
+        if self.device is not None and is_running and corosync.ring is not None:
+            self.device.hear(node_id, corosync.ring.members)
 
     def cut(self, parts: list[frozenset[NodeId]]) -> None:
         """Cut the network into these parts; nodes that no part names are one more."""

@@ -44,6 +44,8 @@ WALL_BASE_MS = 1_800_000_000_000
 BOOT_CLOCK_BASE_MS = 5_000
 FAST_BOOT_US = 400_000
 """A small virtual machine is up again before the others miss it."""
+DEVICE_RESTART_MS = 300
+"""How long a restarted client of the quorum device is disconnected."""
 SCORE_STEP = 1_000
 """Promotion scores lie so far apart that no preference of another resource outweighs them."""
 
@@ -346,6 +348,11 @@ class Machine:
     def send(self, payload: bytes) -> bool:
         """Give the engine an entry."""
         return self._engine.send(self.node_id, payload)
+
+    def reconnect_device(self) -> None:
+        """Restart the client of the quorum device."""
+        self._engine.disconnect_device(self.node_id)
+        self.after(DEVICE_RESTART_MS * MS, lambda: self._engine.connect_device(self.node_id))
 
     def hears(self, other: NodeId) -> bool:
         """Say whether packets of another node's Corosync arrive."""

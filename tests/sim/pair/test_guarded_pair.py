@@ -28,6 +28,33 @@ def test_empty_node_that_awaits_its_dead_partners_configuration_is_not_reset():
     assert played.record.resets == ()
 
 
+def count_offers(played):
+    return sum("vote-offered" in text for _, _, text in played.lines)
+
+
+def outage_that_one_node_survives(dead_s):
+    return fault(Kind.SWITCH, lasts_s=30), fault(Kind.CRASH, "node2", at_s=25, lasts_s=dead_s)
+
+
+def test_node_that_its_watchdog_spared_fences_its_dead_partner_by_the_bmc_and_serves():
+    played = run(*outage_that_one_node_survives(200), fencing=Fencing.FALLBACK)
+    assert (played.record.resets, count_offers(played)) == ((), 0)
+    assert played.harms[Harm.DOWN_S] <= 30
+
+
+def test_node_that_its_watchdog_spared_does_not_rely_on_its_partners_old_promise():
+    played = run(*outage_that_one_node_survives(200))
+    assert {x.serving for at_ms, x in played.record.scenes if 10_000 < at_ms < 225_000} <= {""}
+    assert any("may have gone on alone" in text for _, _, text in played.lines)
+    assert count_offers(played) == 4, "after 10, 30, 70 and 150 s"
+
+
+def test_node_that_cannot_use_the_witnesss_vote_leaves_it_to_its_partner():
+    played = run(fault(Kind.HEARTBEAT, lasts_s=200), fault(Kind.RACK, "node1", at_s=40, lasts_s=8))
+    assert (played.record.resets, count_offers(played)) == ((), 1)
+    assert played.harms[Harm.DOWN_S] <= 15
+
+
 def test_stateless_site_outlasts_the_loss_of_both_other_votes():
     played = run(
         fault(Kind.WITNESS, lasts_s=90),

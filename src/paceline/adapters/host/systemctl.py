@@ -101,6 +101,11 @@ class SystemctlServices:
             return ""
         return "" if done.rc == 0 else _words_of(done)
 
+    def restart_if_running(self, service: Service) -> str:
+        """Restart a service unless it has been stopped. Return why that failed, or ""."""
+        done = self._run(("try-restart", f"{service.value}.service"), START_MS_MAX)
+        return "" if done.rc == 0 else _words_of(done)
+
     def _restart_in_place(self, service: Service) -> str:
         """Send the signal of an upgrade in place (`daemon.upgrade`), to the main process only."""
         if service is not Service.PACELINE:

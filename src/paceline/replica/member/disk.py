@@ -119,12 +119,19 @@ class Disk:
         With sbd or watchdog fencing there is one more condition: nothing may suggest that the
         others continued without this node. One of them may since have left with resources running
         and its watchdog disarmed, so that fencing it would only seem to succeed.
+
+        A node that its watchdog has spared remembers more than one that has booted, and that may be
+        outdated: a third node may have returned, or a remote node may run something else. In a pair
+        it remembers only its partner's watchdog promise, which does not count (`watchdog_fencing`).
         """
-        found = self._recovered.state
-        if self.is_journal_damaged or found is None or not found.voters:
+        state = self._log.state
+        core = state.core.value
+        if self.is_journal_damaged or not core.voters:
             return False
-        has_seen_others = self._has_left or found.left_running or len(self._log.state.watchdogs)
-        if self._log.node_id in found.electorate and not has_seen_others:
+        is_pair = len(state.nodes) == 2 and not len(state.remotes)
+        remembers_others = len(state.watchdogs) and not is_pair
+        has_seen_others = self._has_left or self._left_running[0] or remembers_others
+        if self._log.node_id in core.electorate and not has_seen_others:
             return True
         return not (self._settings.read().watchdog_timeout_ms or uses_sbd(self._settings))
 

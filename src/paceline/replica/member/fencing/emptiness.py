@@ -42,13 +42,16 @@ class Emptiness:
         is_barred = bool(self._log.awaited) if view is None else not view.is_quorate
         if not is_barred or self._settings.read().no_quorum_policy == "ignore":
             return False
+        if self.has_activity() or (view is not None and not self._is_plan_carried_out(view)):
+            return False
+        rows, lone = self._log.state.history_of(self._node).values(), self._execution.lone
+        return runs_nothing([x for x in rows if not lone.needs_no_quorum(x.resource)])
+
+    def has_activity(self) -> bool:
+        """Return whether a resource that needs quorum has an operation or an activation record."""
         own = self._execution
-        if any(map(self._counts, own.under_way())) or any(map(self._counts, own.activations.all())):
-            return False
-        if view is not None and not self._is_plan_carried_out(view):
-            return False
-        rows = self._log.state.history_of(self._node).values()
-        return runs_nothing([x for x in rows if not own.lone.needs_no_quorum(x.resource)])
+        running = any(map(self._counts, own.under_way()))
+        return running or any(map(self._counts, own.activations.all()))
 
     def _is_plan_carried_out(self, view: View) -> bool:
         """Return whether this view has a plan whose probes and stops have all finished."""

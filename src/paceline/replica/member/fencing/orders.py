@@ -48,7 +48,11 @@ from paceline.replica.member.fencing.run import FenceRun
 from paceline.replica.member.fencing.stalls import Stalls
 from paceline.replica.member.fencing.steps import Life
 from paceline.replica.member.fencing.timing import FenceTiming, is_manual
-from paceline.replica.member.fencing.watchdog_fencing import excludes_others, why_not_counted
+from paceline.replica.member.fencing.watchdog_fencing import (
+    excludes_others,
+    why_not_counted,
+    why_promise_outdated,
+)
 from paceline.replica.member.outlet import Outlet, Turn
 from paceline.replica.member.settings import Settings, SettingsReader
 
@@ -422,9 +426,10 @@ class FenceOrders:
         informed = {each.node for each in direct if each.position >= run.flight.position}
         run.reset_ms = max(run.reset_ms, self._timing.reset_ms(run.target))
         is_back = run.target in view.nodes and (run.is_for_loss or run.target not in informed)
+        why_outdated = why_promise_outdated(self._state, view, run.target)
         if not run.is_resetting:
-            if is_back:
-                run.stop_relying_on_reset()
+            if is_back or why_outdated:
+                run.stop_relying_on_reset(why_outdated or f"{run.target} came back")
             elif not is_direct or not excludes_others(view):
                 run.cancel_reset_timer()
         elif self._has_booted(run):
@@ -432,7 +437,7 @@ class FenceOrders:
         elif is_back:
             is_needless = run.is_for_loss and not run.has_sent_command
             run.abandon(f"{run.target} came back", is_needless=is_needless)
-        elif not excludes_others(view):
+        elif why_outdated or not excludes_others(view):
             run.abandon("quorum was lost during the wait for its watchdog")
         elif not is_direct:
             return run.start_reset_timer()

@@ -243,10 +243,10 @@ class FenceRun:
         """Discard the time waited for the watchdog. The wait restarts when no level is left."""
         self._reset_timer, self.is_reset_due = OperationId(""), False
 
-    def stop_relying_on_reset(self) -> None:
-        """Let only a device end this run, because the target is back and feeds its watchdog."""
+    def stop_relying_on_reset(self, why: str) -> None:
+        """Let only a device end this run, because the target's watchdog may not reset it."""
         self.cancel_reset_timer()
-        self.reset_ms, self._why_no_reset = 0, f"{self.target} came back"
+        self.reset_ms, self._why_no_reset = 0, why
 
     def take_reset_timer(self, operation_id: str) -> bool:
         """Record that the watchdog's timer has expired. Return False if the id is not its id."""

@@ -37,11 +37,24 @@ def why_not_counted(state: State, view: View, settings: Settings, target: NodeNa
         return "stonith-watchdog-timeout is not set"
     if watchdog is None:
         return f"{target} has not reported a usable watchdog"
+    if why_outdated := why_promise_outdated(state, view, target):
+        return why_outdated
     if not is_long_enough(watchdog, settings):
         return f"stonith-watchdog-timeout is less than twice the timeout of {target}'s watchdog"
     if not excludes_others(view):
         return "this partition has no majority of all votes, so another one may have quorum"
     return ""
+
+
+def why_promise_outdated(state: State, view: View, target: NodeName) -> str:
+    """Return why the target may have ended its promise unheard, or "" if it cannot have.
+
+    An awaited node may have had quorum without these members. It could then leave with resources
+    running and disarm its watchdog (`left_running`).
+    """
+    row = state.nodes.get(target)
+    is_awaited = row is not None and row.node_id in view.proposal.awaited
+    return f"{target} may have gone on alone, and stopped its watchdog since" if is_awaited else ""
 
 
 def excludes_others(view: View) -> bool:
