@@ -23,21 +23,36 @@ CHECKOUT = Path(__file__).resolve().parent.parent
 
 
 def _earlier_situation(status: "ClusterStatus") -> object:
-    """Return the things whose change makes 0.6.0 examine a node."""
+    """Return the things whose change makes 0.6.0 examine a node. 0.5.0 has only the first two."""
+    serving = import_module("paceline.model.serving").serving_in(status)
+    if find_spec(HOOKS_MODULE) is None:
+        return status.readiness, serving
     marked = [x.name for x in status.nodes if "check-fails" in dict(x.attributes).values()]
     failing = any(x.check == "--check-command" and x.problem for x in status.checks)
-    serving = import_module("paceline.model.serving").serving_in(status)
     return status.readiness, serving, marked, failing
 
 
+HOOKS_MODULE = "paceline.services.hooks"
+"""It came with 0.6.0, as did check commands, `--prefer` and `--sync-files`."""
+ADDED_NAMES = (
+    ("paceline.replica.effects", "HoldDeviceChecks"),
+    ("paceline.replica.effects", "LimitLifetimes"),
+    ("paceline.replica.effects", "ProbeNetwork"),
+    ("paceline.replica.effects", "ReconnectQuorumDevice"),
+    ("paceline.replica.events", "NetworkProbed"),
+    ("paceline.services.questions", "LateAnswer"),
+)
+"""Effects that an earlier release never has, and their answers."""
 ADDED_FIELDS = (
     ("paceline.replica.effects", "ProbeNetwork", "is_for_clients", True),
     ("paceline.api.readiness_watch", "ReadinessWatch", "situation_in", _earlier_situation),
     ("paceline.api.readiness_watch", "ReadinessWatch", "VERIFY", ("service", "verify", "--local")),
+    ("paceline.model.address_probe", "AddressProbe", "is_held", False),
+    ("paceline.model.service.check_settings", "Target", "command", ""),
+    ("paceline.ports.host_calls", "InspectHost", "commands", ()),
+    ("paceline.services.questions", "AskServer", "overtime_ms", 0),
 )
-"""Fields that the world reads and 0.6.0 lacks, with the value that says what it did."""
-ADDED_EFFECTS = ("ReconnectQuorumDevice",)
-"""Effects that the world carries out and 0.6.0 never has."""
+"""Fields that the world reads and an earlier release lacks, with a value that says what it did."""
 ADDED_PARTS = (("paceline.replica.member.engine_crashes", "paceline.sim.pair.restarter"),)
 """Modules that 0.6.0 lacks, each with its driver in the world, which then does nothing."""
 SPLIT_MODULES = (("paceline.model.address_lifetime", "paceline.model.address_probe"),)
@@ -63,7 +78,7 @@ def main(release: Path) -> int:
         from paceline.sim.trace import format_story
 
         init = cache(import_module("record_clusters").run_init)
-    except ImportError as error:
+    except (ImportError, AttributeError) as error:
         print(str(error).partition(" (/")[0], flush=True)
         return 1
     print(flush=True)
@@ -82,23 +97,58 @@ def main(release: Path) -> int:
 def _import_with_todays_world(release: Path) -> None:
     """Take `paceline` and the tests' hosts from the release, but `paceline.sim` from here."""
     sys.path[:0] = map(str, (release / "src", release, CHECKOUT / "tests/sim/pair"))
+    for module, name in ADDED_NAMES:
+        vars(import_module(module)).setdefault(name, type(name, (), {}))
     for module, name, field, value in ADDED_FIELDS:
         kind = getattr(import_module(module), name)
         if not hasattr(kind, field):
             setattr(kind, field, value)
-    effects = import_module("paceline.replica.effects")
-    for name in ADDED_EFFECTS:
-        vars(effects).setdefault(name, type(name, (), {}))
     for module, driver in ADDED_PARTS:
         if find_spec(module) is None:
             sys.modules[driver] = cast(ModuleType, _Idle())
     for module, earlier in SPLIT_MODULES:
         if find_spec(module) is None:
             sys.modules[module] = import_module(earlier)
-    spec = spec_from_file_location("paceline.sim", CHECKOUT / "src/paceline/sim/__init__.py")
-    if spec is None:
-        raise ImportError("this checkout has no simulator")
-    sys.modules[spec.name] = module_from_spec(spec)
+    _add_module("paceline.sim", "sim/__init__.py")
+    if find_spec(HOOKS_MODULE) is None:
+        _fit_world_to_0_5()
+
+
+def _add_module(name: str, path: str) -> ModuleType:
+    """Import one of this checkout's modules into the release."""
+    spec = spec_from_file_location(name, CHECKOUT / "src/paceline" / path)
+    if spec is None or spec.loader is None:
+        raise ImportError(f"this checkout has no {name}")
+    module = sys.modules[name] = module_from_spec(spec)
+    spec.loader.exec_module(module)
+    return module
+
+
+def _fit_world_to_0_5() -> None:
+    """Take from the world what came with 0.6.0, and make it probe and watch links as 0.5.0 did."""
+    for name in ("paceline.sim.pair.hooks", "paceline.model.service.user_commands"):
+        sys.modules[name] = cast(ModuleType, _Idle())
+    probe = vars(import_module("paceline.model.address_probe"))
+    probe.update(REQUESTS_MAX=probe["REQUESTS"], LIFETIME_S=0)
+    _add_module("paceline.model.client_network", "model/client_network.py")
+    links = _add_module("paceline.model.corosync.silence", "model/corosync/silence.py").NodeLinks
+    count = links.count
+    # The world's link 0 works as long as any does.
+    links.count = lambda self, number, *x, **y: None if number else count(self, number, *x, **y)
+    sys.modules[HOOKS_MODULE] = cast(ModuleType, _Idle())
+    world = vars(import_module("paceline.sim.pair.world"))
+    del sys.modules[HOOKS_MODULE]
+    add_command = world["_add_command"]
+    world["_add_command"] = lambda setup: add_command(setup).replace(" --sync-files no", "")
+    _drop_argument("paceline.sim.pair.host", "HostInspected", "commands")
+    _drop_argument("paceline.sim.client_network", "AddressProbed", "is_heard")
+
+
+def _drop_argument(module: str, name: str, field: str) -> None:
+    """Make a module of the world build a class of the release without a field that it lacks."""
+    names = vars(import_module(module))
+    build = names[name]
+    names[name] = lambda **given: build(**{k: v for k, v in given.items() if k != field})
 
 
 if __name__ == "__main__":

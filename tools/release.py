@@ -15,6 +15,8 @@ from pathlib import Path
 
 from run_tests_progress import Progress, source_digest
 
+from paceline.lab.upgrade.history import RELEASES
+
 PRODUCT = (
     "src/paceline", ":!src/paceline/lab", ":!src/paceline/sim", "package-requirements.txt",
     "tools/launcher.c", "tools/make_package.py", "tools/package_*.py", "tools/stamp_wheel.py",
@@ -58,7 +60,10 @@ def make_steps(digest: str) -> Steps:
             # In 0.6.0, 26 of 1000 seeds showed the harm that its policy accepts.
             f"{sim} services {seeds(1000)} --allow 40",
         ),
-        "regress": (f"./dev regress {seeds(400)}",),
+        "regress": (
+            f"./dev regress {seeds(400)}",
+            f"./dev regress {seeds(100)} --against {RELEASES[-2]}",
+        ),
         "tests": (tests,),
         "bench": ("./dev bench all --skip long",),
         "soak": ("./dev bench all long",),

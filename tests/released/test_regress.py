@@ -108,9 +108,18 @@ def test_only_accepted_stories_of_the_sample_are_worse_than_with_the_last_releas
 
 
 def test_release_that_lacks_a_part_is_refused_with_its_name(tmp_path, capsys):
+    old_release("0db21573")
+    assert regress(tmp_path, "--of", "0db21573", "--seeds", "1") == 2
+    assert "0db21573 lacks a part that today's world needs: No module" in capsys.readouterr().err
+
+
+@pytest.mark.long
+def test_release_before_the_last_plays_all_set_ups(tmp_path, capsys):
     old_release("8f639dd6")
-    assert regress(tmp_path, "--of", "8f639dd6", "--seeds", "1") == 2
-    assert "8f639dd6 lacks a part that today's world needs: " in capsys.readouterr().err
+    regress(tmp_path, "--against", "8f639dd6", "--seeds", SAMPLE, "--no-shrink")
+    report = capsys.readouterr().out
+    assert re.search(r"(?m)^exceptions +0 +0$", report)
+    assert "not compared" not in report
 
 
 def test_control_that_plays_no_history_is_no_pass(tmp_path, capsys, monkeypatch):
