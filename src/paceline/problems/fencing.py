@@ -184,7 +184,7 @@ def _at_risk(known: Known, name: str) -> Iterator[Impact]:
 
 
 def needs_confirmation(known: Known, name: str) -> bool:
-    """Say whether only watchdogs fence, and a node's does not count because it was never seen."""
+    """Say whether only watchdogs fence, and a node's does not count: it is unseen or awaited."""
     reasons = known.situation.node_reasons.get(name) if known.situation else None
     return reasons is not None and any(each.code == "watchdog-unknown" for each in reasons.causes)
 

@@ -321,7 +321,9 @@ def test_node_that_regains_the_vote_alone_names_the_command_that_ends_its_wait()
         cluster.unplug("node1")
         cluster.wait(80)
         shown = overview_of(cluster)
-        assert "may have gone on without it" in shown and "stonith confirm node1" in shown
+        assert "may have gone on there alone" in shown and "cannot be fenced" in shown
+        assert re.findall(r"# (\w+ \w+ \w+)", shown) == ["paceline stonith confirm"]
+        assert not re.search("considered fenced|is being fenced|keeps trying", shown)
         cluster.world.judge.saw_confirmed_off("node1")
         cluster.do("pcs stonith confirm node1 --force", on="node2")
         cluster.wait(10)

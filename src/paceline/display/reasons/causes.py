@@ -92,8 +92,8 @@ _SIMPLE = {
     "by-container": "A guest node is fenced by stopping its container, {container}.",
     "by-watchdog": "No fence device is configured, so the node's watchdog resets it. It is"
     " considered fenced after {timeout} (stonith-watchdog-timeout).",
-    "watchdog-unknown": "No fence device is configured, and a watchdog counts only for a node that"
-    " was seen since the cluster started: this one may be running, or have newer data.",
+    "watchdog-unknown": "No fence device is configured, and its watchdog does not count: the"
+    " cluster may have gone on there alone, so it may be running, or have newer data.",
     "delayed": "Fencing is delayed by {delay_ms} ms because this node has the highest total"
     " resource priority (priority-fencing-delay).",
     "fencing-off": "It cannot be fenced: fencing is disabled (stonith-enabled=false).",

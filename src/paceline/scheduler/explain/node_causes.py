@@ -50,7 +50,7 @@ def _of_unclean(work: Work, node: Node) -> NodeExplanation:
     is_by_watchdog = not any(rsc.is_fence_device for rsc in work.primitives())
     if fence is not None and is_by_watchdog and not node.is_guest:
         timeout = work.options.values.get("fencing-watchdog-timeout", "the configured timeout")
-        is_unknown = node.is_unseen and work.is_live
+        is_unknown = (node.is_unseen or node.name in work.snapshot.status.awaited) and work.is_live
         causes.append(
             cause("watchdog-unknown") if is_unknown else cause("by-watchdog", timeout=timeout)
         )
