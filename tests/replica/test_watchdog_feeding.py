@@ -416,3 +416,13 @@ def test_watchdogs_count_only_with_more_than_half_of_all_votes(said, is_alone):
     ledger = Ledger()
     ledger.view("n1", "n2", n1=said | {"is_current": True}, is_opened=False)
     assert excludes_others(ledger.log.view) is is_alone
+
+
+def test_restarted_daemon_that_may_not_feed_warns_of_the_reset():
+    bus = Guard()
+    bus.lose("worker1", why=Departure.PROCESS_DOWN)
+    bus.crash("worker2", "worker3")
+    bus.is_scheduler_slow = True
+    bus.join("worker1")
+    bus.tick(3000)
+    assert any("will reset this node" in line for line in bus.logged("watchdog"))

@@ -1,5 +1,6 @@
 """Every virtual IP is announced when its network returns, and only by the node that keeps it."""
 
+from collections import Counter
 from itertools import pairwise
 
 import pytest
@@ -119,6 +120,7 @@ def test_many_addresses_are_announced_together():
         cluster.wait(10)
         first_ms = {address: at_ms for at_ms, _, address in reversed(heard)}.values()
         assert len(first_ms) == 30 and max(first_ms) - min(first_ms) < 3_000
+        assert min(Counter(address for _, _, address in heard).values()) >= 4, "all are repeated"
 
 
 def test_many_addresses_that_started_in_turn_are_refreshed_together():
