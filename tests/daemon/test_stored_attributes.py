@@ -11,6 +11,7 @@ from tests.daemon.test_whole_daemon import CIB, Node, node
 
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.postgresql.cluster import DaemonLink
+from paceline.adapters.scheduler.process import SchedulerProcess
 from paceline.ports import daemon_protocol as wire
 
 __all__ = ["node"]
@@ -45,6 +46,25 @@ def test_one_change_gives_what_several_calls_of_crm_attribute_give(node: Node) -
         for _ in range(2):
             make_link().store(VALUES)
             assert read_cib() == (epoch + 1, expected)
+
+    node.run(story)
+
+
+def test_a_configuration_needs_a_trial_plan_and_an_agents_attributes_do_not(
+    node: Node, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def find_plan_error(_self, _running: bytes, submitted: bytes, _status) -> str:
+        return "no plan" if b"x=1" in submitted else ""
+
+    monkeypatch.setattr(SchedulerProcess, "find_plan_error", find_plan_error)
+
+    def story() -> None:
+        configure(node, BEFORE)
+        make_link().store(VALUES)
+        state = DaemonClient().state("configuration")
+        changed = state.configuration.decode().replace('"kept"', '"other"')
+        ask = {"do": "configure", "configuration": changed, "based_on": state.version}
+        assert "cannot compute a plan" in str(DaemonClient().ask(ask)["message"])
 
     node.run(story)
 

@@ -477,9 +477,12 @@ class Answerer:
             configuration=changed.decode(), based_on=version, user=ask.user, client=CLIENT,
             durable=True,
         )  # fmt: skip
-        return await self.find_refusal(change, peer) or await self._change(change, peer)
+        refused = await self.find_refusal(change, peer)
+        # Clients wait for this in a promotion. The scheduler reads these attributes as it does
+        # transient ones, which get no trial plan either.
+        return refused or await self._change(change, peer, needs_trial=False)
 
-    async def _change(self, ask: AskChange, peer: Peer) -> Json:
+    async def _change(self, ask: AskChange, peer: Peer, *, needs_trial: bool = True) -> Json:
         if isinstance(ask, AskTryConfigure) or (isinstance(ask, AskForgetNode) and ask.is_trial):
             return {"ok": True}
         if isinstance(ask, AskConfigure) and peer.remote:
@@ -517,7 +520,7 @@ class Answerer:
                 hold.is_broken_by, self._driver.replica.configuration, ask.configuration.encode()
             ):
                 return refusal("held", HELD)
-            if error := await self._try_plan(ask):
+            if needs_trial and (error := await self._try_plan(ask)):
                 return refusal("invalid", UNPLANNABLE.format(error=error))
             if TERMINATE in ask.configuration:
                 await self._name_askers(ask, peer)
