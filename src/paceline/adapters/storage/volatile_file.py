@@ -68,8 +68,12 @@ def _read(path: Path) -> tuple[int, bytes]:
 
 def _write(path: Path, raw: bytes) -> None:
     # The activation records in it have parameters, and those can be passwords.
-    with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC, 0o600), "wb") as file:
-        if os.fstat(file.fileno()).st_size < len(raw) * 3 // 2:
+    file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_CLOEXEC, 0o600)
+    try:
+        if os.fstat(file).st_size < len(raw) * 3 // 2:
             with contextlib.suppress(OSError):  # The content itself may still fit.
-                os.posix_fallocate(file.fileno(), 0, max(RESERVED_BYTES_MIN, 2 * len(raw)))
-        file.write(raw)
+                os.posix_fallocate(file, 0, max(RESERVED_BYTES_MIN, 2 * len(raw)))
+        while raw:
+            raw = raw[os.write(file, raw) :]
+    finally:
+        os.close(file)

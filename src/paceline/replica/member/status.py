@@ -19,10 +19,10 @@ from paceline.model.activation import Activation
 from paceline.model.health.node_report import REPORT_ATTRIBUTE
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.plan import ActionKind
-from paceline.model.service.check_result import CheckResult, results_in, runs_checks
+from paceline.model.service.check_result import RESULT_PREFIX, CheckResult, results_in, runs_checks
 from paceline.model.service.databases import REPORT_PREFIX, DatabaseReport
-from paceline.model.service.decision import Decision, decisions_in
-from paceline.model.service.readiness import Readiness, readiness_in
+from paceline.model.service.decision import DECISION_PREFIX, Decision, decisions_in
+from paceline.model.service.readiness import READINESS_PREFIX, Readiness, readiness_in
 from paceline.model.status import (
     ClusterStatus,
     HistoryEntry,
@@ -47,6 +47,8 @@ from paceline.replica.member.stateless.pair import is_pair
 
 FLIGHTS_SHOWN_MAX = 10
 """How many in-flight actions `status --internals` lists."""
+
+_PUBLISHED_PREFIXES = (RESULT_PREFIX, READINESS_PREFIX, DECISION_PREFIX, REPORT_PREFIX)
 
 Attributes = tuple[tuple[str, str], ...]
 RowsOf = Callable[[NodeName], tuple[HistoryEntry, ...]]
@@ -122,10 +124,11 @@ def read_status(
     row = state.nodes.get(coordinator)
     # The results are public attributes while a member of an earlier release is present.
     published = [
-        _read_published(state.private_attributes.get(node.name) or (), node.attributes)
+        (node, _read_published(state.private_attributes.get(node.name) or (), node.attributes))
         for node in members
-        if node.is_online and not node.is_unresponsive
+        if node.is_online
     ]
+    current = [each for node, each in published if not node.is_unresponsive]
     return ClusterStatus(
         now_ms=now_ms,
         is_quorate=is_quorate,
@@ -146,16 +149,16 @@ def read_status(
         behind=behind,
         refusals=state.refusals.value,
         repetitions=repetitions,
-        checks=tuple(x for each in published for x in each.checks),
-        readiness=tuple(x for each in published for x in each.readiness),
-        decisions=tuple(x for each in published for x in each.decisions),
-        databases=tuple(x for node in members if node.is_online for x in _databases(state, node)),
+        checks=tuple(x for each in current for x in each.checks),
+        readiness=tuple(x for each in current for x in each.readiness),
+        decisions=tuple(x for each in current for x in each.decisions),
+        databases=tuple(x for _, each in published for x in each.databases),
     )
 
 
-def _databases(state: State, node: NodeStatus) -> Iterator[DatabaseReport]:
+def _databases(attributes: Attributes) -> Iterator[DatabaseReport]:
     """Yield the reports that database agents have stored in a node's attributes."""
-    for name, value in (*(state.private_attributes.get(node.name) or ()), *node.attributes):
+    for name, value in attributes:
         if name.startswith(REPORT_PREFIX):
             with suppress(ValueError):
                 yield parse_stored(value, dict[str, object])
@@ -165,14 +168,18 @@ class _Published(NamedTuple):
     checks: Sequence[CheckResult] = ()
     readiness: Sequence[Readiness] = ()
     decisions: Sequence[Decision] = ()
+    databases: Sequence[DatabaseReport] = ()
 
 
 @lru_cache(maxsize=32)  # The history reads the status after every entry.
 def _read_published(private: Attributes, public: Attributes) -> _Published:
-    """Return what a member's API service has published; nothing if that service is down."""
+    """Return what a member's database agents have published, and its API service if that is up."""
     attributes = (*private, *public)
-    found = _Published(results_in(attributes), readiness_in(attributes), decisions_in(attributes))
-    return found if any(found) and runs_checks(attributes) else _Published()
+    own = tuple([each for each in attributes if each[0].startswith(_PUBLISHED_PREFIXES)])
+    databases = tuple(_databases(own))
+    if len(own) == len(databases) or not runs_checks(attributes):
+        return _Published(databases=databases)
+    return _Published(results_in(own), readiness_in(own), decisions_in(own), databases)
 
 
 def with_private_attributes(status: ClusterStatus, state: State) -> ClusterStatus:

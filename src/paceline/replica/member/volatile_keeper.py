@@ -34,12 +34,14 @@ class VolatileKeeper:
         self._failures = failures
         self._written, self._records_written = self._change_markers(), log.state.activations.changes
         """The change markers, and the records' change counter, at the last write or at startup."""
-        self._timer = Timer(name="volatile-state", owner=self._write)
+        self._timer = Timer(
+            name="volatile-state", owner=lambda: self._write(self._change_markers())
+        )
 
     def keep(self) -> None:
         """Write the state now if it has changed, or soon if only activation records have."""
-        if self._change_markers() != self._written:
-            self._write()
+        if (markers := self._change_markers()) != self._written:
+            self._write(markers)
         elif self._log.state.activations.changes != self._records_written:
             self._outlet.set_timer_once(self._timer, RECORDS_DELAY_MS)
 
@@ -69,9 +71,9 @@ class VolatileKeeper:
         members = self._log.hellos.members if self._log.view is None else ()
         return tuple(each.node_id for each in members if each.node_id != self._identity.node_id)
 
-    def _write(self) -> None:
+    def _write(self, markers: tuple[object, ...]) -> None:
         state = self._log.state
-        self._written, self._records_written = self._change_markers(), state.activations.changes
+        self._written, self._records_written = markers, state.activations.changes
         self._outlet.cancel_timer(self._timer)
         content = encode_volatile(
             state, self._identity.boot_id, self._joining(), self._failures.to_keep()
