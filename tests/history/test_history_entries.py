@@ -248,3 +248,19 @@ def test_start_without_quorum_has_no_tick():
     (alone,) = episodes(("began", "a joined the cluster"))
     (entry,) = own_entries([replace(alone, deeds=("started x on a",), had_quorum=False)])
     assert happening_of(entry).level is Level.OFF
+
+
+def test_init_is_one_entry_and_later_changes_have_their_own():
+    devices = changed("resource fence-a added", "resource fence-b added")
+    first = ("node a added", "node b added", "properties added")
+    found = episodes(
+        ("began", "a joined the cluster"),
+        ("configured", "hacluster (crmd on a) changed the configuration", *first),
+        ("node-joined", "b joined"),
+        devices,
+        changed("properties stonith-timeout set"),
+    )
+    found[1] = replace(found[1], causes=(replace(found[1].causes[0], user="hacluster"),))
+    created, later = map(entry_line, own_entries(found))
+    assert created.startswith(f"the cluster of a, b was created; {WHO} changed the configuration")
+    assert "fence-b" in created and "stonith-timeout" in later

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from paceline.cib.options.node_attributes import PATCH_PROGRESS
-from paceline.display.history import CHANGED
+from paceline.display.history import CHANGED, first_few
 from paceline.display.history_entries import is_internal
 from paceline.model.history import Entry, Episode, HistoryEvent, Outage, ServiceEffect
 
@@ -24,10 +24,12 @@ SEQUEL_MS_MAX = 60_000
 _PATCH = re.compile(rf"node (\S+) (?:.*, )?{PATCH_PROGRESS} (set|changed|unset)")
 _DRAINING = re.compile(rf"node \S+ standby(=\w+| unset)$|.*\b{PATCH_PROGRESS}")
 """What a patch run changes. Releases before 0.7.0 did not record which command made a change."""
-_ROUTINE = frozenset({
-    "began", "node-joined", "node-leaving", "node-left", "quorum-gained", "attribute",
-    "daemon-restarting",
-})  # fmt: skip
+_NODE_ADDED = re.compile(r"node (\S+) added")
+_FIRST_PROPERTIES = "properties added"
+_FENCING = re.compile(r"resource fence-\S+ added|properties (stonith|fencing)-.*")
+"""What `init` configures when the nodes have started."""
+_JOINING = ("began", "node-joined", "quorum-gained")
+_ROUTINE = frozenset({*_JOINING, "node-leaving", "node-left", "attribute", "daemon-restarting"})
 
 Named = tuple[str, Episode]
 
@@ -46,7 +48,7 @@ def entries_of(named: Sequence[Named]) -> list[Entry]:
                 group = patch
             if group is not None:
                 _absorb_routine(groups, group)
-            elif groups and _is_sequel(groups[-1], episode):
+            elif groups and (_is_sequel(groups[-1], episode) or _is_set_up(groups[-1], episode)):
                 group = groups[-1]
         if group is None:
             groups.append(group := [])
@@ -90,9 +92,40 @@ def _absorb_routine(groups: list[list[Named]], group: list[Named]) -> None:
 
 def _is_routine(episode: Episode, *, is_patch: bool) -> bool:
     return not episode.has_fault and all(
-        each.kind in _ROUTINE or is_internal(each) or (is_patch and _is_unnumbered_draining(each))
+        each.kind in _ROUTINE
+        or is_internal(each)
+        or _is_registration(each)
+        or (is_patch and _is_unnumbered_draining(each))
         for each in episode.causes
     )
+
+
+def _is_registration(cause: HistoryEvent) -> bool:
+    """Say whether the daemons have entered new nodes, or their own first properties."""
+    is_own = cause.user == "hacluster" and bool(cause.changes)
+    return is_own and all(_NODE_ADDED.fullmatch(x) or x == _FIRST_PROPERTIES for x in cause.changes)
+
+
+def _is_creation(cause: HistoryEvent) -> bool:
+    return _FIRST_PROPERTIES in cause.changes and _is_registration(cause)
+
+
+def _is_set_up(group: Sequence[Named], episode: Episode) -> bool:
+    """Say whether an episode goes on with a new cluster: its nodes join, and get their fencing."""
+    last = group[-1][1]
+    if episode.began_ms - max(last.began_ms, last.ended_ms) > SEQUEL_MS_MAX:
+        return False
+    earlier = [cause for _, each in group for cause in each.causes]
+    if not any(map(_is_creation, earlier)):
+        is_first = all(each.kind in _ROUTINE for each in earlier)
+        return is_first and any(map(_is_creation, episode.causes))
+    rest = [x for x in episode.causes if not (x.kind in _JOINING or _is_registration(x))]
+    return all(map(_is_fencing_set_up, rest)) and not any(map(_is_fencing_set_up, earlier))
+
+
+def _is_fencing_set_up(cause: HistoryEvent) -> bool:
+    is_ours = "(paceline on " in cause.text
+    return is_ours and bool(cause.changes) and all(map(_FENCING.fullmatch, cause.changes))
 
 
 def _is_unnumbered_draining(cause: HistoryEvent) -> bool:
@@ -122,7 +155,7 @@ def _is_sequel(group: Sequence[Named], episode: Episode) -> bool:
 def _entry_of(group: Sequence[Named]) -> Entry:
     """It is named after the first episode in which the cluster did something."""
     name, first = next((each for each in group if each[1].deeds), group[0])
-    if len(group) == 1 and not _patch_steps(first.causes):
+    if len(group) == 1 and not (_patch_steps(first.causes) or any(map(_is_creation, first.causes))):
         return Entry(name=name, whole=first, parts=tuple(group))
     episodes = [each for _, each in group]
     whole = replace(
@@ -146,6 +179,8 @@ def _entry_of(group: Sequence[Named]) -> Entry:
 def _causes_of(episodes: Sequence[Episode]) -> tuple[HistoryEvent, ...]:
     """A patch run is one cause. A change that somebody else made in one of its episodes follows."""
     causes = tuple(cause for each in episodes for cause in each.causes)
+    if any(map(_is_creation, causes)):
+        return _as_creation(causes)
     first = next((each for each in causes if _patch_steps([each])), None)
     if first is None or any(each.has_fault for each in episodes):
         return causes
@@ -161,6 +196,14 @@ def _causes_of(episodes: Sequence[Episode]) -> tuple[HistoryEvent, ...]:
         and not (each.changes and all(map(_DRAINING.match, each.changes)))
     )
     return (HistoryEvent(time_ms=first.time_ms, kind=first.kind, text=text), *others)
+
+
+def _as_creation(causes: Sequence[HistoryEvent]) -> tuple[HistoryEvent, ...]:
+    changes = (change for each in causes if _is_registration(each) for change in each.changes)
+    nodes = first_few([each[1] for each in map(_NODE_ADDED.fullmatch, changes) if each], ", ")
+    text = f"the cluster{f' of {nodes}' * bool(nodes)} was created"
+    others = (x for x in causes if not (x.kind in _JOINING or _is_registration(x)))
+    return (HistoryEvent(time_ms=causes[0].time_ms, kind=causes[0].kind, text=text), *others)
 
 
 def _outages_of(episodes: Sequence[Episode]) -> tuple[Outage, ...]:
