@@ -4,7 +4,10 @@ import pytest
 from replica_services import prefers
 from replica_site import make_sites, meta, promotable, service
 
+from paceline.cib.parse.document import read_configuration
+from paceline.model.snapshot import Snapshot
 from paceline.model.status import OperationOutcome
+from paceline.problems.finder import find_problems, known_from
 from paceline.replica.requests import ClearHistory
 
 make = pytest.fixture(make_sites)
@@ -114,6 +117,28 @@ def test_demotion_stays_interrupted_when_another_node_leaves(make):
     site.start("worker2")
     site.kill_daemon("worker3")
     assert site.status().nodes[1].activations[0].interrupted == "demote"
+
+
+def test_dependent_of_an_unmanaged_primary_is_told_of_the_interrupted_demotion(make):
+    site = make()
+    order = (
+        '<rsc_order id="o" first="P-clone" first-action="promote" then="R" then-action="start"/>'
+    )
+    site.configure(P + R, order)
+    site.slow = {"demote"}
+    site.score("P", worker2=10)
+    site.score("P", worker1=1000)
+    site.kill_daemon("worker2")
+    site.configure(promotable(service("P", meta=meta("is-managed", "false")), "P") + R, order)
+    site.services["worker2", "P"] = "promoted"
+    site.start("worker2")
+    configuration = read_configuration(site.bus.replica("worker1").configuration)
+    (root,) = find_problems(known_from(Snapshot(configuration=configuration, status=site.status())))
+    assert root.remedies[0].command == "pcs resource manage P"
+    assert root.consequences[0].title.startswith("R needs P, whose demotion on worker2 was interr")
+    site.slow = set()
+    site.configure(P + R, order)
+    assert [name for _, name in site.services].count("R") == 1
 
 
 @pytest.mark.parametrize("state", ["promoted", "writing"])

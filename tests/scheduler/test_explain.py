@@ -185,6 +185,24 @@ def _left_running() -> Snapshot:
     return replace(snapshot, status=replace(snapshot.status, nodes=nodes))
 
 
+def _half_demoted() -> Snapshot:
+    """Return an unmanaged primary whose demotion was interrupted. That is in its record too."""
+    root = etree.parse(CASES / "promotable-clone/cib.xml").getroot()
+    unmanaged = {"id": "unmanaged", "name": "is-managed", "value": "false"}
+    etree.SubElement(root.find(".//clone/meta_attributes"), "nvpair", unmanaged)
+    root.findall(".//lrm_rsc_op[@operation='start']")[1].set("operation", "promote")
+    root.findall(".//lrm_resource")[1].remove(root.findall(".//lrm_rsc_op")[-1])
+    snapshot = snapshot_of_file(etree.tostring(root), NOW_S * 1000)
+    other, primary = snapshot.status.nodes
+    db = snapshot.configuration.resources[0].child
+    record = Activation(
+        resource=db.id, node=primary.name, boot_id="1", agent=db.agent, role=ActiveRole.PROMOTED,
+        interrupted="demote",
+    )  # fmt: skip
+    nodes = (other, replace(primary, activations=(record,)))
+    return replace(snapshot, status=replace(snapshot.status, nodes=nodes))
+
+
 def _restarting() -> Snapshot:
     """Only a running cluster knows that a daemon has announced its restart."""
     snapshot = _snapshot("silent-daemon-is-left-alone")
@@ -232,7 +250,7 @@ def _awaiting_failback(node: str = "a2", score: str = "9") -> Snapshot:
 
 def _codes() -> Iterator[str]:
     banned = _awaiting_failback("a1", "-INFINITY")
-    snapshots = (_left_running(), _restarting(), _awaiting_failback(), banned)
+    snapshots = (_left_running(), _restarting(), _awaiting_failback(), banned, _half_demoted())
     for resource in (each for snapshot in snapshots for each in explain_all(snapshot)):
         assert why_text(resource, resource.resource)
         yield from (cause.code for cause in resource.causes)

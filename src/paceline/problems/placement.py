@@ -148,6 +148,17 @@ def waits_for(known: Known, part: Part, other: str) -> Blame:
         for cause in each.reasons.causes:
             if cause.code == "target-role":
                 return replace(found, causes=(_disabled(each, dict(cause.facts).get("by", "")),))
+            if cause.code == "demotion-interrupted":
+                where = dict(cause.facts)["node"]
+                return Blame(
+                    title=f"{part.name} needs {each.name}, whose demotion on {where} was"
+                    " interrupted and cannot be finished while it is unmanaged",
+                    caused_by=(
+                        problem_id("unmanaged", each.name),
+                        "maintenance-mode",
+                        *ids_of(where),
+                    ),
+                )
     ids = (
         problem_id(code, name)
         for each in parts[:1]

@@ -52,6 +52,8 @@ _SIMPLE = {
     " {by}).",
     "unmanaged": "It is unmanaged, so the cluster does not start, stop or recover it"
     " (is-managed=false is set on {by}).",
+    "demotion-interrupted": "Its demotion on {node} was interrupted, so it may no longer work as"
+    " the primary. What depends on that role stays stopped until the cluster manages it again.",
     "no-fence-device": "Fencing is enabled but no fence device is configured, so no resource is"
     " started or stopped. Create a fence device, or set stonith-enabled=false (a resource can then"
     " run on two nodes at once when a node is lost).",

@@ -78,6 +78,9 @@ def _held(work: Work, rsc: Resource) -> Iterator[Cause]:
             yield cause("no-fence-device")
         else:
             yield cause("unmanaged", by=_holder(rsc, "is-managed"))
+    is_left_promoted = rsc.next_role is Role.PROMOTED and not (rsc.is_managed or rsc.blocked)
+    if is_left_promoted and rsc.assigned is not None and rsc.may_be_demoted_on(rsc.assigned):
+        yield cause("demotion-interrupted", node=rsc.assigned.name)
 
 
 def _block(rsc: Resource) -> Cause:
