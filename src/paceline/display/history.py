@@ -17,6 +17,7 @@ from paceline.model.history import (
     HistoryEvent,
     Outage,
     Step,
+    joined_spans,
 )
 from paceline.model.text.plain_text import one_line
 from paceline.model.values.json import JsonRecord
@@ -102,7 +103,7 @@ def _as_asked(change: str) -> str:
 def is_bookkeeping(episode: Episode) -> bool:
     """Say whether an episode did nothing, and only recorded a score or the end of a move."""
     changes = [change for cause in episode.causes for change in cause.changes]
-    is_idle = not (episode.deeds or episode.outages or episode.client_outages)
+    is_idle = not (episode.deeds or episode.has_outage)
     is_configured = all(cause.kind == "configured" for cause in episode.causes)
     return is_idle and is_configured and bool(changes) and all(map(_BOOKKEEPING.search, changes))
 
@@ -118,6 +119,8 @@ def outage_words(episode: Episode) -> Iterator[str]:
     over: dict[str, list[Outage]] = {}
     lasting: dict[str, list[str]] = {}
     for each in episode.outages:
+        if each.ended_ms == each.began_ms:
+            continue  # It only withdraws the outage of an earlier episode.
         if each.ended_ms:
             over.setdefault(each.service, []).append(each)
         else:
@@ -144,8 +147,15 @@ def _total_ms(outages: Sequence[Outage]) -> int:
     return sum(each.ended_ms - each.began_ms for each in outages)
 
 
+def downtime_length(outages: Sequence[Outage]) -> str:
+    """Return for how long at least one of these outages lasted. They have ended."""
+    spans = joined_spans((each.began_ms, each.ended_ms) for each in outages)
+    length = length_text(sum(ended_ms - began_ms for began_ms, ended_ms in spans))
+    return f"up to {length}" if any(each.is_upper_bound for each in outages) else length
+
+
 def _downtime_text(outages: Sequence[Outage], *, is_first: bool) -> str:
-    text = f"{outages[0].service}{' down' * is_first} for {length_text(_total_ms(outages))}"
+    text = f"{outages[0].service}{' down' * is_first} for {downtime_length(outages)}"
     if len(outages) > 1:
         return f"{text} in {len(outages)} outages"
     return f"{text} ({expected})" if is_first and (expected := _expected(outages[0])) else text

@@ -9,11 +9,11 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from paceline.cib.options.node_attributes import PATCH_PROGRESS
-from paceline.display.dates import length_text
 from paceline.display.history import (
     CHANGED,
     NAMED_MAX,
     doubt_text,
+    downtime_length,
     episode_words,
     lasting_text,
     other_changes,
@@ -37,6 +37,7 @@ from paceline.services.databases import AGENT_RECORDS
 _FAILBACK = re.compile(rf"{FAILBACK_PREFIX}(\S+) of (\S+) changed to {FailbackState.DUE}")
 _MARK = re.compile(rf"{AVOID_PREFIX}(\S+) of (\S+) changed to (failed|no-carrier|cut-off)")
 _STANDBY = re.compile(r"node (\S+) standby(?:=(?:on|true)|( unset|=off|=false))")
+_RETRY = re.compile(r"([^\s:]+)\S* is tried again on ")
 _OWN_ATTRIBUTES = ("paceline-", "master-")
 _OWN_CHANGE = re.compile(
     r"properties (cluster-name (changed|set), )?dc-version \w+"
@@ -50,6 +51,7 @@ _CLEANUP = re.compile(
 """What a command does only to prepare or to finish its real work."""
 _OF_NODES = ("fenced ", "unfenced ", "could not ", "cancelled ")
 """The deeds that concern no resource begin so."""
+_TOLD_AS_TROUBLE = ("resource-failed", "check-failed", "commits-waiting")
 _PLURALS = {"its": "their", "is": "are", "was": "were"}
 
 
@@ -67,7 +69,7 @@ def is_worth_listing(entry: Entry) -> bool:
 
 
 def _has_news(episode: Episode) -> bool:
-    has_result = bool(episode.deeds or episode.outages or episode.client_outages)
+    has_result = bool(episode.deeds) or episode.has_outage
     return has_result or not all(map(is_internal, episode.causes))
 
 
@@ -183,19 +185,25 @@ def _plain_causes(episode: Episode) -> tuple[HistoryEvent, ...]:
     names = {name: each.service for each in episode.effects for name in each.resources}
     troubled = {name for each in episode.effects if each.troubles for name in each.resources}
     asked = {each.node for each in episode.causes if each.kind == "node-leaving" and names}
-    has_loss = any(each.kind == "node-lost" for each in episode.causes)
+    has_loss = any(each.kind in ("node-lost", "contact-lost") for each in episode.causes)
+    is_cut_off = episode.kind == "corosync-lost"
     is_added = False
     found = []
     for cause in episode.causes:
-        is_of_trouble = cause.kind in ("resource-failed", "check-failed") and bool(cause.node)
+        is_of_trouble = cause.kind in _TOLD_AS_TROUBLE and bool(cause.node)
         if is_of_trouble and base_name(cause.resource) in troubled:
             continue
         if has_loss and cause.resource in names:
             continue  # The address of a lost node was taken over, or has fallen silent.
+        if is_cut_off and cause.kind in ("node-lost", "quorum-lost"):
+            continue
         if cause.kind == "node-left" and cause.node in asked:
             continue
         if text := _attribute_text(cause, names):
             found.append(replace(cause, kind=episode.kind, text=text))
+        elif (retry := _RETRY.match(cause.text)) and retry[1] in names:
+            text = f"{names[retry[1]]} is tried again, because no other node can run it"
+            found.append(replace(cause, text=text))
         elif cause.kind != "configured":
             found += [] if is_internal(cause) else [cause]
         elif not (is_internal(cause) or (is_added and cause.continues)):
@@ -299,12 +307,11 @@ def _downtime_words(effects: Sequence[ServiceEffect], episode: Episode) -> str:
     """An outage that has not ended has no length, so its service gets none."""
     told = []
     for effect in effects:
-        outages = _outages(effect, episode)
+        outages = [each for each in _outages(effect, episode) if each.ended_ms != each.began_ms]
         if outages and all(each.ended_ms for each in outages):
             spans = joined_spans((each.began_ms, each.ended_ms) for each in outages)
-            total_ms = sum(ended_ms - began_ms for began_ms, ended_ms in spans)
             count = f" in {len(spans)} outages" * (len(spans) > 1)
-            told.append((effect.service, f"for {length_text(total_ms)}{count}"))
+            told.append((effect.service, f"for {downtime_length(outages)}{count}"))
     if not told:
         return ""
     (first, length), *rest = told

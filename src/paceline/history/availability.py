@@ -165,7 +165,7 @@ def _apply_incident(tracks: Mapping[Service, _Track], name: str, episode: Episod
             track.change(failures[resource], State.UNPLANNED, name)
     for outage in episode.outages:
         if found := tracks.get(Service(outage.resource, outage.is_promotion)):
-            if found.state not in DOWN:
+            if found.state not in DOWN and not outage.is_upper_bound:
                 found.change(outage.began_ms, state_caused_by(episode), name)
             if outage.ended_ms:
                 found.change(outage.ended_ms, State.UP)

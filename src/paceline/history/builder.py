@@ -7,6 +7,7 @@ The same holds for cleanups.
 """
 
 from collections import deque
+from collections.abc import Sequence
 from typing import assert_never
 
 from msgspec.structs import replace
@@ -14,6 +15,7 @@ from msgspec.structs import replace
 from paceline.cib.tree import parse_cib
 from paceline.display.checks import check_text
 from paceline.display.dates import length_text
+from paceline.display.history import downtime_length
 from paceline.foresight.duration import agent_of, task_of, times_of
 from paceline.foresight.outage import outages_by
 from paceline.history import causes
@@ -24,6 +26,7 @@ from paceline.history.client_outages import (
     Doubted,
     Ended,
 )
+from paceline.history.commit_waits import CommitWait, CommitWaits
 from paceline.history.effects import Effects
 from paceline.history.episode import CANCELLED, DONE_WORDS, OpenEpisode, count_actions
 from paceline.history.intents.comparison import Configured, configured_in
@@ -33,13 +36,20 @@ from paceline.history.picture import Change, Picture, Tables
 from paceline.history.secrets import KeptConfiguration
 from paceline.history.services import Services
 from paceline.history.takeovers import Takeover, Takeovers
+from paceline.history.unseen import Interruption, find_interruptions, find_stayed
 from paceline.model.history import STOPPED_OUTSIDE, Episode, HistoryEvent, Outage
 from paceline.model.identifiers import base_name
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.replan_reasons import replan_text
 from paceline.model.service.retries import RETRIED
 from paceline.model.serving import Service
-from paceline.model.status import ClusterStatus, FencingRecord, OperationOutcome, last_real_fencings
+from paceline.model.status import (
+    ClusterStatus,
+    FencingRecord,
+    NodeStatus,
+    OperationOutcome,
+    last_real_fencings,
+)
 from paceline.replica.log.entries import Flight
 from paceline.replica.log.history_rows import entry_id_of
 from paceline.replica.member.fencing.summary import devices_ms
@@ -53,6 +63,8 @@ POSITIONS_KEPT = 10_000
 UNSTORED_MAX = 10_000
 """Events that wait for a disk, and a hundredth of it episodes."""
 SLIGHT_CAUSES_MAX = 5
+FIRST_WAIT_MS_MAX = 60_000
+"""A primary reports within this time of its promotion that it waits for its first standby."""
 NO_RESULT = "no result"
 
 
@@ -66,11 +78,12 @@ class HistoryBuilder:
         """How long Corosync takes to give a node up."""
         self._pages = Pages(is_whole=True, is_after_gap=True)
         self._tables, self._picture = Tables(), Picture()
-        self._services = Services(self._picture)
+        self._services = Services(self._picture, memory.last_served)
         self._now_ms = 0
         self._configuration = (0, KeptConfiguration(time_ms=0, document=b""))
         self._configured: Configured | None = None
         self._view = ""
+        self._has_engine = False
         self._agreed: ClusterStatus | None = None
         """The last status of an established view: between views nothing is told."""
         self._positions: deque[tuple[int, int]] = deque(maxlen=POSITIONS_KEPT)
@@ -86,6 +99,9 @@ class HistoryBuilder:
         self._clients = ClientOutages()
         self._takeovers = Takeovers()
         self._effects = Effects()
+        self._commits = CommitWaits()
+        self._waiting_in: dict[str, OpenEpisode | Episode] = {}
+        """For each database, the episode of its last promotion, or in which a wait last began."""
         self._answering: tuple[str, ...] = ()
         self._check_events: dict[str, HistoryEvent] = {}
         self._last_failover: Episode | None = None
@@ -97,6 +113,10 @@ class HistoryBuilder:
         """Return what is to be stored; `turn_page` or `miss_page` must follow."""
         if self._episode is not None:
             self._pages.episodes[self._episode.number] = self._episode.as_value()
+        if self._configured is not None:
+            things, every = self._configured.things, self._services.last_served()
+            kept = (each for each in every if ("resource", base_name(each.resource)) in things)
+            self.memory.last_served = tuple(kept)
         return self._pages
 
     def turn_page(self, *, is_whole: bool) -> None:
@@ -157,16 +177,20 @@ class HistoryBuilder:
         status = self._picture.outline.status
         # What a new view brings has happened earlier, among the others.
         is_new_view, self._view = glance.view != self._view, glance.view
-        witnessed = [x.name for x in self._agreed.nodes if x.is_online] if self._agreed else []
+        before = [each for each in self._agreed.nodes if each.is_online] if self._agreed else []
+        witnessed = [each.name for each in before]
+        had_engine, self._has_engine = self._has_engine, glance.has_engine
+        if had_engine and not glance.has_engine:
+            self._tell_cause(causes.corosync_event(status.local_node, self._now_ms))
         if glance.view and status is not self._agreed:
             self._tell_status(status)
         if glance.configuration is not None:
             self._tell_change(glance.configuration, is_taken_over=is_new_view)
         if not is_new_view:
             self._tell_failures(status)
-        taken = self._takeovers.find_new(
-            self._tables.results, witnessed, self._now_ms, self.notice_ms
-        )
+        unseen = self._tell_interruptions(before) if is_new_view else []
+        taken = self._takeovers.find_new(self._tables, witnessed, self._now_ms, self.notice_ms)
+        started = self._find_started()
         for each in taken:
             self._tell_cause(each.as_event()).take_over(each)
             self._tell_outage(each.as_outage())
@@ -180,9 +204,11 @@ class HistoryBuilder:
             self._begin_flight(flight)
         if glance.wanted and self._wanted is None:
             self._wanted = (self._now_ms, replan_text(glance.wanted))
-        for outage in self._services.follow(change, self._get_gone_ms):
+        for outage in self._follow_services(change, unseen, started):
             if all(each.resource != outage.resource for each in taken):
                 self._tell_outage(outage)
+        if glance.view and (change.rows or change.outline):
+            self._follow_commits(status, started)
         if glance.answering is not None:
             self._answering = glance.answering
         for outage in self._services.follow_answers(self._answering, self._now_ms, self.notice_ms):
@@ -196,17 +222,53 @@ class HistoryBuilder:
                 if episode is not None:
                     episode.note_outage(outage)
         if episode is not None and glance.view:
-            episode.had_quorum = status.is_quorate
-            last = episode.causes[-1]
-            has_left = (last.kind, last.node) == ("node-left", status.local_node)
-            if glance.is_at_rest or has_left or episode.is_full:
-                self._tell("episode-ended", f"incident {episode.number} ended")
-                # The others go on without this node, and may bring back what it has stopped.
-                is_cut = has_left and any(each.is_online for each in status.nodes)
-                told = replace(episode.as_value(self._now_ms), is_cut=is_cut)
-                self._pages.episodes[episode.number] = told
-                self._last_failover = told if told.outages else self._last_failover
-                self._episode = None
+            self._end_if_over(episode, status, is_at_rest=glance.is_at_rest)
+
+    def _end_if_over(
+        self, episode: OpenEpisode, status: ClusterStatus, *, is_at_rest: bool
+    ) -> None:
+        episode.had_quorum = status.is_quorate
+        last = episode.causes[-1]
+        has_left = (last.kind, last.node) == ("node-left", status.local_node)
+        if is_at_rest or has_left or episode.is_full:
+            self._tell("episode-ended", f"incident {episode.number} ended")
+            # The others go on without this node, and may bring back what it has stopped.
+            is_cut = has_left and any(each.is_online for each in status.nodes)
+            self._store_ended(replace(episode.as_value(self._now_ms), is_cut=is_cut))
+            self._episode = None
+
+    def _store_ended(self, episode: Episode) -> None:
+        """A check that passes again, or commits that go on, may still add to it."""
+        number = episode.number
+        self._pages.episodes[number] = episode
+        if episode.outages and not (self._last_failover and self._last_failover.number > number):
+            self._last_failover = episode
+        self._waiting_in |= {x: episode for x, e in self._waiting_in.items() if e.number == number}
+
+    def _find_started(self) -> set[Service]:
+        """Return what the actions bring up that end in this moment, and began in this life."""
+        ended = (each.action for each in self._tables.ended if each.ref in self._began_ms)
+        return {
+            Service(each.resource, each.task == "promote")
+            for each in ended
+            if each.task in ("start", "promote")
+        }
+
+    def _follow_services(
+        self, change: Change, unseen: Sequence[Interruption], started: set[Service]
+    ) -> list[Outage]:
+        """What was stopped and started again out of sight has changed no offer, but was down."""
+        offers, stopped_ms = self._services.nodes, {x[:2]: x.began_ms for x in unseen}
+        found = list(
+            self._services.follow(
+                change, lambda *place: stopped_ms.get(place) or self._get_gone_ms(place[0]), started
+            )
+        )
+        return found + [
+            Outage(resource=x.resource, began_ms=x.began_ms, ended_ms=self._now_ms, node=x.node)
+            for x in unseen
+            if offers.get(Service(x.resource)) == {x.node}
+        ]
 
     def _get_gone_ms(self, node: str) -> int:
         """Return when what is missed on a node ended: a fenced one may be back before its loss."""
@@ -237,13 +299,20 @@ class HistoryBuilder:
                 self._slight.append(self._number(event))
                 continue
             episode = self._tell_cause(event)
-            if event.kind == "node-lost" and event.node in in_ring:
+            if event.kind == "node-lost" and event.node in in_ring and self._has_engine:
                 gone_ms = episode.notice_loss(event.node, self._now_ms, self.notice_ms)
                 self._gone_ms[event.node] = gone_ms
             elif event.kind == "node-lost":
                 self._gone_ms[event.node] = self._now_ms
             elif event.kind == "node-joined":
                 self._gone_ms.pop(event.node, None)
+
+    def _tell_interruptions(self, before: Sequence[NodeStatus]) -> list[Interruption]:
+        others, offers = find_stayed(before, self._picture.outline.status), self._services.nodes
+        found = find_interruptions(self._tables, offers, others, self._now_ms, self.notice_ms)
+        for first in {each.node: each for each in reversed(found)}.values():
+            self._tell_cause(first.as_event())
+        return found
 
     def _tell_failures(self, status: ClusterStatus) -> None:
         for (node, _, entry_id), row in self._tables.results.items():
@@ -420,7 +489,7 @@ class HistoryBuilder:
         episode.note_outage(outage)
         self._effects.note(episode.effects, outage.resource, self._picture.outline.status)
         if outage.ended_ms:
-            length = length_text(outage.ended_ms - outage.began_ms)
+            length = downtime_length([outage])
             text = f"{name} is running again on {outage.node} after {length} of downtime"
             self._tell("service-back", text, node=outage.node, resource=outage.resource)
         else:
@@ -442,6 +511,33 @@ class HistoryBuilder:
             episode.note_outage(outage)
         text = f"{name} is held by a node that is out of contact, so that was no downtime"
         self._tell("address-held", text, resource=name)
+
+    def _follow_commits(self, status: ClusterStatus, started: set[Service]) -> None:
+        for name in {str(each.get("resource")) for each in status.databases}:
+            if Service(name, is_promotion=True) in started and self._episode is not None:
+                self._waiting_in[name] = self._episode
+        offers = self._services.nodes
+        for wait in self._commits.follow(status, offers, self._get_gone_ms, self._now_ms):
+            self._tell_commit_wait(wait, status)
+
+    def _tell_commit_wait(self, wait: CommitWait, status: ClusterStatus) -> None:
+        """A wait usually outlasts its episode. That of a new primary belongs to its promotion."""
+        event, last = wait.as_event(), self._waiting_in.get(wait.resource)
+        is_recent = isinstance(last, Episode) and self._now_ms - last.ended_ms <= FIRST_WAIT_MS_MAX
+        goes_on = bool(wait.ended_ms) or (wait.is_first and is_recent)
+        if goes_on or self._episode is not None:
+            self._tell(event.kind, event.text, node=wait.node, resource=wait.resource)
+        else:
+            self._tell_cause(event)
+        if not goes_on:
+            self._waiting_in[wait.resource] = self._open()
+        episode = self._waiting_in[wait.resource]
+        if isinstance(episode, OpenEpisode):
+            self._effects.note_commit_wait(episode.effects, wait, status)
+        else:
+            effects = {each.service: each for each in episode.effects}
+            self._effects.note_commit_wait(effects, wait, status)
+            self._store_ended(replace(episode, effects=tuple(effects.values())))
 
     def _tell_check(self, news: Began | Ended | Doubted) -> None:
         match news:
@@ -475,8 +571,7 @@ class HistoryBuilder:
             effects = {each.service: each for each in last.effects}
             self._effects.note_client_outage(effects, failure, last.outages)
             outages = (*last.client_outages, outage)
-            last = replace(last, client_outages=outages, effects=tuple(effects.values()))
-            self._last_failover = self._pages.episodes[last.number] = last
+            self._store_ended(replace(last, client_outages=outages, effects=(*effects.values(),)))
         else:
             episode = self._open()
             episode.causes += [] if is_open else [cause]

@@ -115,6 +115,12 @@ def _attribute_news(node: str, old: Facts, new: Facts) -> Iterator[tuple[str, st
             yield "attribute", f"{name} of {node} {what}"
 
 
+def corosync_event(node: str, time_ms: int) -> HistoryEvent:
+    """Return the event of this node's Corosync, which has ended while the daemon runs."""
+    text = f"Corosync crashed or was stopped on {node}"
+    return HistoryEvent(time_ms=time_ms, kind="corosync-lost", text=text, node=node)
+
+
 def failure_event(node: str, row: HistoryEntry, time_ms: int) -> HistoryEvent:
     """Return the event of an operation that failed."""
     task = "" if row.task in ("monitor", "asyncmon") else f" to {row.task}"

@@ -11,6 +11,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from paceline.history.causes import problem_of
+from paceline.history.commit_waits import CommitWait
 from paceline.history.intents.comparison import Configured, ConfiguredService, services_in
 from paceline.model.history import STOPPED_OUTSIDE, Outage, ServiceEffect, StandbyChange
 from paceline.model.identifiers import NodeName, base_name
@@ -18,6 +19,7 @@ from paceline.model.service.check_result import CheckResult
 from paceline.model.service.check_settings import COMMAND_CHECK, parse_target
 from paceline.model.service.decision import TROUBLES, Condition, find_decision
 from paceline.model.service.observation import Outcome
+from paceline.model.service.services import part_noun
 from paceline.model.serving import Service
 from paceline.model.status import ClusterStatus, HistoryEntry
 from paceline.model.values.booleans import is_true
@@ -83,6 +85,7 @@ class Effects:
         self._owners: dict[str, str] = {}
         self._places: dict[str, str] = {}
         """Where each service served until this moment."""
+        self._has_served: set[str] = set()
         self._apart_ms: dict[str, int] = {}
         """When services went down whose parts all kept running, but not on one node."""
         self._conditions: dict[str, tuple[str, Condition]] = {}
@@ -92,6 +95,7 @@ class Effects:
         """Take in another configuration."""
         self._services = {name: _parts_of(each) for name, each in services_in(version).items()}
         self._owners = {x: name for name, e in self._services.items() for x in e.blank.resources}
+        self._has_served &= self._services.keys()
 
     def note(
         self, effects: dict[str, ServiceEffect], resource: str, status: ClusterStatus
@@ -133,7 +137,8 @@ class Effects:
         """An operation has failed, or has found that somebody else had stopped its unit."""
         if (effect := self.note(effects, row.resource, status)) is None:
             return
-        part = f"{row.resource}: " * (row.resource != effect.service)
+        noun = part_noun(effect.service, row.resource) or row.resource
+        part = f"{noun}: " * (row.resource != effect.service)
         detail = f"({part}{problem_of(row)})"
         if row.task in _MONITORS or STOPPED_OUTSIDE in row.exit_reason:
             # That explains the failed check, so it takes the check's place.
@@ -164,6 +169,16 @@ class Effects:
             effect = _with_trouble(effect, _check_trouble(failure, node))
         effects[name] = effect
 
+    def note_commit_wait(
+        self, effects: dict[str, ServiceEffect], wait: CommitWait, status: ClusterStatus
+    ) -> None:
+        """A wait has begun, or ended. It is no fault by itself: a drained standby causes one."""
+        effect = self.note(effects, wait.resource, status)
+        if effect is not None and effect.was_up:
+            lasting = wait._replace(ended_ms=0).trouble
+            troubles = (*(each for each in effect.troubles if each != lasting), wait.trouble)
+            effects[effect.service] = replace(effect, troubles=troubles[:TROUBLES_MAX])
+
     def follow(
         self,
         effects: dict[str, ServiceEffect],
@@ -185,7 +200,7 @@ class Effects:
                 places[name] = str(min(nodes, key=lambda x: (x == before, x)))
                 if before in nodes and name in effects and len(effects[name].places) > 1:
                     places[name] = before
-            elif name in self._apart_ms or (name in self._places and all(each_part)):
+            elif name in self._apart_ms or (name in self._has_served and all(each_part)):
                 self.note(effects, parts.blank.resources[0], status)
                 apart_ms[name] = self._apart_ms.get(name, now_ms)
         outages = [
@@ -199,6 +214,7 @@ class Effects:
             if name in places and began_ms < now_ms
         ]
         self._places, self._apart_ms = places, apart_ms
+        self._has_served |= places.keys()
         self._conditions = {
             each.resource: (each.holder, each.condition)
             for each in status.decisions

@@ -7,7 +7,7 @@ from msgspec import field as struct_field
 
 from paceline.history.picture import Change
 from paceline.history.secrets import KeptConfiguration
-from paceline.model.history import Episode, HistoryEvent, Timings
+from paceline.model.history import Episode, HistoryEvent, Outage, Timings
 
 
 class Numbers(Struct, kw_only=True):
@@ -24,6 +24,8 @@ class Memory(Struct, kw_only=True):
     numbers: Numbers = struct_field(default_factory=Numbers)
     timings: Timings = struct_field(default_factory=Timings)
     last_fenced: dict[str, int] = {}
+    last_served: tuple[Outage, ...] = ()
+    """Each resource's outage if this life ended now; `began_ms` is 0 for one that serves."""
 
 
 @dataclass(slots=True, kw_only=True)

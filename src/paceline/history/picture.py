@@ -130,18 +130,26 @@ class Tables:
         self.ended: list[Flight] = []
         self.results: dict[RowKey, HistoryEntry] = {}
         """With `begun` and `ended`: what is new since `clear_news`."""
+        self.later_calls: set[RowKey] = set()
+        """Those of `results` that replace the result of another call, and are not just resent."""
 
     def see_rows(self, sight: RowsSeen) -> None:
         """Take in results."""
         for (resource, entry_id), row in sight.rows:
             key = (sight.node, resource, entry_id)
-            if row == self._results.get(key):
+            if row == (old := self._results.get(key)):
                 continue
+            if row is not None and old is not None and row.call_id != old.call_id:
+                self.later_calls.add(key)
             self._touched[key] = None
             if row is None:
                 del self._results[key]
             else:
                 self._results[key] = self.results[key] = row
+
+    def find_result(self, node: str, resource: str) -> HistoryEntry | None:
+        """Return the result of a resource's last start, stop or other single operation."""
+        return self._results.get((NodeName(node), resource, f"{resource}_last_0"))
 
     def see_flights(self, sight: FlightsSeen) -> None:
         """Take in flights."""
@@ -181,3 +189,4 @@ class Tables:
     def clear_news(self) -> None:
         """A moment is over."""
         self._touched, self.begun, self.ended, self.results = {}, [], [], {}
+        self.later_calls = set()

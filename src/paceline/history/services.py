@@ -1,6 +1,6 @@
 """What is offered where, from moment to moment, and since when something is offered nowhere."""
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 
 from paceline.history.picture import Change, Picture
 from paceline.model.history import Outage
@@ -17,8 +17,10 @@ FIRST_ANSWER_MS = 5_000
 class Services:
     """Follows a picture."""
 
-    def __init__(self, picture: Picture) -> None:
-        """Begin with nothing offered, and nothing missed."""
+    def __init__(self, picture: Picture, last_served: Iterable[Outage] = ()) -> None:
+        """Begin with nothing offered. `last_served` is what the daemon's earlier life has left."""
+        self._earlier_ms = {Service(x.resource, x.is_promotion): x.began_ms for x in last_served}
+        """When those last served that have not been seen serving in this life."""
         self._picture = picture
         self._boots: dict[NodeName, str] = {}
         self._offers: dict[tuple[NodeName, str], tuple[Service, ...]] = {}
@@ -27,10 +29,23 @@ class Services:
         self._held: set[Service] = set()
         """The parts of stateless services that answer from a node that is out of contact."""
 
-    def follow(self, change: Change, gone_ms: Callable[[NodeName], int]) -> Iterator[Outage]:
+    def last_served(self) -> Iterator[Outage]:
+        """Yield what the daemon's next life needs to count an outage that spans the two."""
+        serving = dict.fromkeys((*self.nodes, *sorted(self._held)), 0)
+        for service, began_ms in (self._earlier_ms | self.away_since_ms | serving).items():
+            resource, is_promotion = service
+            yield Outage(resource=resource, is_promotion=is_promotion, began_ms=began_ms)
+
+    def follow(
+        self,
+        change: Change,
+        gone_ms: Callable[[NodeName, str], int],
+        started: Collection[Service] = (),
+    ) -> Iterator[Outage]:
         """Yield the outages that begin or end by a change that the picture has taken.
 
-        `gone_ms` says when what is now missed on a node has really ended.
+        `gone_ms` says when a resource that is now missed on a node has really ended. `started` are
+        those that this node has seen being started. Any other may have been running all along.
         """
         moved: dict[Service, NodeName] = {}
         for node, resource, offered in self._news(change):
@@ -44,9 +59,10 @@ class Services:
             moved.update(dict.fromkeys((*before, *offered), node))
         for service, node in moved.items():
             resource, is_promotion = service
+            earlier_ms = self._earlier_ms.pop(service, 0)
             if not self.nodes[service]:
                 del self.nodes[service]
-                began_ms = self.away_since_ms[service] = gone_ms(node)
+                began_ms = self.away_since_ms[service] = gone_ms(node, resource)
                 if len(self.away_since_ms) > AWAY_MAX:
                     del self.away_since_ms[next(iter(self.away_since_ms))]
                 yield Outage(resource=resource, is_promotion=is_promotion, began_ms=began_ms)
@@ -57,6 +73,15 @@ class Services:
                     began_ms=self.away_since_ms.pop(service),
                     ended_ms=change.time_ms,
                     node=min(self.nodes[service]),
+                )
+            elif service in started and 0 < earlier_ms < change.time_ms:
+                yield Outage(
+                    resource=resource,
+                    is_promotion=is_promotion,
+                    began_ms=earlier_ms,
+                    ended_ms=change.time_ms,
+                    node=node,
+                    is_upper_bound=True,
                 )
 
     def follow_answers(
@@ -99,3 +124,4 @@ class Services:
         """A resource is new: it does not end the outage of one that once had its name."""
         for is_promotion in (False, True):
             self.away_since_ms.pop(Service(resource, is_promotion), None)
+            self._earlier_ms.pop(Service(resource, is_promotion), None)

@@ -4,31 +4,30 @@ The log hears of a takeover only when Corosync's ring works again, which can be 
 its times come from the successor's result, and not from the moment of delivery.
 """
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 from typing import NamedTuple
 
-from paceline.history.picture import RowKey
+from paceline.history.picture import Tables
 from paceline.model.address_probe import TAKEOVER_MS
 from paceline.model.history import HistoryEvent, Outage
-from paceline.model.status import HistoryEntry, OperationOutcome
+from paceline.model.status import OperationOutcome
 
 LATE_MS_MAX = 60_000
 """A result that seems this much older than a new ring comes from a node whose clock is behind."""
 
 
 class Takeover(NamedTuple):
-    """`node` has started an address of the silent `holder`, from `began_ms` to `ended_ms`."""
+    """`node` has started an address of the silent `holder`, from `began_ms` to `ended_ms`.
+
+    `silent_ms` is about when the holder fell silent.
+    """
 
     resource: str
     node: str
     holder: str
+    silent_ms: int
     began_ms: int
     ended_ms: int
-
-    @property
-    def silent_ms(self) -> int:
-        """About when the holder fell silent."""
-        return self.began_ms - TAKEOVER_MS
 
     def as_event(self) -> HistoryEvent:
         """Return it as the cause of an episode."""
@@ -57,21 +56,25 @@ class Takeovers:
 
     def find_new(
         self,
-        results: Mapping[RowKey, HistoryEntry],
+        tables: Tables,
         witnessed: Collection[str],
         now_ms: int,
         notice_ms: int,
     ) -> list[Takeover]:
         """Return the new takeovers by the `witnessed` nodes. Those of others are old news."""
         found = []
-        for (node, resource, _), row in results.items():
+        for (node, resource, _), row in tables.results.items():
             if not row.taken_from or row.rc or row.outcome is not OperationOutcome.DONE:
                 continue
             seen, self._seen[resource] = self._seen.get(resource), (node, row.last_run_ms)
             if seen != self._seen[resource] and node in witnessed:
                 earliest_ms = now_ms - notice_ms - LATE_MS_MAX
                 end_ms = max(earliest_ms, min(row.last_run_ms + row.exec_ms, now_ms))
-                found.append(Takeover(resource, node, row.taken_from, end_ms - row.exec_ms, end_ms))
+                began_ms, holder = end_ms - row.exec_ms, row.taken_from
+                silent_ms, last = began_ms - TAKEOVER_MS, tables.find_result(holder, resource)
+                if last and last.task == "stop" and earliest_ms < last.last_run_ms < silent_ms:
+                    silent_ms = last.last_run_ms
+                found.append(Takeover(resource, node, holder, silent_ms, began_ms, end_ms))
                 self._unresolved[resource] = found[-1]
         return found
 

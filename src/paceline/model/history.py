@@ -23,10 +23,15 @@ FAULT_KINDS = (
     "interlock-refused",
     "check-failed",
     "address-taken-over",
+    "contact-lost",
+    "corosync-lost",
+    "commits-waiting",
 )
 """The kinds of events that say that something broke."""
 STOPPED_OUTSIDE = "outside the cluster"
 """In the exit reason of an operation that finds that somebody else has stopped a systemd unit."""
+HELD_COMMITS = "held up commits"
+"""Begins the trouble of a database that runs, but acknowledges nothing."""
 SIGN_MS = 60_000
 """After so long without a change a daemon writes down that nothing has changed."""
 SILENCE_MS_MAX = SIGN_MS + 15_000
@@ -87,6 +92,7 @@ class Outage(Struct, frozen=True, kw_only=True):
     has the whole outage. `node` is where it came back. `expected_ms` is the length that was
     expected when it was decided, None where too little was measured. `ended_in` is not stored: a
     listing sets it to the name of the later episode that brought the service back.
+    `is_upper_bound`: this node was down meanwhile, and counts from when it last knew it to run.
     """
 
     resource: str
@@ -96,6 +102,7 @@ class Outage(Struct, frozen=True, kw_only=True):
     node: str = ""
     expected_ms: int | None = None
     ended_in: str = ""
+    is_upper_bound: bool = False
 
     @property
     def service(self) -> str:
@@ -164,6 +171,13 @@ class Episode(Struct, frozen=True, kw_only=True):
         """Whether something broke."""
         has_cause = any(each.kind in FAULT_KINDS for each in self.causes)
         return has_cause or any(each.is_fault for each in self.effects)
+
+    @property
+    def has_outage(self) -> bool:
+        """Whether something was down, or a database acknowledged no commit."""
+        troubles = (one for each in self.effects for one in each.troubles)
+        is_held = any(each.startswith(HELD_COMMITS) for each in troubles)
+        return is_held or bool(self.outages or self.client_outages)
 
     @property
     def decisions(self) -> tuple[Step, ...]:

@@ -237,7 +237,13 @@ class Replica:
 
     def make_witness(self) -> Witness:
         """Return an observer that reports changes of the state to the history, between events."""
-        return Witness(self._log, self._read_shown_status, self._has_quorum, self._is_at_rest)
+        return Witness(
+            self._log,
+            self._read_shown_status,
+            self._has_quorum,
+            self._is_at_rest,
+            lambda: self._outlet.is_engine_up,
+        )
 
     def _has_quorum(self) -> bool:
         """Return whether the local Corosync is up and reports quorum, whatever the view says."""

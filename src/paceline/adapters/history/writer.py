@@ -27,7 +27,7 @@ from paceline.adapters.storage.durable_files import make_folder, sync_folder
 from paceline.history.builder import HistoryBuilder
 from paceline.history.pages import Memory, Numbers, Pages
 from paceline.history.secrets import KeptConfiguration, Secret, secrets_in, without_secrets
-from paceline.model.history import Episode, Timings
+from paceline.model.history import Episode, Outage, Timings
 
 MIB = 1024 * 1024
 ROOM_BYTES = 128 * MIB
@@ -66,6 +66,7 @@ class HistoryFileWriter:
                 " WHERE moment = (SELECT max(moment) FROM moments)",
                 (read_quiet_mark_ms(self._folder),),
             )
+            memory.last_served = _recall_last_served(database)
         remove_quiet_mark(self._folder)
         return memory
 
@@ -195,6 +196,13 @@ def _used_bytes(database: sqlite3.Connection) -> int:
         for name in ("page_count", "freelist_count", "page_size")
     )
     return (pages - free) * size
+
+
+def _recall_last_served(database: sqlite3.Connection) -> tuple[Outage, ...]:
+    """What still served is known to have done so until the record ends."""
+    last = database.execute("SELECT ended_ms FROM moments ORDER BY moment DESC LIMIT 1").fetchone()
+    found = find_remembered(database, "last_served", tuple[Outage, ...]) if last else None
+    return tuple(replace(each, began_ms=each.began_ms or last[0]) for each in found or ())
 
 
 def _mark_cut(database: sqlite3.Connection, number: int) -> None:

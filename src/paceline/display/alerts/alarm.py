@@ -66,6 +66,7 @@ class _Incident:
         self._spans: dict[str, set[Span]] = {}
         self._open: dict[str, Span] = {}
         self._seen_down: set[str] = set()
+        self._is_upper_bound = False
 
     def measure(self, look: Troubles, critical: Sequence[Problem], now_ms: int) -> None:
         """Note which services are down, and the outages that the history has measured."""
@@ -80,6 +81,7 @@ class _Incident:
         for each in look.downtimes:
             if each.ended_ms >= self.seen_date_ms - LOOK_MS:
                 self._spans.setdefault(each.service, set()).add((each.began_ms, each.ended_ms))
+                self._is_upper_bound |= each.is_upper_bound
         if critical:
             self.last_date_ms = look.time_ms
         if not self.problems:
@@ -99,6 +101,11 @@ class _Incident:
             for name, spans in self._spans.items()
             if self.story or name in self._seen_down
         }
+
+    def downtime_text(self, service: str = "") -> str:
+        """Return the downtime of one of those services, or of all, as a clause."""
+        down_ms = {name: ms for name, ms in self.downtimes_ms().items() if service in ("", name)}
+        return downtime_text(down_ms, is_upper_bound=self._is_upper_bound)
 
     def cause_lines(self, look: Troubles) -> list[str]:
         """Return what the history says about the services, or else the first problem."""
@@ -235,7 +242,7 @@ def _raise(
     first = (lines or ["Recovery is still in progress"])[0].removesuffix(".")
     title = f"PROBLEM: {first}"
     if incident.owes_update and not is_down and critical:
-        title = f"UPDATE: up again: {downtime_text(incident.downtimes_ms())}. Not resolved: {first}"
+        title = f"UPDATE: up again: {incident.downtime_text()}. Not resolved: {first}"
     incident.told_ms, incident.owes_update = now_ms, is_down
     incident.told |= facts - {"down again"}
     return message_of(look, title, lines, link=incident.link(shown), is_over=False)
@@ -249,7 +256,7 @@ def _resolve(incident: _Incident, look: Troubles) -> AlertMessage:
     if accepted:
         title = f"ACKNOWLEDGED: {accepted[0].title}"
     elif down_ms:
-        title = f"RESOLVED: {downtime_text(down_ms)}"
+        title = f"RESOLVED: {incident.downtime_text()}"
     elif told:
         title = f"RESOLVED after {seconds_text(incident.length_ms())}: {told[-1]}"
     else:
@@ -258,7 +265,7 @@ def _resolve(incident: _Incident, look: Troubles) -> AlertMessage:
         count = f"{len(remaining)} warnings remain" if remaining[1:] else "1 warning remains"
         title += f"; {count}"
     lines = [
-        *some(f"{downtime_text({name: ms})}." for name, ms in down_ms.items() if len(down_ms) > 1),
+        *some(f"{incident.downtime_text(name)}." for name in down_ms if len(down_ms) > 1),
         *incident.cause_lines(look),
         *story,
         *(("Not resolved:", *problem_lines(remaining, look.time_ms)) if remaining else ()),

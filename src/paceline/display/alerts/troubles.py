@@ -49,6 +49,7 @@ class Downtime(Struct, frozen=True, kw_only=True):
     service: str
     began_ms: int
     ended_ms: int
+    is_upper_bound: bool = False
 
 
 _Named = TypeVar("_Named", Impact, Downtime)
@@ -252,7 +253,12 @@ def _downtimes(view: StatusView, entries: Sequence[Entry]) -> Iterator[Downtime]
     outages = (one for x in entries for one in (*x.whole.outages, *x.whole.client_outages))
     for outage in (each for each in outages if each.ended_ms):
         if service := services.get(base_name(outage.resource)):
-            yield Downtime(service=service, began_ms=outage.began_ms, ended_ms=outage.ended_ms)
+            yield Downtime(
+                service=service,
+                began_ms=outage.began_ms,
+                ended_ms=outage.ended_ms,
+                is_upper_bound=outage.is_upper_bound,
+            )
 
 
 def _mishaps(view: StatusView, status: ClusterStatus) -> Iterator[tuple[str, str]]:

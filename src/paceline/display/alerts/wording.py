@@ -50,11 +50,12 @@ def seconds_text(length_ms: int) -> str:
     return f"{hours} h {minutes} min" if hours else f"{minutes} min {seconds % 60} s"
 
 
-def downtime_text(down_ms: dict[str, int]) -> str:
+def downtime_text(down_ms: dict[str, int], *, is_upper_bound: bool = False) -> str:
     """Return `shop was down for 51 s`, or `a, b were down for up to 51 s`."""
     longest = seconds_text(max(down_ms.values()))
     names = names_text(sorted(down_ms, key=lambda name: -down_ms[name]))
-    return f"{names} {'was down for' if len(down_ms) == 1 else 'were down for up to'} {longest}"
+    verb, bound = ("was", "up to " * is_upper_bound) if len(down_ms) == 1 else ("were", "up to ")
+    return f"{names} {verb} down for {bound}{longest}"
 
 
 def link_to(problem_id: str, at_ms: int = 0) -> str:

@@ -4,7 +4,7 @@ import math
 from collections.abc import Container, Iterator, Mapping, Sequence
 
 from paceline.display.metrics.families import Family, counter, gauge, histogram
-from paceline.model.history import FAULT_KINDS, Episode
+from paceline.model.history import FAULT_KINDS, Episode, Outage
 from paceline.model.identifiers import base_name
 from paceline.model.values.histogram import read_histogram
 
@@ -59,7 +59,7 @@ def fail_over_families(episodes: Sequence[Episode]) -> Iterator[Family]:
     last = {
         _cause_of(each): each
         for each in episodes
-        if each.ended_ms and not each.is_cut and any(one.ended_ms for one in each.outages)
+        if each.ended_ms and not each.is_cut and any(map(_is_measured, each.outages))
     }.items()
     ends = (({"cause": cause}, each.ended_ms / 1000) for cause, each in last)
     yield gauge(f"{name}_timestamp_seconds", "Time when the last failover ended, by cause.", ends)
@@ -77,6 +77,10 @@ def fail_over_families(episodes: Sequence[Episode]) -> Iterator[Family]:
     yield gauge(f"{name}_step_seconds", "Duration of each step of the last failover.", steps)
 
 
+def _is_measured(outage: Outage) -> bool:
+    return bool(outage.ended_ms) and not outage.is_upper_bound
+
+
 def outage_family(episodes: Sequence[Episode], resources: Container[str] | None) -> Family:
     """Return the last outage of each configured resource; of all, if `resources` is unknown."""
     outages = (
@@ -86,7 +90,7 @@ def outage_family(episodes: Sequence[Episode], resources: Container[str] | None)
         )
         for each in reversed(episodes)
         for one in reversed(each.outages)
-        if one.ended_ms and (resources is None or base_name(one.resource) in resources)
+        if _is_measured(one) and (resources is None or base_name(one.resource) in resources)
     )
     return gauge(
         "paceline_last_outage_seconds", "Duration of the last outage of each resource.", outages

@@ -22,6 +22,12 @@ def ban_id(resource: str, node: str) -> str:
     return f"location-{resource}-{node}"
 
 
+def part_noun(service: str, resource: str) -> str:
+    """Return what a resource is to its service, such as "server"; "" if there is no such word."""
+    nouns = {"ip": "address", "server": "server", "fs": "file system"}
+    return next((noun for end, noun in nouns.items() if resource == f"{service}-{end}"), "")
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Service:
     """The record of a service. `resources` are top-level ids, main one first."""

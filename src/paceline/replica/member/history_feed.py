@@ -85,6 +85,8 @@ class Glance(Struct, frozen=True, gc=False, kw_only=True, tag="Glance"):
     """The last cleanup or refresh that was applied."""
     answering: tuple[str, ...] | None = None
     """The resources of stateless services for whose address another host answers."""
+    has_engine: bool = True
+    """The local Corosync is up. Without it, all other nodes seem to be lost."""
 
     @property
     def has_news(self) -> bool:
@@ -108,6 +110,7 @@ class Witness:
         read_status: Callable[[RowsOf], ClusterStatus],
         has_quorum: Callable[[], bool],
         is_at_rest: Callable[[], bool],
+        has_engine: Callable[[], bool],
     ) -> None:
         """Begin with nothing reported.
 
@@ -117,6 +120,7 @@ class Witness:
         self._log = log
         self._read_status = read_status
         self._has_quorum, self._is_at_rest = has_quorum, is_at_rest
+        self._has_engine = has_engine
         self._change_markers: object = None
         """Cheap values from the last look. While they are equal, nothing else has changed."""
         self._outline: Outline | None = None
@@ -187,6 +191,7 @@ class Witness:
                 records=records,
                 cleanup=cleanup,
                 answering=new_answers,
+                has_engine=self._has_engine(),
             )
 
     def _table_changes(self) -> Iterator[Sight]:
