@@ -45,7 +45,7 @@ def wait_for_service(pair: Pair, node: SystemdNode, address: str, request: str) 
 
 
 def wait_for_successor(pair: Pair) -> None:
-    wait_for(pair, pair.two, "sleep 2; paceline service list | grep 'its successor is worker2'")
+    wait_for(pair, pair.two, "sleep 2; paceline service list | grep 'worker2 can take it over'")
 
 
 def fail_back(pair: Pair, address: str, request: str) -> None:

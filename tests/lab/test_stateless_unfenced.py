@@ -45,7 +45,7 @@ def at_rest(lab):
     """Return the holder and its successor."""
     line = "pcs status wait 60 && paceline service list"
     for node in lab.nodes:
-        wait_until(lambda x=node: "its successor is" in x.shell(line).out, "a successor")
+        wait_until(lambda x=node: "can take it over" in x.shell(line).out, "a successor")
     other, holder = sorted(lab.nodes, key=shown)
     assert not shown(other)
     wait_until(lambda: "dynamic" in shown(holder), "a lifetime")
@@ -156,7 +156,7 @@ def test_successor_is_not_promised_while_its_gateway_is_silent(lab):
     for command in ("service verify", "overview"):
         line = f"paceline {command}"
         wait_until(lambda x=line: "no answer from the gateway" in holder.shell(x).out, line)
-    assert "no successor now" in holder.shell("paceline service list").out
+    assert "no node could take it over" in holder.shell("paceline service list").out
     lab.heal()
 
 

@@ -55,7 +55,7 @@ def test_commands_follow_the_address_through_faults():
 
         # It fails on the standby, and then everywhere.
         two.shell("touch /run/broken /run/failing").check()
-        wait_for_text(one, "paceline service show vip", "it has no successor")
+        wait_for_text(one, "paceline service show vip", "no node could take it over")
         assert "nobody finds it broken" in one.shell("paceline service move vip").err
         one.shell("touch /run/broken /run/slow").check()
         wait_for_text(one, "paceline overview", "worker1 (exit status 1: nobody finds it broken)")
@@ -75,7 +75,7 @@ def test_commands_follow_the_address_through_faults():
         wait_for_hooks(one, "standby")
 
         # A takeover, a boot and a shutdown.
-        wait_for_text(one, "paceline service show vip", "its successor is worker1")
+        wait_for_text(one, "paceline service show vip", "worker1 can take it over")
         wait_for_text(one, "paceline service show vip", "it can fail over to worker1")
         lab.crash(two.name)
         wait_for_hooks(one, "standby active")

@@ -49,7 +49,7 @@ from paceline.model.explanation import Explanation, ScoreTable
 from paceline.model.health.problem import Kind, Problem, ServiceState, Subject
 from paceline.model.identifiers import ResourceId, base_name
 from paceline.model.rights import Right
-from paceline.model.service.services import Service
+from paceline.model.service.services import Service, part_noun
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import FailedOperation, ResourceState
 from paceline.model.status import Repetition
@@ -167,7 +167,9 @@ def _service_blocks(
         yield "\n".join((*refusal_lines(told, node), *trouble_lines(now, service)))
         return
     for name, each in {base_name(each.id): each for each in parts}.items():
-        yield "\n".join(_troubles(each, view, node, f"{name}: Its"))
+        noun = part_noun(service.name, name)
+        owner = f"The {noun}'s" if noun else f"{name}: Its"
+        yield "\n".join(_troubles(each, view, node, owner))
 
 
 def _last_change(request: Request, ports: Ports, known: Known, service: Service) -> Iterator[str]:

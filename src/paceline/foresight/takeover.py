@@ -31,8 +31,8 @@ class Takeover(NamedTuple):
     def text(self) -> str:
         """The successor, or why there is none, as a clause."""
         if self.successor:
-            return f"its successor is {self.successor}"
-        return f"it has no successor now, because {self.why_none}"
+            return f"{self.successor} can take it over at once"
+        return f"no node could take it over at once, because {self.why_none}"
 
 
 def find_successions(now: Snapshot) -> tuple[Succession, ...]:

@@ -22,6 +22,7 @@ from paceline.model.status import EngineOutage
 from paceline.model.values.booleans import is_true
 from paceline.problems.confirmed_off import was_confirmed_off
 from paceline.problems.known import Known
+from paceline.problems.service_terms import owning_services
 from paceline.problems.services import services
 
 
@@ -303,6 +304,11 @@ def machinery_problems(known: Known) -> Iterator[Problem]:
         where = group[0].record.node
         cause, remedy = record_text(group)
         names = [each.record.resource for each in group]
+        owners = owning_services(known.snapshot.configuration)
+        title = f"{names_are(names)} still recorded as active on {where}"
+        if all(base_name(name) in owners for name in names):
+            services = names_text(owners[base_name(name)] for name in names)
+            title = f"parts of {services} may still be running on {where}"
         is_first = where not in seen
         seen.add(where)
         yield Problem(
@@ -310,7 +316,7 @@ def machinery_problems(known: Known) -> Iterator[Problem]:
             severity=Severity.WARNING,
             subject=node(where),
             key="" if is_first else names[0],
-            title=f"{names_are(names)} still recorded as active on {where}",
+            title=title,
             cause=cause,
             remedies=(remedy,),
             caused_by=(

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from paceline.cib.fencing.devices import read_devices
+from paceline.display.status.confirmed_off import devices_only_for, find_confirmed_off
 from paceline.model.health.problem import Problem, node, resource
 from paceline.problems.known import Known
 
@@ -11,10 +11,7 @@ _OF_ITS_FENCING = ("unfenceable", "fence-device-unreachable", "fence-test-failed
 
 def is_confirmed_off(known: Known, name: str) -> bool:
     """Say whether a node has not been seen since it was confirmed to be off."""
-    nodes = (each for each in known.snapshot.status.nodes if each.name == name)
-    done = [x for x in known.view.fencing if x.target == name and x.state == "done"]
-    is_fenced = any(each.is_fenced and not each.is_member for each in nodes)
-    return is_fenced and bool(done) and done[-1].is_confirmation
+    return name in find_confirmed_off(known.snapshot.status)
 
 
 def was_confirmed_off(known: Known, name: str) -> bool:
@@ -33,8 +30,7 @@ def without_confirmed_off(known: Known, problems: Sequence[Problem]) -> list[Pro
     if not off:
         return list(problems)
     nodes = [node(each) for each in off]
-    every = read_devices(known.snapshot.configuration)
-    devices = [resource(x.id) for x in every if x.hosts and off.issuperset(x.hosts)]
+    devices = [resource(each) for each in devices_only_for(known.snapshot.configuration, off)]
     return [
         each
         for each in problems

@@ -315,8 +315,8 @@ def _unclean(known: Known, state: NodeState) -> Problem:
     if is_fencing_a_test(known.snapshot.status, name):
         return _about(state, code, "is being fenced for a test", Severity.BUSY)
     told = [cause_text(each) for each in causes if each.code not in ("unclean", "failure")]
-    waiting = f"Its resources cannot be recovered until {name} is fenced"
-    cause = " ".join((f"{waiting}{exception_text(known, name)}.", *told))
+    waiting = f"Services cannot start or move until {name} is fenced"
+    cause = " ".join((f"{waiting}{exception_text(known)}.", *told))
     found = _about(state, code, what, Severity.ERROR, cause)
     if not known.view.is_quorate and not (reasons and reasons.task):
         return replace(found, caused_by=("no-quorum",))

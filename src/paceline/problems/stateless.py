@@ -107,15 +107,9 @@ def held_parts(known: Known) -> set[str]:
     }
 
 
-def exception_text(known: Known, lost: str) -> str:
+def exception_text(known: Known) -> str:
     """Return the end of a sentence about what waits for a node's fencing; "" if everything does."""
-    recorded = {
-        x.resource for n in known.snapshot.status.nodes if n.name == lost for x in n.activations
-    }
-    names = [
-        top.id
-        for top in known.view.resources
-        if any(each.is_stateless and each.id in recorded for each in primitives((top,)))
-    ]
+    tops = known.view.resources
+    names = [top.id for top in tops if any(each.is_stateless for each in primitives((top,)))]
     plural = "es" * (len(names) > 1)
     return f", except for the stateless address{plural} {names_text(names)}" if names else ""

@@ -228,8 +228,6 @@ def _find_host(name: str, hosts: Sequence[KnownHost]) -> KnownHost | None:
 
 
 _SLOW_CALLS = {
-    "facts": "being examined",
-    "inspect-host": "being examined",
     "service-files": "working on the service's files",
     "probe-peers": "testing its connections to the other nodes",
     "try-datagrams": "testing Corosync's ports",
@@ -247,6 +245,8 @@ def _progress_text(name: str, request: NodeRequest) -> str:
     if isinstance(request, DestroyCluster):
         return f"{name} is stopping the cluster and removing its configuration."
     call = CALL_NAMES[type(request)]
+    if call in ("facts", "inspect-host"):  # These come first, so the node may be dead.
+        return f"{name} was asked about its setup, and has not answered yet."
     if call in _SLOW_CALLS:
         return f"{name} is {_SLOW_CALLS[call]}."
     return f"{name} has not responded yet (request: {call})."

@@ -237,7 +237,7 @@ RECIPE = recipe(ADDRESS, *STANDBY_OPTIONS, *PREFER_OPTIONS, plan=plan)
     install(folder, code)
     cluster.run("paceline service add own --address 192.168.222.70/24 --prefer node2")
     cluster.run("paceline service update own --stateless")
-    assert "its successor is node1" in cluster.run("paceline service list")
+    assert "node1 can take it over at once" in cluster.run("paceline service list")
     cluster.run(f"pcs resource meta own {STATELESS}=")
     assert "stateless" not in cluster.run("paceline service show own")
 

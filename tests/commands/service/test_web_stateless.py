@@ -46,7 +46,9 @@ def test_new_service_is_warm_and_marked_and_has_a_successor(cluster):
     record = shown(cluster)
     assert (record["options"]["warm"], record["options"]["stateless"]) == ("yes", "yes")
     assert record["stateless"]["successor"] == "node2"
-    assert "web is stateless: its successor is node2." in cluster.run("paceline service list")
+    assert "web is stateless: node2 can take it over at once." in cluster.run(
+        "paceline service list"
+    )
     assert "already configured" in cluster.run(f"{WEB} --stateless")
     cluster.run("paceline node standby node2 --wait")
     assert "because no other node is ready" in cluster.run("paceline service show web")

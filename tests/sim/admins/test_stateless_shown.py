@@ -73,12 +73,12 @@ class Recorder:
 def test_why_names_the_successor_or_says_why_there_is_none():
     with web() as cluster:
         why = said(cluster, "paceline why v")
-        assert "does not wait for fencing. Its successor is node2" in why
+        assert "does not wait for fencing. node2 takes it over at once" in why
         record = json.loads(cluster.do("paceline why v1 --output-format=json"))["resources"][0]
         assert record["stateless"]["successor"] == "node2"
         assert "stateless" not in said(cluster, "paceline why data")
         cluster.change("pcs node standby node2")
-        assert "no successor now: no other node is ready" in said(cluster, "paceline why v")
+        assert "take it over at once: no other node is ready" in said(cluster, "paceline why v")
 
 
 def test_address_runs_on_its_successor_while_the_old_holder_cannot_be_fenced():
@@ -182,7 +182,7 @@ def test_foresee_says_when_the_successor_would_have_no_quorum():
     with web(3) as cluster:
         cluster.change("pcs cluster stop node3")
         text = said(cluster, "paceline foresee --only node1")
-        assert "no successor now, because quorum would be lost with node1" in text
+        assert "take it over at once, because quorum would be lost with node1" in text
         assert "move in about" not in text
 
 

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from paceline.display.overview.records import Level
 from paceline.display.problems import HELD
+from paceline.display.status.confirmed_off import devices_only_for, find_confirmed_off
 from paceline.display.status.view import StatusView, places, primitives, view_of_current
 from paceline.model.configuration import DateExpression
 from paceline.model.explanation import Explanation, NodeExplanation
@@ -34,6 +35,8 @@ class Part:
     """It is a stateless address that answers from a node that is out of contact."""
     awaited_node: str = ""
     """A lost node that must be fenced, or confirmed to be off, before it can start."""
+    is_unneeded: bool = False
+    """It is the fence device of a node that is confirmed to be off."""
 
     @property
     def name(self) -> str:
@@ -79,6 +82,9 @@ def situation_of(snapshot: Snapshot) -> Situation:
         each.node: each for each in reversed(node_explanations(work))
     }
     work.discard()
+    offline = {each.name for each in view.nodes if not each.is_online}
+    off = find_confirmed_off(snapshot.status) & offline
+    unneeded = devices_only_for(snapshot.configuration, off)
     return Situation(
         snapshot=snapshot,
         view=view,
@@ -89,6 +95,7 @@ def situation_of(snapshot: Snapshot) -> Situation:
                 reasons=reasons[each.id],
                 is_held_elsewhere=view.is_held_elsewhere(top.id),
                 awaited_node=_find_awaited_node(view, top, reasons[each.id]),
+                is_unneeded=each.id in unneeded,
             )
             for top in view.resources
             for each in _shown_primitives(top)
@@ -168,6 +175,8 @@ def judge_part(part: Part, on: ActiveOn | None) -> tuple[str, Level]:
     state = part.state
     if part.is_held_elsewhere and not state.is_disabled:
         return HELD, Level.WARNING
+    if part.is_unneeded and (on is None or why_not_serving(state, on)):
+        return "not needed while its node is off", Level.OFF
     if on is None:
         if "start" in part.next_tasks and part.awaited_node:
             return f"waiting until {part.awaited_node} is off", Level.BROKEN

@@ -125,4 +125,6 @@ def _refusal_text(verdict: NodeVerdict) -> str:
         return "it has failed there"
     if verdict.refusal == "banned" and bans:
         return "; ".join(dict.fromkeys(map(contribution_text, bans)))
+    if verdict.refusal == "unclean":
+        return "the node must be fenced first"
     return f"the node {leaving_text(verdict.refusal)}"

@@ -36,9 +36,9 @@ def stateless_lines(explanation: Explanation) -> Iterator[str]:
     if found.waits_on:
         yield f"Its start waits until {start_condition(found.waits_on)}."
     elif found.why_none:
-        yield f"It has no successor now: {NO_SUCCESSOR[found.why_none]}."
+        yield f"No node could take it over at once: {NO_SUCCESSOR[found.why_none]}."
     else:
         yield (
-            f"Its successor is {found.successor}, which takes it over if {holders[0]} falls silent"
+            f"{found.successor} takes it over at once if {holders[0]} falls silent"
             " and the other nodes keep quorum."
         )

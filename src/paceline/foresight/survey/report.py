@@ -282,7 +282,7 @@ def _assumptions(survey: Survey) -> Iterator[str]:
 def _of_stateless(steady: Steady) -> Iterator[str]:
     if steady.stateless:
         yield (
-            "The successor of a stateless address reaches the gateway. Two nodes can hold such an"
+            "The standby for a stateless address reaches the gateway. Two nodes can hold such an"
             " address after a pause or while the clients' network is split, which is not reported."
         )
     for name, outlook in foresee_takeovers(steady.snapshot, steady.ring).items():

@@ -61,7 +61,7 @@ def _why(survey: Survey, case: Case) -> str:
             " together with the resources that depend on it."
         )
     taken = case.effect.taken_over
-    first = f"The successor takes over {', '.join(taken)} without fencing." if taken else ""
+    first = f"A standby takes over {', '.join(taken)} without fencing." if taken else ""
     if taken and len(taken) == len(case.effect.away_ms):
         return first
     fencing = " Then the lost node is fenced." * steady.options.fencing_enabled

@@ -100,7 +100,7 @@ def _wait_for_successor(scene: Scene, node: str) -> None:
     scene.stage.until(
         node,
         "paceline service show web",
-        expect=(r"its successor is worker\d", r"can fail over to worker\d"),
+        expect=(r"worker\d can take it over at once", r"can fail over to worker\d"),
         seconds=WAIT_SECONDS,
         is_shown=False,
     )
