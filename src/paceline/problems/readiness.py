@@ -39,18 +39,22 @@ from paceline.services.records import read_services
 
 FIRST_RESULT_MS = 60_000
 """How long a node that has joined may take to examine itself."""
+SHARED_CODES = ("not-ready", "readiness-hint")
+"""Several services can have these for one fault of a node."""
 
 
 def once_for_each_node(known: Known, problems: Sequence[Problem]) -> Iterator[Problem]:
     """Report a fault of a node, such as a missing route, under the first service that it harms.
 
     A problem that has another cause, such as a maintenance, stays apart. That cause would hide the
-    other services' problems too, and their alerts.
+    other services' problems too, and their alerts. So would an acknowledgement, which holds for one
+    service.
     """
     ids = {each.id for each in problems}
     alike: dict[object, list[Problem]] = {}
     for each in problems:
-        if each.code in ("not-ready", "readiness-hint") and ids.isdisjoint(each.caused_by):
+        is_apart = each.id in known.acknowledgements or not ids.isdisjoint(each.caused_by)
+        if each.code in SHARED_CODES and not is_apart:
             fault = (each.code, each.key, each.title, each.evidence, each.remedies[:-1])
             alike.setdefault(fault, []).append(each)
         else:

@@ -326,3 +326,25 @@ def test_maintenance_of_one_service_hides_no_fault_that_another_shares(cluster, 
     assert not found["root"]  # Only a root cause sends an alert.
     assert "node2 has no default route" in found["title"]
     assert "has the same problem" not in cluster.run("paceline overview")
+
+
+@pytest.mark.parametrize("is_early", [False, True])
+@pytest.mark.parametrize("names", [("mail",), ("web",), ("web", "mail"), ("mail", "web")])
+def test_shared_fault_is_acknowledged_for_each_service(cluster, names, is_early):
+    """As in 0.6.0, where each service had a problem of its own. `is_early`: stored beforehand."""
+
+    def acknowledge(*options):
+        lines = (f"paceline problem ack not-ready:{x}:node2 --for 1d --reason lab" for x in names)
+        return [cluster.run(" ".join((line, *options))) for line in lines]
+
+    cluster.run("paceline service add address mail --address 192.168.222.77/24")
+    if is_early:
+        acknowledge("--force")
+    answer(cluster.system("node1"), "ip", out="default via 192.168.222.1 dev eth0\n")
+    cluster.run("paceline service verify", 1)
+    if not is_early:
+        other = "web" if names[0] == "mail" else "mail"
+        assert f"for other services: not-ready:{other}:node2" in acknowledge()[0]
+    roots = json.loads(cluster.replicas.pcs("problem list --json")[1])["problems"]
+    found = {x["id"]: bool(x["acknowledged"]) for x in roots if x["code"] == "not-ready"}
+    assert found == {f"not-ready:{each}:node2": each in names for each in ("web", "mail")}

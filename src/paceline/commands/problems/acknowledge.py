@@ -31,6 +31,7 @@ from paceline.model.health.problem import Acknowledgement, Problem, Severity, fl
 from paceline.model.rights import Right
 from paceline.model.values.durations import parse_duration_ms, without_fraction
 from paceline.problems.finder import find_problems
+from paceline.problems.readiness import SHARED_CODES
 
 DURATION_MS_MIN = 1_000
 TEXT_LENGTH_MAX = 200
@@ -120,10 +121,19 @@ def _check_problem(request: Request, name: str, problems: Sequence[Problem]) -> 
             f"an outage cannot be acknowledged: {problem_line(root)}",
             advice="  if a service is meant to be stopped:  pcs resource disable NAME",
         )
+    elif name in (alike := _with_same_fault(root)):
+        if others := [each for each in alike if each not in request.arguments]:
+            text = f"the same fault is not acknowledged for other services: {' '.join(others)}"
+            request.findings.warn("shared-fault", text)
     elif root.id != name:
         text = f"'{name}' is a consequence of '{root.id}': acknowledge that instead"
         request.findings.error("is-consequence", text, is_forceable=True)
     return Severity.ERROR if root and root.severity is Severity.ERROR else Severity.WARNING
+
+
+def _with_same_fault(root: Problem) -> list[str]:
+    """Return the ids under which each service has a node's fault, which is shown only once."""
+    return [x.id for x in flattened((root,)) if x.code == root.code and x.code in SHARED_CODES]
 
 
 def unacknowledge(request: Request, ports: Ports) -> Outcome:
