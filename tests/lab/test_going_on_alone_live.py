@@ -1,5 +1,8 @@
 """A node dies with its BMC, and real Corosync goes on after one confirmation."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+
 import pytest
 from real_things import need_programs, run, status
 from test_first_pages import FETCH, OVERVIEW, wait_for
@@ -81,7 +84,21 @@ def test_one_of_three_nodes_returns_after_a_power_cut() -> None:
         assert [each for each in lab.ledger() if each.verb in ("off", "reboot")] == []
 
 
-def test_advice_works_if_the_witness_is_dead_too() -> None:
+@contextmanager
+def keeping_quorum(lab: CheckedLab) -> Iterator[None]:
+    losses = "grep 'WITHOUT quorum' /var/log/paceline/paceline.log"
+    before = run(lab.node("worker2"), losses)
+    yield
+    assert run(lab.node("worker2"), losses) == before
+
+
+def wait_for_votes(lab: CheckedLab, votes: str) -> None:
+    for name in ("worker1", "worker2"):
+        wait_for(lab, name, "corosync-quorumtool -s | xargs", votes)
+    wait_for(lab, "worker2", "crm_mon -1", "[ worker1 worker2 ]")
+
+
+def test_one_confirmation_is_enough_if_the_witness_is_dead_too() -> None:
     need_programs("/usr/bin/corosync-qnetd", "/usr/sbin/corosync-qdevice")
     with CheckedLab("both", nodes=3) as lab:
         set_up(lab, print, Shape(names={"worker1": "worker1", "worker2": "worker2"}))
@@ -94,7 +111,31 @@ def test_advice_works_if_the_witness_is_dead_too() -> None:
         wait_for(lab, "worker2", "pcs quorum status", "Total votes:      3")
         lab.crash("worker3")
         lab.crash("worker1")
-        wait_for(lab, "worker2", OVERVIEW, "# paceline quorum device status")
-        advice = two.shell(f"{CONFIRM} --yes").err.splitlines()[-1]
-        run(two, f"{advice} --yes")
+        confirm(lab, CONFIRM)
+        check_alone(lab)
+
+        # The partner's return restores the votes, so a second loss takes a second confirmation.
+        with keeping_quorum(lab):
+            lab.boot("worker1")
+            wait_for_votes(lab, "Expected votes: 3 Highest expected: 3 Total votes: 2 Quorum: 2")
+        wait_for(lab, "worker2", OVERVIEW, "on worker3 does not vote for any node")
+        lab.crash("worker1")
+        confirm(lab, CONFIRM)
+
+        with keeping_quorum(lab):
+            lab.boot("worker3")
+            lab.boot("worker1")
+            wait_for_votes(lab, "Expected votes: 3 Highest expected: 3 Total votes: 3 Quorum: 2")
+        lab.crash("worker1")
+        wait_for(lab, "worker2", OVERVIEW, "worker1 was fenced and has not rejoined")
         wait_for(lab, "worker2", WHERE, "worker2")
+
+        # If both are gone for good, the witness is removed while the services run.
+        lab.crash("worker3")
+        lab.crash("worker2")
+        lab.boot("worker2")
+        confirm(lab, CONFIRM)
+        with keeping_quorum(lab):
+            run(two, "paceline quorum device remove --skip-offline")
+            wait_for(lab, "worker2", "corosync-quorumtool -s", "2Node Quorate")
+            run(two, "paceline resource meta data note=accepted --wait")

@@ -18,6 +18,7 @@ from paceline.adapters.executor.service import unit_name
 from paceline.adapters.host.boot_units import boot_links, is_enabled
 from paceline.adapters.host.disks import short_disks
 from paceline.adapters.host.node_files import LocalNodeFiles
+from paceline.adapters.host.systemctl import SystemctlServices
 from paceline.adapters.interfaces import InterfaceMemory, InterfaceWatch
 from paceline.adapters.node_paths import node_paths
 from paceline.adapters.storage.cib_mirror import find_superseded
@@ -37,7 +38,7 @@ from paceline.model.health.node_report import (
     SharedFile,
 )
 from paceline.model.resource_tree import virtual_ips
-from paceline.ports.node_calls import FileName, Service
+from paceline.ports.node_calls import FileName, Service, ServiceAction
 
 NETWORK_HOLD_MS = 1_500
 """A link or a carrier must be down at two looks. A node's links never come up all at once."""
@@ -219,6 +220,8 @@ class SelfCheck:
 
     def _with_corosync(self, report: NodeReport, corosync: Redundancy) -> NodeReport:
         links = tuple(self._lasting_links(corosync.broken_links(self._addresses)))
+        if corosync.restore_device_setting():  # A failure shows as a client that is not running.
+            SystemctlServices(self._environment).act(ServiceAction.START, Service.QDEVICE)
         device = corosync.silent_device() if self._has_device else None
         since = self._durations.since_ms("quorum device", SERVICE_HOLD_MS) if device else 0
         return replace(

@@ -30,6 +30,13 @@ class EngineTools(Protocol):
         """Change the running cluster's expected votes. Raises UnreachableError."""
         ...
 
+    def suspend_device_votes(self) -> None:
+        """Let this node's Corosync count no votes for the quorum device. Raises UnreachableError.
+
+        That ends when another node joins, and when Corosync restarts or reloads its file.
+        """
+        ...
+
     def is_waiting_for_all(self) -> bool:
         """Say whether quorum waits for all nodes to be seen once. Raises UnreachableError."""
         ...

@@ -179,8 +179,7 @@ def _no_quorum(known: Known) -> Problem:
         text = "Or get the vote of the quorum device back. To see its state"
         remedies.append(Remedy(text=text, command="pcs quorum device status"))
     if present:
-        is_first = was_confirmed and not corosync.without_device
-        remedies.append(confirm_remedy(*missing, is_first=is_first, has_quorum=False))
+        remedies.append(confirm_remedy(*missing, is_first=was_confirmed, has_quorum=False))
     return Problem(
         code="no-quorum",
         severity=Severity.ERROR,

@@ -43,11 +43,16 @@ class Voter:
         """
         self._expected = max(votes, self._present + self._device_votes)
 
+    def suspend_device(self) -> None:
+        """Count no votes for the quorum device, until a node is met that does."""
+        self._device_votes = 0
+
     def meet(self, ring_id: RingId, present: Iterable["Voter"]) -> None:
         """Take in a new membership; `present` are the voters in it, this one too."""
         voters = list(present)
         self.ring_id = ring_id
         self._present = len(voters)
+        self._device_votes = max(voter._device_votes for voter in voters)
         # A node that joins takes over what the quorate ones expect, even if that is less.
         quorate = [voter._expected for voter in voters if voter.is_quorate]
         self.expect(min(max(quorate, default=self._expected), self._votes))

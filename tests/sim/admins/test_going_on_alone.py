@@ -132,17 +132,61 @@ def test_fenced_node_is_not_called_confirmed():
         assert "# paceline stonith unfence node1" in said(cluster, "paceline overview")
 
 
-def test_survivor_of_a_pair_is_told_that_it_needs_the_witness():
-    with database_on_node1("watchdogs") as cluster:
-        device = cluster.world.engine.device
-        device.suffer(Fault(0, "qdevice-down", (), 900_000), frozenset({1, 2}))
+def lose_witness(cluster):
+    fault = Fault(0, "qdevice-down", (), 9_000_000)
+    cluster.world.engine.device.suffer(fault, frozenset({1, 2, 3, 4}))
+    cluster.wait(30)
+
+
+@pytest.mark.parametrize("setup", ["witness", "watchdogs"])
+def test_one_confirmation_is_enough_if_the_witness_is_dead_too(setup):
+    with database_on_node1(setup) as cluster:
+        lose_witness(cluster)
+        cluster.unplug("node1")
+        cluster.wait(60)
+        assert cluster.run("pcs stonith confirm node1 --force", "node2").status == 1
+        warning = follow_overview(cluster, "node1")
+        assert "node1 is serving the clients with the witness's vote" in warning
+        assert "that only node1 had seen are set aside" in warning
+        check_alone(cluster)
         power_cut(cluster)
-        assert "# paceline quorum device status" in said(cluster, "paceline overview")
-        end = cluster.run(f"{CONFIRM} --yes", "node2")
-        assert end.status == 1 and "quorum device remove --skip-offline" in end.err
-        device.repair()
-        cluster.wait(20)
         follow_overview(cluster, "node1")
+        check_alone(cluster)
+
+
+@pytest.mark.parametrize("setup", ["witness", "watchdogs"])
+@pytest.mark.parametrize("winner", [1, 2])
+def test_witness_decides_again_when_the_partner_has_returned(setup, winner):
+    with database_on_node1(setup) as cluster:
+        engine = cluster.world.engine
+        lose_witness(cluster)
+        power_cut(cluster)
+        follow_overview(cluster, "node1")
+        boot(cluster, "node1")
+        engine.device.repair()
+        cluster.wait(60)
+        engine.device.cut_off(frozenset({3 - winner}))
+        engine.cut([frozenset({1})])
+        cluster.wait(120)
+        assert cluster.nodes_of("server") == [f"node{winner}"]
+
+
+@pytest.mark.parametrize("setup", ["witness", "watchdogs"])
+def test_partner_that_returns_with_only_the_witness_starts_no_second_copy(setup):
+    with database_on_node1(setup) as cluster:
+        engine = cluster.world.engine
+        lose_witness(cluster)
+        cluster.unplug("node1")
+        cluster.wait(60)
+        follow_overview(cluster, "node1")
+        engine.cut([frozenset({1})])
+        engine.device.repair()
+        engine.device.cut_off(frozenset({2}))
+        boot(cluster, "node1")
+        cluster.wait(15)
+        assert engine.nodes[1].voter.is_quorate
+        cluster.wait(300)
+        assert len(cluster.nodes_of("server")) == 1
 
 
 @pytest.mark.parametrize("program", ["paceline", "pcs"])
@@ -166,10 +210,10 @@ def test_half_of_four_nodes_goes_on_without_the_witness():
         follow_overview(cluster, "node3", "node4", on="node1")
 
 
-def test_last_of_four_nodes_is_not_told_that_the_witness_votes_for_others():
+def test_last_of_four_nodes_goes_on_although_the_witness_denies_its_vote():
     with database_on_node1("witness", nodes=4) as cluster:
         power_cut(cluster)
-        assert "device remove" in said(cluster, f"{CONFIRM} node3 node4 --yes")
+        follow_overview(cluster, "node1", "node3", "node4")
 
 
 def test_script_for_pcs_does_not_overrule_the_majority():

@@ -30,7 +30,7 @@ It resets the key while it announces the change, and then sends the freed value 
 """
 _TRACK_ADD_DELETE_MODIFY = 4 | 1 | 2
 _TRACK_PREFIX = 8
-_TYPE_STRING = 11
+_TYPE_UINT32, _TYPE_STRING = 6, 11
 _NUMBER_BYTES_MAX = 8
 _NUMBER_FORMATS = {
     1: "=b", 2: "=B", 3: "=h", 4: "=H", 5: "=i", 6: "=I", 7: "=q", 8: "=Q", 9: "=f", 10: "=d",
@@ -153,6 +153,14 @@ class Cmap(CallbackClient):
         check_result(
             "cmap_set",
             self._set(self._handle, key.encode(), encoded, len(encoded), _TYPE_STRING),
+        )
+
+    def set_number(self, key: str, value: int) -> None:
+        """Set a key to a number of 32 bits. Raises CorosyncError."""
+        encoded = struct.pack(_NUMBER_FORMATS[_TYPE_UINT32], value)
+        check_result(
+            "cmap_set",
+            self._set(self._handle, key.encode(), encoded, len(encoded), _TYPE_UINT32),
         )
 
     def track(self, key: str, on_change: Callable[[str], None], *, is_prefix: bool = False) -> None:

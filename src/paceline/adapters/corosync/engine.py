@@ -398,7 +398,7 @@ class CorosyncEngine:
                 is_quorate=is_quorate,
                 quorum_votes=votes.needed if votes else 0,
                 votes=node_list.votes,
-                device_votes=votes.device_votes if votes else node_list.device_votes,
+                device_votes=_device_votes(votes, node_list),
                 is_two_node=votes.is_two_node if votes else node_list.is_two_node,
             )
         )
@@ -430,6 +430,18 @@ class CorosyncEngine:
 def _unpack(sender: MemberAddress, entry: PackedEntry) -> EngineEvent | None:
     payload = unpack(entry)
     return None if payload is None else Delivered(sender=sender, payload=payload)
+
+
+def _device_votes(votes: Votes | None, node_list: NodeList) -> int:
+    """A configured device whose client is stopped counts like one that does not answer.
+
+    Otherwise a node that has gone on alone would lose quorum when its partner's Corosync returns,
+    until that node's daemon has started too.
+    """
+    if votes is None:
+        return node_list.device_votes
+    is_configured = node_list.configured.device_timeout_ms > 0
+    return votes.expected_device_votes if is_configured else votes.device_votes
 
 
 def _find_votes(connection: Connection) -> Votes | None:

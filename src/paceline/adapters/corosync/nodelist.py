@@ -12,6 +12,7 @@ from paceline.replica.events import NodesConfigured
 NODE_PREFIX = "nodelist.node."
 RELOAD_KEY = "config.totemconfig_reload_in_progress"
 NOTICE_KEYS = ("runtime.config.totem.token", "runtime.config.totem.consensus")
+DEVICE_VOTES_KEY = "quorum.device.votes"
 DEVICE_KEYS = ("quorum.device.model", "quorum.device.timeout", "quorum.device.sync_timeout")
 LINKS_MAX = 8
 """Source: corosync.conf(5)."""
@@ -73,7 +74,7 @@ def read_node_list(cmap: Keys, local: NodeId, host_name: str) -> NodeList:
             device_timeout_ms=device_timeout_ms(model, timeout),
         ),
         votes=tuple(sorted(votes.items())),
-        device_votes=_number(cmap.find("quorum.device.votes")),
+        device_votes=_number(cmap.find(DEVICE_VOTES_KEY)),
         is_two_node=_number(cmap.find("quorum.two_node")) == 1,
         token_ms=token_ms,
         notice_ms=token_ms + consensus_ms,

@@ -6,7 +6,11 @@ Source: cmap_keys(7), votequorum(5).
 from contextlib import ExitStack, closing
 
 from paceline.adapters.corosync.cmap import Cmap
-from paceline.adapters.corosync.nodelist import read_link_addresses
+from paceline.adapters.corosync.nodelist import (
+    DEVICE_VOTES_KEY,
+    read_link_addresses,
+    read_node_list,
+)
 from paceline.adapters.corosync.ring_figures import RingFigures
 from paceline.adapters.corosync.votequorum import VoteQuorum
 from paceline.model.health.node_report import Link, QuorumDevice
@@ -29,6 +33,7 @@ class Redundancy:
                 self._settings.track(prefix, lambda _key: None, is_prefix=True)
             self._opened = opened.pop_all()
         self._others: list[int] | None = None
+        self._is_device_suspended = False
 
     def close(self) -> None:
         """Close the connections."""
@@ -41,6 +46,7 @@ class Redundancy:
         if self._others is not None:
             return False
         self._others = sorted(self._ring.others())
+        self._is_device_suspended = self._settings.find(DEVICE_VOTES_KEY) == 0
         return True
 
     def link_addresses(self) -> dict[int, str]:
@@ -67,13 +73,33 @@ class Redundancy:
         return bool(self._settings.find("quorum.device.model"))
 
     def silent_device(self) -> QuorumDevice | None:
-        """Return the configured quorum device if it gives this node no vote."""
-        own = NodeId(self._settings.number("runtime.votequorum.this_node_id"))
-        votes = self._votes.find_votes(own)
+        """Return the configured quorum device if it gives this node no vote that it expects."""
+        if self._is_device_suspended:
+            return None
+        votes = self._votes.find_votes(self._own_id())
         if votes is None or (votes.device_votes and votes.is_device_voting):
             return None
         host = self._settings.find("quorum.device.net.host") or ""
         return QuorumDevice(host=str(host), is_running=votes.device_votes > 0)
+
+    def restore_device_setting(self) -> bool:
+        """Undo what `suspend_device_votes` has left, once all nodes are back; say whether it did.
+
+        Corosync counts the device again by itself, but its client does not run with that setting.
+        Changing that resets the expected votes, so it waits until they are the full number anyway.
+        """
+        if not self._is_device_suspended:
+            return False
+        own = self._own_id()
+        votes, nodes = self._votes.find_votes(own), read_node_list(self._settings, own, "")
+        device = votes.expected_device_votes if votes else 0
+        if not (votes and device) or votes.expected < device + sum(x for _, x in nodes.votes):
+            return False
+        self._settings.set_number(DEVICE_VOTES_KEY, device)
+        return True
+
+    def _own_id(self) -> NodeId:
+        return NodeId(self._settings.number("runtime.votequorum.this_node_id"))
 
     def needs_key_file(self) -> bool:
         """Say whether Corosync cannot start without the key at its usual path."""

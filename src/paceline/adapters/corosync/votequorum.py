@@ -46,6 +46,8 @@ class Votes:
     device_votes: int
     is_device_voting: bool
     breaks_ties: bool = False
+    expected_device_votes: int = 0
+    """Unlike `device_votes`, these also count while the device's client does not run."""
 
     @property
     def needed(self) -> int:
@@ -96,4 +98,5 @@ class VoteQuorum(Client):
             device_votes=(details.device_votes if details.flags & _FLAG_DEVICE_REGISTERED else 0),
             is_device_voting=bool(details.flags & _FLAG_DEVICE_CAST_VOTE),
             breaks_ties=bool(details.flags & _FLAG_TIE_BREAKER),
+            expected_device_votes=details.device_votes,
         )

@@ -29,6 +29,9 @@ WAITING_LINE = "runtime.votequorum.wait_for_all_status (u8) = 1"
 """Where Corosync is not told to wait for all, there is no such key."""
 CANCEL_KEY = "quorum.cancel_wait_for_all"
 """Keys of Corosync's map. Source: cmap_keys(7)."""
+DEVICE_VOTES_KEY = "quorum.device.votes"
+RECOUNT_KEY = "quorum.paceline_recount"
+"""Corosync reads its votes again when any key under `quorum.` changes."""
 SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 ASK_MS_MAX = 10_000
 BUSY_RC, BUSY_S_MAX, BUSY_PAUSE_S = 6, 15.0, 0.2
@@ -104,6 +107,16 @@ class QuorumTool:
     def set_expected_votes(self, votes: int) -> None:
         """Run `corosync-quorumtool -e`. Raises UnreachableError with its words where it fails."""
         self._act(PROGRAM, "-e", str(votes))
+
+    def suspend_device_votes(self) -> None:
+        """Set them to 0 in Corosync's map. Raises UnreachableError.
+
+        Members agree on the highest count that one of them has, so a joining node restores it.
+        The key stays 0 until all are back, and setting it again would by itself go unnoticed.
+        """
+        self._act(MAP_PROGRAM, "-s", DEVICE_VOTES_KEY, "u32", "0")
+        self._act(MAP_PROGRAM, "-s", RECOUNT_KEY, "u8", "1")
+        self._act(MAP_PROGRAM, "-d", RECOUNT_KEY)
 
     def is_waiting_for_all(self) -> bool:
         """Read it from Corosync's map. Raises UnreachableError."""

@@ -45,12 +45,15 @@ def find_running(votes: VotesT, conf: Section, text: str) -> VotesT | None:
         for each in report.members
         if each.node_id and (name := names.get(each.node_id) or find_name(each.name, nodes))
     }
-    has_device = votes.device_votes > 0
+    # Corosync expects more than the members' votes, unless the device's are suspended.
+    is_suspended = report.expected_votes <= sum(each.votes for each in members.values())
+    has_device = votes.device_votes > 0 and not is_suspended
     return replace(
         votes,
         votes={**votes.votes, **{name: each.votes for name, each in members.items()}},
         expected_votes=report.expected_votes,
         needed_votes=report.needed_votes,
+        device_votes=votes.device_votes if has_device else 0,
         members=tuple(members),
         has_quorum="Quorate" in report.flags,
         waits_for_all="WaitForAll" in report.flags,

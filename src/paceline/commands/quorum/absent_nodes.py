@@ -18,7 +18,7 @@ from paceline.model.errors import UnreachableError, refusal
 from paceline.model.stateless import find_address_waits
 from paceline.model.status import NodeKind
 from paceline.model.text.tool_output import read_fields
-from paceline.ports.node_calls import ReadServices, Service, ServicesRead
+from paceline.ports.node_calls import ReadServices, Service, ServiceAction, ServicesRead
 from paceline.ports.peers import CONNECT_MS_MAX
 
 QUORUM_MS_MAX, LOOK_MS = 5_000, 100
@@ -76,11 +76,26 @@ def _ask_services(ports: Ports, names: Sequence[str]) -> dict[str, ServicesRead]
     return {}
 
 
+def witness_warnings(ports: Ports, names: Sequence[str]) -> list[str]:
+    """Return a warning if a node without quorum misses the quorum device too.
+
+    A fault of this node's own network looks the same, and the others then have quorum.
+    """
+    conf = read_cluster_conf(ports)
+    votes = find_running_here(ports, votes_of(conf), conf)
+    if not (votes and votes.without_device):
+        return []
+    return [
+        "The witness does not vote for this node either. If only this node's network has failed,"
+        f" {names_are(names)} serving the clients with the witness's vote."
+    ]
+
+
 def regain_quorum(request: Request, ports: Ports) -> None:
     """Let the members that are present have quorum. All others must be off.
 
-    Corosync raises the expected votes again with each node that returns.
-    Raises InvalidRequestError.
+    No file changes. Corosync raises the expected votes again with each node that returns, and
+    counts a quorum device again with the first. Raises InvalidRequestError.
     """
     tools, conf = ports.open_engine_tools(), read_cluster_conf(ports)
     votes = find_running_here(ports, votes_of(conf), conf)
@@ -88,10 +103,19 @@ def regain_quorum(request: Request, ports: Ports) -> None:
     policy = view_of_snapshot(ports.cib.read(), ports.now_ms()).option("no-quorum-policy")
     if votes and not votes.has_quorum and 0 < held < votes.needed_votes and policy != "ignore":
         _check_may_lower(request, ports, votes)
+        if _needs_device(votes):
+            # The client would crash without its votes. The daemon starts it when all are back.
+            ports.open_node().services.act(ServiceAction.STOP, Service.QDEVICE)
+            tools.suspend_device_votes()
         tools.set_expected_votes(held)
     if tools.is_waiting_for_all():
         tools.cancel_waiting_for_all()
     wait_for_quorum(ports)
+
+
+def _needs_device(votes: Votes) -> bool:
+    """Corosync expects the votes of a configured device, whatever it is told to expect."""
+    return bool(votes.without_device) and votes.held(votes.members) <= votes.device_votes
 
 
 def _check_may_lower(request: Request, ports: Ports, votes: Votes) -> None:
@@ -106,14 +130,14 @@ def _check_may_lower(request: Request, ports: Ports, votes: Votes) -> None:
             "running. Nothing was changed, because both sides would run the services",
             advice=f"  To see why the nodes have lost contact:  {request.program} doctor",
         )
-    # Corosync expects the votes of a configured device, whatever it is told.
-    if votes.without_device and held <= votes.device_votes:
+    # With the algorithm lms, several members can be outvoted. Each would restore the others' count.
+    if _needs_device(votes) and len(votes.members) > 1:
         raise refusal(
             "fencing-failed",
             "there is no quorum without the quorum device, which does not vote; nothing was "
             "changed",
             advice="  Bring the device back if you can. To see its state:  pcs quorum device status"
-            "\n  Otherwise remove it. A pair then has no fencing by watchdogs:\n"
+            "\n  Otherwise remove it:\n"
             f"  pcs quorum device remove --skip-offline && {again}",
         )
     # A script may run this on both sides of a partition, and rely on quorum to stop one of them.

@@ -7,6 +7,7 @@ from paceline.commands.quorum.absent_nodes import (
     confirm_off,
     missing_nodes,
     regain_quorum,
+    witness_warnings,
 )
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import (
@@ -66,8 +67,10 @@ def confirm(request: Request, ports: Ports) -> Outcome:
     for name, evidence in check_not_running(request, ports, names).items():
         _object_to_living(request, name, evidence)
     request.findings.stop_if_errors()
-    losses = possible_losses(cluster_of(ports.cib.read(), ports.now_ms()), names)
-    danger = "\n  ".join((DANGER.format(node=" or ".join(names)), *losses))
+    now = cluster_of(ports.cib.read(), ports.now_ms())
+    doubts = () if now.status.is_quorate else witness_warnings(ports, names)
+    losses = possible_losses(now, names)
+    danger = "\n  ".join((DANGER.format(node=" or ".join(names)), *doubts, *losses))
     if request.is_forced or request.has("yes"):
         request.findings.warn("confirm-is-final", danger)
     else:
@@ -179,9 +182,9 @@ COMMANDS = (
         details="Check the node first. If it is still running, this can corrupt data. The command "
         "says what may be lost, and then does all that is needed: it stands in for the fencing, "
         "and ends the wait for that node's vote and configuration. Without quorum, name all "
-        "missing nodes; only 'paceline' lowers the expected votes, and 'pcs' does not. Repeat it "
-        "if this node restarts before they are back. It refuses a node that answers; --force "
-        "overrides that if the cluster is not running there.",
+        "missing nodes; only 'paceline' lowers the expected votes, also if the witness is dead "
+        "too, and 'pcs' does not. Repeat it if this node restarts before they are back. It refuses "
+        "a node that answers; --force overrides that if the cluster is not running there.",
     ),
     Command(
         words="stonith history show",

@@ -205,6 +205,10 @@ class EngineTools:
         """End that wait."""
         self._network.engine.unblock(self._host.machine.node_id)
 
+    def suspend_device_votes(self) -> None:
+        """Let this node count no votes for the quorum device."""
+        self._network.engine.nodes[self._host.machine.node_id].voter.suspend_device()
+
     def set_expected_votes(self, votes: int) -> None:
         """Change the expected votes of this node's partition."""
         self._network.engine.expect(self._host.machine.node_id, votes)
