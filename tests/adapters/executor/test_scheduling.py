@@ -135,6 +135,22 @@ def test_node_action_limit_holds_back_actions_and_not_monitors(rig, make_operati
     assert rig.tasks() == ["monitor R", "start B"]
 
 
+def test_start_of_a_claimed_address_overtakes_probes_and_no_stop(rig, make_operation):
+    rig.execute(
+        *(make_operation("monitor", resource=name) for name in "AB"),
+        make_operation("start", resource="C"),
+        make_operation("demote", resource="D"),
+        make_operation("stop", resource="E"),
+        make_operation("start", resource="F", probed_address="192.0.2.1"),
+        at_once=1,
+    )
+    order = []
+    while rig.running:
+        order += rig.tasks()
+        rig.end()
+    assert order == ["monitor A", "demote D", "stop E", "start F", "monitor B", "start C"]
+
+
 def test_hanging_monitors_leave_a_slot_for_a_stop_and_no_more(rig, make_operation):
     rig.execute(*(make_operation("monitor", resource=name, interval_ms=1000) for name in "ABCD"))
     rig.execute(*(make_operation("stop", resource=name) for name in "EF"))

@@ -280,10 +280,12 @@ class AgentExecutor:
     ) -> None:
         """Queue a run; `begin` is called with its turn, and not before others that have theirs."""
         action = operation.action
+        # An address sends ARP requests for as long as its start waits. It must not delay a stop.
+        is_urgent = bool(action.probed_address) or action.task in ("stop", "demote")
         turn = Turn(
             action.resource,
             is_recurring,
-            action.priority,
+            action.priority + is_urgent,
             lambda turn: self._begin_soon(partial(begin, turn)),
         )
         is_device = action.agent is not None and action.agent.agent_class == "stonith"
