@@ -55,6 +55,12 @@ def test_node_that_cannot_use_the_witnesss_vote_leaves_it_to_its_partner():
     assert played.harms[Harm.DOWN_S] <= 15
 
 
+def test_node_that_serves_a_stateless_site_keeps_the_vote():
+    played = run(*outage_that_one_node_survives(100), service=Service.STATELESS)
+    assert any("copies-awaited" in text for _, _, text in played.lines)
+    assert count_offers(played) == 0
+
+
 def test_stateless_site_outlasts_the_loss_of_both_other_votes():
     played = run(
         fault(Kind.WITNESS, lasts_s=90),

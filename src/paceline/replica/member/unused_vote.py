@@ -8,6 +8,7 @@ has stayed connected. If there is none, the vote returns at once.
 A node cannot see who else is connected. It therefore repeats the offer, with a pause that doubles.
 """
 
+from paceline.model.stateless import find_needing_fencing
 from paceline.replica.effects import ReconnectQuorumDevice
 from paceline.replica.log.happenings import FencingEnded, Happening, ViewOpened
 from paceline.replica.log.log import Log
@@ -75,10 +76,12 @@ class UnusedVote:
         self._outlet.set_timer(self._timer, self._pause_ms)
 
     def _is_waiting(self) -> bool:
-        """Return whether awaited nodes prevent a view, or have to be fenced first."""
-        awaited = self._log.awaited
+        """Return whether awaited nodes prevent a view, or resources wait for their fencing."""
+        awaited, configuration = self._log.awaited, self._settings.whole()
         if self._log.view is None:
             return bool(awaited)
+        if configuration is None or not find_needing_fencing(configuration):
+            return False
         rows = (row for row in self._log.state.nodes.values() if row.name in awaited)
         is_unfenced = any(row.presence is not Presence.OFF for row in rows)
         return is_unfenced and self._settings.read().is_fencing_on
