@@ -110,7 +110,7 @@ def _unfenceable(known: Known) -> Iterator[Problem]:
                 severity=Severity.ERROR,
                 subject=node(name),
                 title=f"{who} cannot be fenced ({obstacle.why})",
-                cause=f"If {name} fails, its resources stay down until you intervene."
+                cause=f"If {name} fails, its services stay down until you intervene."
                 f" {obstacle.change * is_first}".rstrip(),
                 evidence=obstacle.evidence,
                 remedies=obstacle.remedies,
