@@ -90,6 +90,20 @@ def test_only_two_failures_in_a_row_are_reported(answers, faults):
 
 
 @pytest.mark.parametrize(
+    ("answers", "back"),
+    [((FAILED, FAILED, ON, ON), [[], [], ["bmc2"], []]), ((FAILED, ON), [[], []])],
+)
+def test_device_is_back_once_when_it_answers_after_a_fault(answers, back):
+    left = list(answers)
+
+    async def ask(_question):
+        return left.pop(0)
+
+    checks = DeviceChecks(ask, lambda: 7)
+    assert [asyncio.run(checks.check(questions())) for _ in answers] == back
+
+
+@pytest.mark.parametrize(
     ("device", "task", "peer", "retried"),
     [
         ("bmc2", "start", {**ONLINE, "member_since_ms": 9_000}, ("bmc2",)),

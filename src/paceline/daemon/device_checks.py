@@ -1,6 +1,7 @@
 """Ask the fence devices regularly about the other members, for this node's report.
 
-A device that has failed while its node was away gets another try when that node is back.
+A device that has failed while its node was away gets another try when that node is back. So does
+one that answers again after an outage of its own.
 """
 
 import asyncio
@@ -22,7 +23,7 @@ from paceline.daemon.answers import ANSWER_MS_MAX
 from paceline.daemon.driver import Driver
 from paceline.model.errors import InvalidRequestError
 from paceline.model.health.node_report import DeviceFault
-from paceline.model.identifiers import RequestId
+from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.operation import FenceOperation
 from paceline.model.status import ClusterStatus, OperationOutcome
 from paceline.replica.identity import Identity
@@ -65,21 +66,27 @@ class DeviceChecks:
             if not (is_round or self._failed or find_failed_devices(status)):
                 continue
             wanted, retries = await asyncio.to_thread(_choose, document, status)
-            if retries:
-                name = RequestId(f"{me.node}/{me.boot_id}/{me.incarnation}/devices-{number}")
-                request = ClearHistory(resources=retries, nodes=(me.node,), user="the cluster")
-                await driver.submit(name, request, timeout_ms=ANSWER_MS_MAX)
-            await self.check([x for x in wanted if is_round or x in self._failed])
+            name = f"{me.node}/{me.boot_id}/{me.incarnation}/devices-{number}"
+            await _clear_failures(driver, name, retries, (me.node,))
+            back = await self.check([x for x in wanted if is_round or x in self._failed])
+            failed = find_failed_devices(status, anywhere=True) if back else {}
+            await _clear_failures(driver, f"{name}-back", tuple(x for x in back if x in failed), ())
 
-    async def check(self, questions: list[FenceOperation]) -> None:
-        """Ask these questions, one after the other, and forget the answers to any others."""
+    async def check(self, questions: list[FenceOperation]) -> list[str]:
+        """Ask these questions, one after the other, and forget the answers to any others.
+
+        Return the devices that had a fault, and now answer all of them.
+        """
         failed, faults = {}, []
         for question in questions:
             if fault := await self._find_fault(question):
                 before = self._failed.get(question)
                 failed[question] = replace(fault, since_ms=before.since_ms) if before else fault
                 faults += [failed[question]] if before else []
+        working = {each.device for each in questions} - {each.device for each in failed}
+        back = working & {each.device for each in self._faults}
         self._failed, self._faults = failed, tuple(faults)
+        return sorted(back)
 
     async def _find_fault(self, question: FenceOperation) -> DeviceFault | None:
         answer = await self._ask(question)
@@ -100,6 +107,15 @@ class DeviceChecks:
             reason=_without_time(reason)[:REASON_LENGTH_MAX] or f"exit status {answer.rc}",
             since_ms=self._wall_ms(),
         )
+
+
+async def _clear_failures(
+    driver: Driver, name: str, devices: tuple[str, ...], nodes: tuple[NodeName, ...]
+) -> None:
+    """Without `nodes`, that is done on all."""
+    if devices:
+        request = ClearHistory(resources=devices, nodes=nodes, user="the cluster")
+        await driver.submit(RequestId(name), request, timeout_ms=ANSWER_MS_MAX)
 
 
 def _without_time(reason: str) -> str:

@@ -42,12 +42,15 @@ def choose_device_checks(
     return found
 
 
-def find_failed_devices(status: ClusterStatus) -> dict[str, int]:
-    """Return the devices whose start or monitor has failed on the local node, and when it began."""
+def find_failed_devices(status: ClusterStatus, *, anywhere: bool = False) -> dict[str, int]:
+    """Return the devices whose start or monitor has failed, and when it began.
+
+    That is on the local node, or `anywhere`.
+    """
     return {
         row.resource: row.last_rc_change_ms
         for node in status.nodes
-        if node.name == status.local_node
+        if anywhere or node.name == status.local_node
         for row in node.history
         if row.agent_class == "stonith" and row.entry_id.endswith("_last_failure_0")
         if row.task in ("start", "monitor")
