@@ -264,3 +264,13 @@ def test_init_is_one_entry_and_later_changes_have_their_own():
     created, later = map(entry_line, own_entries(found))
     assert created.startswith(f"the cluster of a, b was created; {WHO} changed the configuration")
     assert "fence-b" in created and "stonith-timeout" in later
+
+
+def test_service_that_is_still_down_has_no_downtime_although_one_part_is_back():
+    (episode,) = episodes(("quorum-gained", "quorum was gained"))
+    effect = ServiceEffect(service="db", resources=("db-clone", "db", "db-ip"))
+    standby = Outage(resource="db", began_ms=1000, ended_ms=episode.ended_ms, node="a")
+    (entry,) = own_entries([replace(episode, effects=(effect,), outages=(standby,))])
+    assert entry_line(entry) == "quorum was gained. db did not come up in this incident."
+    (entry,) = own_entries([replace(episode, effects=(effect,), deeds=("started db on a",))])
+    assert happening_of(entry).level is Level.WARNING

@@ -304,11 +304,11 @@ def _lasting(effect: ServiceEffect, outage: Outage, episode: Episode) -> Iterato
 
 
 def _downtime_words(effects: Sequence[ServiceEffect], episode: Episode) -> str:
-    """An outage that has not ended has no length, so its service gets none."""
+    """A service that is still down gets no length, even if some of its parts are back."""
     told = []
     for effect in effects:
         outages = [each for each in _outages(effect, episode) if each.ended_ms != each.began_ms]
-        if outages and all(each.ended_ms for each in outages):
+        if effect.is_up and outages and all(each.ended_ms for each in outages):
             spans = joined_spans((each.began_ms, each.ended_ms) for each in outages)
             count = f" in {len(spans)} outages" * (len(spans) > 1)
             told.append((effect.service, f"for {downtime_length(outages)}{count}"))

@@ -47,7 +47,7 @@ def happening_of(entry: Entry) -> Happening:
         level = Level.BUSY
     elif episode.has_fault:
         level = Level.WARNING
-    elif episode.has_outage:
+    elif episode.has_outage or not all(each.is_up for each in episode.effects):
         level = Level.OFF if is_planned(episode) else Level.WARNING
     else:
         level = Level.WELL if episode.deeds and episode.had_quorum else Level.OFF
