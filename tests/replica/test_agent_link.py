@@ -15,10 +15,13 @@ from paceline.adapters.postgresql import cluster as adapter
 from paceline.cib.parse.document import read_configuration
 from paceline.daemon.answers import Answerer, Peer
 from paceline.daemon.checking import check_configuration
+from paceline.model.health.node_report import REPORT_ATTRIBUTE
 from paceline.model.postgresql.report import Fault, Phase, Report, Standby
+from paceline.model.service.check_result import RESULT_PREFIX
 from paceline.ports.daemon import AnswerLostError, Daemon
 from paceline.ports.daemon_protocol import parse_request
 from paceline.ports.postgresql.settings import AgentError
+from paceline.replica.events import Departure
 from paceline.replica.requests import ConfirmOff, SetAttributes
 from paceline.services.databases import read_databases
 
@@ -307,3 +310,25 @@ def test_nodes_in_maintenance_or_banned_from_the_role_are_barred():
         attributes={"worker2": {"maintenance": "on"}},
     )
     assert Socket(cluster.bus).link.read().barred == {"worker2", "worker3"}
+
+
+@pytest.mark.parametrize("down", ["API service", "daemon"])
+def test_database_report_outlasts_the_check_results_of_its_node(down):
+    cluster = Cluster()
+    cluster.configure(DATABASE)
+    report = {"resource": "db", "node": "worker2", "phase": "standby"}
+    result = {"resource": "db", "node": "worker2", "url": "", "since_ms": 1}
+    values = {"paceline-database-db": report, f"{RESULT_PREFIX}db": result}
+
+    def publish(found):
+        texts = tuple((name, json.dumps(each)) for name, each in found.items())
+        cluster.ask(SetAttributes(node="worker2", values=texts, is_private=True))
+
+    publish(values)
+    assert len(cluster.status().checks) == 1
+    if down == "daemon":
+        cluster.bus.crash("worker2", why=Departure.PROCESS_DOWN)
+        cluster.bus.settle()
+    else:
+        publish({REPORT_ATTRIBUTE: {"node": "worker2", "api_down_since_ms": 1}})
+    assert (cluster.status().checks, cluster.status().databases) == ((), (report,))

@@ -6,6 +6,8 @@ import pytest
 from lxml import etree
 from scenes import begin, plan_of
 
+from paceline.model.plan import ActionKind
+from paceline.model.service.retries import STREAK_PREFIX, Streak
 from paceline.sim.generators.scene import DUMMY, Scene
 
 ADDRESS = ("ocf", "heartbeat", "IPaddr2")
@@ -99,3 +101,48 @@ def test_stops_wait_for_the_probe_of_a_later_member(unknown, waiting):
     etree.strip_elements(scene.states["n1"].find(f".//lrm_resource[@id='{unknown}']"), "*")
     waits = find_waits(scene, "stop", "monitor")
     assert waiting <= {name for name, probes in waits.items() if unknown in probes}
+
+
+def with_failed_stop(stuck, *, is_stateless=True, has_fencing=False, **meta):
+    """All addresses were told to leave n1, and one has failed to stop there a minute ago."""
+    scene = Scene(random.Random(0), nodes=3)
+    scene.options(stonith_enabled=str(has_fencing).lower())
+    group = scene.collective("group", "web", paceline_stateless=str(is_stateless).lower(), **meta)
+    for number, name in enumerate(ADDRESSES, start=1):
+        address = scene.primitive(name, ADDRESS, parent=group)
+        scene.pairs(address, "instance_attributes", {"ip": f"192.0.2.{number}"})
+    scene.constraint("location", rsc="web", node="n1", score="1")
+    scene.settle()
+    scene.constraint("location", rsc="web", node="n3", score="100")
+    for name in ADDRESSES:
+        scene.ran(name, "n1", "stop", rc=int(name == stuck), status=0)
+    scene.failed(stuck, "n1", "stop", "INFINITY")
+    scene.attribute("n1", STREAK_PREFIX + stuck, Streak().text)
+    real = (each for each in plan_of(scene).actions if each.kind is ActionKind.RESOURCE)
+    return [(each.task, each.resource, each.node) for each in real if each.resource in ADDRESSES]
+
+
+@pytest.mark.parametrize("stuck", ADDRESSES)
+def test_stateless_addresses_go_on_together_without_one_that_is_blocked(stuck):
+    starts = {(name, node) for task, name, node in with_failed_stop(stuck) if task == "start"}
+    assert starts == {(name, "n3") for name in ADDRESSES if name != stuck}
+
+
+def test_other_groups_do_not_go_on_without_a_blocked_member():
+    actions = with_failed_stop(ADDRESSES[1], is_stateless=False, ordered="false")
+    assert ("start", ADDRESSES[2], "n1") in actions
+
+
+@pytest.mark.parametrize(
+    ("options", "is_early"),
+    [
+        ({"failure_timeout": "2h"}, True),
+        ({}, False),
+        ({"failure_timeout": "2h", "is_stateless": False}, False),
+        ({"failure_timeout": "2h", "has_fencing": True}, False),
+    ],
+    ids=["stateless", "no failure-timeout", "not stateless", "fencing"],
+)
+def test_only_the_block_of_a_stateless_address_expires_early(options, is_early):
+    actions = with_failed_stop(ADDRESSES[2], **options)
+    assert (("stop", ADDRESSES[2], "n1") in actions) == is_early

@@ -206,3 +206,7 @@ def test_first_address_of_a_network_stands_for_the_others(tmp_path):
     own = ("192.0.2.3/24", "198.51.100.3/24")
     still.watches["node3"].follow_interfaces(Interfaces(addresses=own, dead=(dead,)), still.now_ms)
     assert asked(10) == {"192.0.2.11", "198.51.100.10"}
+
+    # Without addresses of its own, the node cannot tell which of them share a network.
+    still.watches["node3"].follow_interfaces(Interfaces(), still.now_ms)
+    assert asked(10) == {"192.0.2.10", *further}
