@@ -24,6 +24,8 @@ FILE_SETTLE_MS = 8_000
 """A file that was sent to all nodes is not reported by all of them at the same moment."""
 SET_CLOCKS = Remedy(text="On both nodes, turn on NTP", command="timedatectl set-ntp true")
 
+_OWN_LIMIT = "Too many open files"
+"""The text of EMFILE: the daemon has reached its own limit, by default 1024."""
 _FILES = {
     COROSYNC_CONF: ("corosync.conf", "may not be able to rejoin after a restart"),
     COROSYNC_KEY: ("the Corosync key", "cannot rejoin the cluster after a restart"),
@@ -138,6 +140,15 @@ def disk_problem(name: str, disk: Disk) -> Problem:
 def _shortage(report: NodeReport) -> Iterator[Problem]:
     if report.shortage:
         name = report.node
+        remedy = Remedy(
+            text=f"On {name}, look for what uses up memory, processes or open files",
+            command="systemd-cgtop -n 1",
+        )
+        if report.shortage == _OWN_LIMIT:
+            remedy = Remedy(
+                text=f"On {name}, let the daemon open more files",
+                command="prlimit --nofile=8192: --pid $(systemctl show -P MainPID paceline)",
+            )
         yield Problem(
             code="agents-postponed",
             severity=Severity.ERROR,
@@ -145,12 +156,7 @@ def _shortage(report: NodeReport) -> Iterator[Problem]:
             title=f"Paceline cannot start agents on {name}: {report.shortage}",
             cause="Its services keep running, but are not monitored, started or stopped."
             " Operations fail after they have waited for 10 minutes.",
-            remedies=(
-                Remedy(
-                    text=f"On {name}, look for what uses up memory, processes or open files",
-                    command="systemd-cgtop -n 1",
-                ),
-            ),
+            remedies=(remedy,),
         )
 
 
@@ -194,8 +200,10 @@ def _certificate(report: NodeReport, now_ms: int) -> Iterator[Problem]:
             name,
             f"the cluster certificate of {name} {verb} on {date_text(ends_ms)}",
             "Without a valid certificate, the nodes cannot send commands to each other.",
-            Remedy(text=f"Check the date on {name} first", command="timedatectl"),
-            Remedy(text=f"If it is right, remove {name} from the cluster and add it again"),
+            Remedy(
+                text=f"If the date on {name} is right, renew the certificates of all nodes",
+                command="pcs pcsd sync-certificates",
+            ),
         )
 
 

@@ -137,6 +137,7 @@ def _obstacle(report: Report) -> Obstacle:
     text, *lines = (each.strip()[:LINE_LENGTH_MAX] for each in message.splitlines())
     advice = report.advice.strip().removesuffix(".")
     step = re.fullmatch(r"(.*?):  (pcs .*)", advice)
+    step = step or re.fullmatch(r"(Run on \S+): (.*)", advice)
     return Obstacle(
         code=report.code,
         text=text.removesuffix(":"),
