@@ -21,6 +21,8 @@ ADD = f"paceline service add address vip --address {VIP}/24 --stateless"
 AUTHENTICATE = f"paceline host auth worker3 -u hacluster -p {PASSWORD}"
 UPDATE = "paceline service update vip"
 SCRIPT = "/etc/check-vip"
+HOARD = "/var/hoard"
+FREE_MIB = "$(df -m --output=avail /var | tail -n 1)"
 ADD_WITNESS = (
     "grep -q 'model: net' /etc/corosync/corosync.conf || { "
     f"{AUTHENTICATE} && "
@@ -72,6 +74,24 @@ CASES = {
         run_on="worker2",
         shows=r"\dM\s+/var",
         undo=[heal],
+    ),
+    "disk nearly full": Case(
+        "disk-low",
+        [on("worker2", f"mkdir {HOARD}; fallocate -l $(({FREE_MIB} - 18))M {HOARD}/file")],
+        run_on="worker2",
+        shows=rf"\d{{3}}M\s+{HOARD}",
+        undo=[on("worker2", f"rm -r {HOARD}")],
+    ),
+    "moved after failed checks": Case(
+        "check-moved",
+        [
+            "paceline service move vip worker2",
+            f"paceline service check add vip tcp://{VIP}:2224",
+            lambda x: x.wait(10),
+            worker2_drops(f"ip daddr {VIP} tcp dport 2224"),
+        ],
+        shows=r"vip [^.]*on worker2.*moved\s+to\s+worker1",
+        undo=[ACCEPT, "paceline service check remove vip", "paceline resource cleanup vip"],
     ),
     "hook fails": Case(
         "hook-failed",

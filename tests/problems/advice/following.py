@@ -40,6 +40,8 @@ class Case:
     run_on: str = ""
     shows: str = ""
     then: str = ""
+    steps: Sequence[int] = (0,)
+    """The steps whose commands are run. Those before them have none."""
     fill: dict[str, str] | None = None
     """What the user puts in place of words in capitals."""
     undo: Sequence[Step] = ()
@@ -81,7 +83,9 @@ def follow(cluster: Cluster, case: Case, *, is_of_service: bool = False) -> None
     problem = next(filter(is_meant, found))
     present = cluster.type("paceline overview", case.on)[1].partition("Recent history")[0]
     screen = " ".join(present.replace("\\\n", "").split())
-    command = with_program(problem["remedies"][0]["command"], "paceline")
+    commands = [with_program(each["command"], "paceline") for each in problem["remedies"]]
+    command = commands[case.steps[0]]
+    assert not any(commands[: case.steps[0]])
     print(screen, command, sep="\n")
     assert command and (problem["root"] or f"# {command}" in screen), screen
     assert not (other := OTHER_PROGRAMS.search(f"{screen} {command}")), other
@@ -98,7 +102,8 @@ def follow(cluster: Cluster, case: Case, *, is_of_service: bool = False) -> None
         return
     for placeholder, value in (case.fill or {}).items():
         command = command.replace(placeholder, value)
-    do(cluster, command.split(" && "), case.run_on or case.on)
+    further = (commands[each] for each in case.steps[1:])
+    do(cluster, (*command.split(" && "), *further), case.run_on or case.on)
 
     def is_over(left: list[dict]) -> bool:
         roots = {each["code"] for each in left if not each["root"]}

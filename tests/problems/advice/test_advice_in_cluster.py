@@ -14,8 +14,11 @@ from tests.sim.admins.calm_cluster import CalmCluster, calm_cluster
 from paceline.display.overview.situation import Situation, situation_of
 from paceline.model.errors import check
 from paceline.model.health.node_report import DeviceFault, NodeReport
+from paceline.model.plan import Plan
 from paceline.model.snapshot import Snapshot
+from paceline.model.status import ClusterStatus
 from paceline.sim.agents import Trouble
+from paceline.sim.planner import Planner
 
 NEW = "pcs resource create x ocf:heartbeat:Dummy"
 NO_FENCING = "pcs property set stonith-enabled=false --force"
@@ -84,6 +87,16 @@ def scheduler_fails_on_x(cluster: Cluster) -> None:
     cluster.patch.setattr("paceline.commands.problems.gather.situation_of", with_bug)
 
 
+def scheduler_forgets_stops(cluster: Cluster) -> None:
+    real = Planner.plan
+
+    def with_bug(planner: Planner, configuration: bytes, status: ClusterStatus) -> Plan:
+        plan = real(planner, configuration, status)
+        return replace(plan, actions=tuple(x for x in plan.actions if x.task != "stop"))
+
+    cluster.patch.setattr(Planner, "plan", with_bug)
+
+
 def start_by_hand(cluster: Cluster) -> None:
     (copy,) = cluster.world.services.copies_of("x")
     cluster.world.services.start("x", "node1", copy.life, copy.identity)
@@ -97,6 +110,12 @@ X_ON_NODE2 = (f"{NEW} --disabled", "pcs constraint location x prefers node2=INFI
               "pcs resource enable x --wait")  # fmt: skip
 CASES = {
     "scheduler has a bug": Case("planning-failed", [NEW, scheduler_fails_on_x], options=PAIR),
+    "plan would start a second copy": Case(
+        "interlock-refused",
+        [*X_ON_NODE2, scheduler_forgets_stops, "pcs constraint location x avoids node2 --force"],
+        fix=[lambda x: x.patch.undo()],
+        options=PAIR,
+    ),
     "all resources stopped": Case(
         "stop-all-resources", ["pcs property set stop-all-resources=true"]
     ),
@@ -192,6 +211,14 @@ CASES = {
         fix=[boot_without_cluster("node2")],
         then="fencing-disabled",
         options=PAIR | {"quorum_device": "ffsplit"},
+    ),
+    "lost without fencing": Case(
+        "node-assumed-down",
+        [NO_FENCING, *X_ON_NODE2, unplug("node2")],
+        fix=[boot_without_cluster("node2")],
+        steps=(1,),
+        then="fencing-disabled",
+        options=PAIR,
     ),
     "other daemon not started": Case(
         "waiting-for-node",

@@ -1,4 +1,4 @@
-"""Each problem whose first step is a command has a test that follows it, or a reason for none."""
+"""Each problem whose first step is a command has a test that follows it."""
 
 import ast
 from collections.abc import Iterator
@@ -21,25 +21,6 @@ TABLES = {
     "lab/test_lost_redundancy.py": "cured_on",
 }
 """Dictionaries of cases. A case begins with its code, or is listed under the problem's id."""
-
-NOT_FOLLOWED = {
-    "the command reads systemd's journal or its cgroups, which the test nodes lack": (
-        "node-silent", "address-awaited", "agents-postponed",
-    ),
-    "the command reads or sets the clock, which test nodes share with their host": (
-        "clock-skew", "certificate-expiring",
-    ),
-    "only a bug in the scheduler or in an agent causes it": ("interlock-refused", "no-progress"),
-    "its first step is to look at the node, and its second that of node-offline": (
-        "node-assumed-down",
-    ),
-    "it has the command of disk-full": ("disk-low",),
-    "its commands are those of not-ready, or only look at the host": ("readiness-hint",),
-    "it has the commands of failed-earlier": ("check-moved",),
-    "it has the command of commits-wait": ("primary-cut-off",),
-    "the command needs a folder that only the user can choose": ("files-unknown",),
-}  # fmt: skip
-"""Do not add to this: write a test."""
 
 
 def followed_codes() -> Iterator[str]:
@@ -94,7 +75,6 @@ def codes_without_command() -> set[str]:
 
 
 def test_every_first_command_is_followed_by_a_test() -> None:
-    followed, excused = set(followed_codes()), {x for own in NOT_FOLLOWED.values() for x in own}
-    assert followed | excused <= PROBLEM_KINDS.keys()
-    assert followed & excused == set()
-    assert PROBLEM_KINDS.keys() - followed - excused - codes_without_command() == set()
+    followed = set(followed_codes())
+    assert followed <= PROBLEM_KINDS.keys()
+    assert PROBLEM_KINDS.keys() - followed - codes_without_command() == set()

@@ -22,12 +22,13 @@ from paceline.model.service.readiness import READINESS_PREFIX
 from paceline.ports.host_calls import HostChanged
 
 SITE = {"site": "DocumentRoot /srv/www\n", "layout": "srv/www/index"}
+CACHE = "/srv/www/cache"
 DATABASE = {"is_database": True}
 
 
 class Shell:
-    def __init__(self, cluster: ExampleCluster) -> None:
-        self.cluster = cluster
+    def __init__(self, cluster: ExampleCluster, patch: pytest.MonkeyPatch) -> None:
+        self.cluster, self.patch = cluster, patch
 
     def __getattr__(self, name: str) -> object:
         return getattr(self.cluster, name)
@@ -56,6 +57,21 @@ def misses_sync(shell: Shell) -> None:
     shell.network.silent.add("node2")
     shell.cluster.attempt(SYNC)
     shell.network.silent.clear()
+
+
+def cache_overflows(shell: Shell) -> None:
+    shell.patch.setattr("paceline.adapters.service_files.scanner.FILES_MAX", 50)
+    (cache := shell.system("node1").folder / f"root{CACHE}").mkdir()
+    for number in range(51):
+        (cache / str(number)).touch()
+
+
+def loses_standbys(shell: Shell) -> None:
+    """Like a node of a pair, node1 keeps quorum. It cannot fence the others."""
+    shell.replicas.quorum_votes, shell.replicas.is_two_node = 1, True
+    shell.replicas.failing |= {(x, y) for x in ("off", "reboot") for y in ("node2", "node3")}
+    shell.replicas.crash("node2", "node3")
+    shell.replicas.settle()
 
 
 def renews(shell: Shell) -> None:
@@ -96,6 +112,9 @@ CASES = {
         [WEB, SYNC, writes("node1", "/srv/www/index"), misses_sync],
         run_on="node2",
         options=SITE,
+    ),
+    "too many files": Case(
+        "files-unknown", [WEB, SYNC, cache_overflows], fill={"PATH": CACHE}, options=SITE
     ),
     "release folder left out": Case(
         "files-left-out",
@@ -157,6 +176,12 @@ CASES = {
         shows="node2",
         options=DATABASE,
     ),
+    "primary is cut off": Case(
+        "primary-cut-off",
+        [f"{database.ADD} --mode asynchronous", primary("node2", "node3"), loses_standbys],
+        shows="node2  offline.*written since the loss of contact would then be lost",
+        options=DATABASE,
+    ),
     "no standby streams": Case(
         "no-successor", [database.ADD, primary()], shows="node2", options=DATABASE
     ),
@@ -189,5 +214,6 @@ def make(folder: Path, *, site: str = "", layout: str = "", is_database: bool = 
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_first_step_works(tmp_path: Path, name: str) -> None:
-    follow(Shell(make(tmp_path, **CASES[name].options)), CASES[name], is_of_service=True)
+def test_first_step_works(tmp_path: Path, name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    shell = Shell(make(tmp_path, **CASES[name].options), monkeypatch)
+    follow(shell, CASES[name], is_of_service=True)
