@@ -1,5 +1,6 @@
 """A node counts as silent when one of its links has received nothing for long enough."""
 
+import errno
 import threading
 
 from tests.daemon.test_driver import FakeClock
@@ -7,6 +8,7 @@ from tests.daemon.test_driver import FakeClock
 from paceline.adapters.corosync import ring_sampler
 from paceline.adapters.corosync.link_silence import PING_MARGIN_MS, RENEW_MS, LinkSilence
 from paceline.model.address_probe import SILENT_MS_MIN
+from paceline.model.errors import UnreachableError
 
 LOOK_MS = 100
 
@@ -105,5 +107,26 @@ def test_new_daemon_watches_before_it_records_anything(monkeypatch, tmp_path):
     watch = ring_sampler.RingWatch(FakeClock(), ring.silence, runtime=tmp_path, state=tmp_path)
     try:
         assert has_looked.wait(60)
+    finally:
+        watch.close()
+
+
+def test_watch_goes_on_after_a_shortage_of_file_descriptors(monkeypatch, tmp_path):
+    ring, errors, has_read = Ring(), [OSError(errno.EMFILE, "none left")], threading.Event()
+    ring.close = lambda: None
+
+    def read_ticks():
+        if errors:
+            raise errors.pop()
+        has_read.set()
+        raise UnreachableError("enough")
+
+    monkeypatch.setattr(ring_sampler, "RingFigures", lambda: ring)
+    monkeypatch.setattr(ring_sampler, "read_ticks", read_ticks)
+    monkeypatch.setattr(ring_sampler, "SETTLE_MS", 0)
+    monkeypatch.setattr(ring_sampler, "CONNECT_MS", 10)
+    watch = ring_sampler.RingWatch(FakeClock(), ring.silence, runtime=tmp_path, state=tmp_path)
+    try:
+        assert has_read.wait(20)
     finally:
         watch.close()

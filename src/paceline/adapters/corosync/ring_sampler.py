@@ -179,7 +179,10 @@ class RingWatch:
 
     def _run(self) -> None:
         while not self._stopping.is_set():
-            with contextlib.suppress(UnreachableError), contextlib.closing(RingFigures()) as ring:
+            with (
+                contextlib.suppress(UnreachableError, OSError),  # File descriptors can run out.
+                contextlib.closing(RingFigures()) as ring,
+            ):
                 self._watch(ring)
             self._silence.forget()
             self._stopping.wait(CONNECT_MS / 1000)
