@@ -196,8 +196,16 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
         yield made
 
 
-@pytest.mark.expects("node loss", "paceline")
-@pytest.mark.parametrize("name", CASES)
+EXPECTED = {
+    "daemon has too many open files": ("traceback",),  # asyncio logs a failed accept, and retries.
+    "daemon killed": ("paceline", "node loss"),
+    "successor has no carrier": ("node loss",),
+}
+
+
+@pytest.mark.parametrize(
+    "name", [pytest.param(x, marks=pytest.mark.expects(*EXPECTED.get(x, ()))) for x in CASES]
+)
 def test_first_step_works(cluster: Cluster, name: str) -> None:
     wait_for(cluster, "worker1", lambda found: not found)
     try:
