@@ -9,7 +9,7 @@ There is no I/O here; `adapters.history` runs it in a worker process and stores 
     services    which services are up where, and since when one is down
     takeovers   when a successor took a stateless address
     unseen      when a node that was briefly out of contact stopped its resources
-    commit_waits     when a database's commits waited for a standby
+    databases   when a database's commits waited for a standby
     client_outages   downtime as the end-to-end checks saw it
     effects     where each service of `service add` served, and what troubled it
     entries     folds the stored episodes into one entry for each command or fault

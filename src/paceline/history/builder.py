@@ -26,7 +26,7 @@ from paceline.history.client_outages import (
     Doubted,
     Ended,
 )
-from paceline.history.commit_waits import CommitWait, CommitWaits
+from paceline.history.databases import CommitWait, CommitWaits
 from paceline.history.effects import Effects
 from paceline.history.episode import CANCELLED, DONE_WORDS, OpenEpisode, count_actions
 from paceline.history.intents.comparison import Configured, configured_in

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from paceline.history.causes import problem_of
-from paceline.history.commit_waits import CommitWait
+from paceline.history.databases import CommitWait
 from paceline.history.intents.comparison import Configured, ConfiguredService, services_in
 from paceline.model.history import STOPPED_OUTSIDE, Outage, ServiceEffect, StandbyChange
 from paceline.model.identifiers import NodeName, base_name
