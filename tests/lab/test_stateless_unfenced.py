@@ -152,6 +152,7 @@ def test_standby_that_is_cut_off_from_all_known_hosts_leaves_the_address_alone(l
 
 def test_successor_is_not_promised_while_its_gateway_is_silent(lab):
     holder, other = at_rest(lab)
+    time.sleep(12)  # A gateway that has never answered is ignored, and the route may be new.
     lab.cut(other.name, CLIENT)
     for command in ("service verify", "overview"):
         line = f"paceline {command}"
