@@ -23,6 +23,7 @@ UPDATE = "paceline service update vip"
 SCRIPT = "/etc/check-vip"
 HOARD = "/var/hoard"
 FREE_MIB = "$(df -m --output=avail /var | tail -n 1)"
+WAIT_FOR_EXIT = "while systemctl is-active corosync; do sleep 0.2; done"
 ADD_WITNESS = (
     "grep -q 'model: net' /etc/corosync/corosync.conf || { "
     f"{AUTHENTICATE} && "
@@ -145,7 +146,7 @@ CASES = {
     ),
     "Corosync stopped under the daemon": Case(
         "corosync-down",
-        ["paceline service move vip worker1", "corosync-cfgtool -H --force"],
+        ["paceline service move vip worker1", "corosync-cfgtool -H --force", WAIT_FOR_EXIT],
         on="worker2",
     ),
     "key for remote nodes deleted": Case(
