@@ -99,12 +99,15 @@ def _problem(
     is_running = main.node in running if len(instances) > 1 else bool(running)
     if 1 < (count := _count(known, name)) < INFINITY:
         cause += f" It has failed {count} times."
-    if is_blocked:
+    expires_ms = _find_expiry_ms(known, name)
+    if is_blocked and expires_ms and main.task == "stop":
+        cause += f" The cluster tries to stop it again {due_text(expires_ms, known.now_ms)}."
+    elif is_blocked:
         cause += " The cluster is not allowed to recover it."
     elif is_running:
         cause += " It is running now."
     remedies = diagnosis.remedies
-    if is_running and not is_blocked and (expires_ms := _find_expiry_ms(known, name)):
+    if is_running and not is_blocked and expires_ms:
         cause += f" The failure expires at {date_text(expires_ms)}, and needs no cleanup."
         if diagnosis.kind is FailureKind.PROCESS_DIED:
             remedies = (Remedy(text=f"To find out why, read its own log on {main.node}"),)

@@ -1,7 +1,7 @@
 """Without fencing, an address that does not stop stays behind alone, and follows when it can."""
 
 import pytest
-from test_lone_boot import NO_FENCING
+from test_lone_boot import NO_FENCING, overview_of
 from test_retries import RECORD
 from test_stateless import web
 
@@ -53,3 +53,15 @@ def test_address_that_has_only_failed_to_start_keeps_its_ban():
         cluster.push("pcs constraint location add away v node2 1000")
         cluster.wait(40)
         assert (cluster.nodes_of("v1"), cluster.nodes_of("v2")) == (["node1"], ["node1"])
+
+
+@pytest.mark.parametrize("is_repeated", [True, False])
+def test_overview_says_whether_the_stop_is_repeated(is_repeated):
+    block = "pcs resource update v2 op stop interval=0s timeout=20s on-fail=block"
+    with web(2, NO_FENCING, RECORD, EXPIRES, *[block] * (not is_repeated)) as cluster:
+        fail_stops(cluster, "v2", 100)
+        cluster.push("pcs node standby node1")
+        cluster.wait(20)
+        shown = overview_of(cluster)
+        assert ("tries to stop it again" in shown) == is_repeated
+        assert ("not allowed to recover" in shown) != is_repeated

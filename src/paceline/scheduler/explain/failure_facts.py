@@ -8,7 +8,7 @@ from paceline.cib.parse.attributes import number_or
 from paceline.model.explanation import Facts
 from paceline.model.status import HistoryEntry
 from paceline.model.values.scores import INFINITY, format_score
-from paceline.scheduler.state.failures import FailCounts, effective_count
+from paceline.scheduler.state.failures import FailCounts, effective_count, find_expiry_ms
 from paceline.scheduler.work import Node, Resource, Work
 
 Failure = tuple[Resource, Node, HistoryEntry, bool]
@@ -85,6 +85,6 @@ def count_facts(work: Work, counts: FailCounts, rsc: Resource, node: Node) -> di
         "count": format_score(count),
         "threshold": format_score(threshold) if threshold < INFINITY else "",
         "reached": "true" if threshold and count >= threshold else "",
-        "expires_ms": str(counts.expires_ms(rsc, node) or ""),
+        "expires_ms": str(find_expiry_ms(work, counts, rsc, node) or ""),
         "retry_ms": str(work.retries.get((rsc.agent_id, node.name), "")),
     }

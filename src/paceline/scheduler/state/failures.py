@@ -139,8 +139,7 @@ def effective_count(
     bundle: the connection may open from another node.
     """
     total = 0 if counts.is_forgiven(rsc, node) else counts.raw(rsc, node)
-    expires_ms = counts.expires_ms(rsc, node)
-    if total and expires_ms and not _blocks_expiry(work, rsc, node):
+    if total and (expires_ms := find_expiry_ms(work, counts, rsc, node)):
         if work.moment.now_ms >= expires_ms:
             total = 0
         else:
@@ -152,6 +151,12 @@ def effective_count(
                     total, effective_count(work, counts, filler, node, with_fillers=False)
                 )
     return total
+
+
+def find_expiry_ms(work: Work, counts: FailCounts, rsc: Resource, node: Node) -> int:
+    """Return when the fail count expires; 0 for never."""
+    expires_ms = counts.expires_ms(rsc, node)
+    return expires_ms if expires_ms and not _blocks_expiry(work, rsc, node) else 0
 
 
 def _blocks_expiry(work: Work, rsc: Resource, node: Node) -> bool:
