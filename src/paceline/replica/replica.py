@@ -402,6 +402,7 @@ class Replica:
                 self._membership.nodes_configured(event)
                 self._fencing.nodes_configured(event)
                 self._successor.token_ms = self._answering.withdrawals.token_ms = event.token_ms
+                self._answering.has_device = event.device_timeout_ms > 0
             case Submitted(request=Shutdown()):
                 self._leaving.shutdown_requested(event)
             case Submitted():

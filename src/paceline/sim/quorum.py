@@ -43,6 +43,11 @@ class Voter:
         """
         self._expected = max(votes, self._present + self._device_votes)
 
+    @property
+    def expected(self) -> int:
+        """The votes that it expects."""
+        return self._expected
+
     def suspend_device(self) -> None:
         """Count no votes for the quorum device, until a node is met that does."""
         self._device_votes = 0

@@ -20,6 +20,9 @@ class Tools:
     def reload(self) -> None:
         self.reloads += 1
 
+    def quorum_text(self) -> str:
+        return ""
+
     def find_conf_fault(self, text: str) -> str:
         return ""
 

@@ -362,3 +362,28 @@ def test_watchdogs_do_not_count_while_two_sides_can_have_quorum(has_rebooted):
         cluster.unplug(active)
         cluster.wait(120)
         assert cluster.nodes_of("server"), "the watchdogs count again"
+
+
+def go_on_without_witness(cluster):
+    lose_witness(cluster)
+    cluster.unplug("node1")
+    cluster.wait(60)
+    follow_overview(cluster, "node1")
+
+
+def test_remote_nodes_stay_while_the_witnesss_votes_are_suspended():
+    with database_on_node1("witness", remotes=1) as cluster:
+        cluster.change("pcs constraint location db avoids remote1")
+        survivor = cluster.machine("node2")
+        survivor.configure(replace(survivor.nodes(), device_timeout_ms=10_000))
+        go_on_without_witness(cluster)
+        end = cluster.run("pcs resource update remote1 server=elsewhere", "node2")
+        assert end.status == 1 and "node1 could start alone" in end.err
+
+
+def test_new_corosync_conf_is_refused_while_it_would_end_the_confirmation():
+    with database_on_node1("witness") as cluster:
+        go_on_without_witness(cluster)
+        end = cluster.run("pcs cluster sync", "node2")
+        assert end.status == 1 and "stop its services" in end.err, end.err
+        assert cluster.nodes_of("server") == ["node2"]

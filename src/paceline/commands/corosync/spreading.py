@@ -8,6 +8,7 @@ from paceline.commands.corosync.watchdogs import check_watchdogs
 from paceline.commands.peers.asking import FILES_MS_MAX, check_all_present
 from paceline.commands.peers.checks import check_own_addresses
 from paceline.commands.peers.members import read_cluster_conf
+from paceline.commands.peers.running_votes import find_running_here, votes_of
 from paceline.commands.peers.trouble import answer_limit_ms, report_problem
 from paceline.commands.request.contract import Ports, Request
 from paceline.model.corosync.corosync_conf import Section, read_nodes, render_corosync_conf
@@ -35,6 +36,7 @@ def spread(
     Where a node does not take it, or Corosync, all members get `base` back. `is_edited`: by
     hand, so anything in it may be new.
     """
+    _check_keeps_quorum(request, ports, root)
     content = render_corosync_conf(root).encode()
     conf = File(name=FileName.COROSYNC_CONF, content=content)
     request.progress(f"Sending 'corosync.conf' to {quoted(names)}")
@@ -74,6 +76,26 @@ def spread(
         request.findings.stop_if_errors()
         raise UnreachableError(f"{problem}\nThe old file was restored on all nodes") from problem
     request.progress("Corosync configuration reloaded")
+
+
+def _check_keeps_quorum(request: Request, ports: Ports, root: Section) -> None:
+    """Refuse if this node goes on without its witness: a reload would count that one again."""
+    if not votes_of(root).device_votes:
+        return
+    old = read_cluster_conf(ports)
+    configured = votes_of(old)
+    running = find_running_here(ports, configured, old) if configured.device_votes else None
+    if running is None or len(running.members) == len(running.votes):
+        return
+    if running.has_quorum and not running.device_votes:
+        request.findings.error(
+            "quorum-lost",
+            "this node goes on without the witness, as you confirmed. With a new corosync.conf it "
+            "would need the witness's vote again, and stop its services",
+            advice="  Wait until the other nodes are back, or remove the witness first:\n"
+            f"  {request.program} quorum device remove --skip-offline",
+        )
+        request.findings.stop_if_errors()
 
 
 def _send(request: Request, peers: Peers, puts: Sequence[tuple[str, NodeRequest]]) -> list[str]:

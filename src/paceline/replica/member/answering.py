@@ -90,6 +90,8 @@ class Answering:
         self._deadline_timer = Timer(name="requests", owner=self._give_up_overdue)
         self._disks_timer = Timer(name="disks", owner=self._answer_all)
         self._poll_timer = Timer(name="durable", owner=self._answer_all)
+        self.has_device = False
+        """Whether corosync.conf has a quorum device. Set by `Replica`."""
         self.withdrawals = Withdrawals(log)
         self._withdrawal_timer = Timer(name="withdrawn", owner=self._answer_all)
 
@@ -204,7 +206,9 @@ class Answering:
         version = state.core.value.version
         if not isinstance(request, Configure) or request.is_forced or request.based_on != version:
             return None
-        why = why_address_must_wait(view, state.configuration.value, request.configuration)
+        why = why_address_must_wait(
+            view, state.configuration.value, request.configuration, has_device=self.has_device
+        )
         if not why and self._first_addresses and self._settings.read().is_fencing_on:
             why = why_probe_must_come_first(state, self._first_addresses, request.configuration)
         return refused("node-absent", why, version) if why else None

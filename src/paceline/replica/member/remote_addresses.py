@@ -50,19 +50,21 @@ class RemoteAddresses:
         return {name: (old, known[name]) for name, old in reached.items() if name in known}
 
 
-def why_address_must_wait(view: View, running: bytes, submitted: bytes) -> str:
+def why_address_must_wait(view: View, running: bytes, submitted: bytes, *, has_device: bool) -> str:
     """Return why a change may not add, remove or readdress a remote node now; empty if it may.
 
     It may not while the absent nodes could gain quorum with the quorum device, and start with the
     old configuration (ADR 10). Each side would then use a machine that the other neither probes nor
-    fences.
+    fences. `has_device` says that one is configured. If its votes are suspended here, they still
+    count on the absent nodes.
     """
     proposal = view.proposal
     lowest = proposal.hellos[0]
     present = {hello.node_id for hello in proposal.hellos}
     absent = {node: votes for node, votes in votes_of(proposal.hellos) if node not in present}
     votes = sum(absent.values()) + lowest.device_votes
-    if not (view.is_quorate and absent and lowest.device_votes) or votes < lowest.quorum_votes:
+    may_gain_quorum = votes >= lowest.quorum_votes if lowest.device_votes else has_device
+    if not (view.is_quorate and absent and may_gain_quorum):
         return ""
     changed = _read_addresses(running).items() ^ _read_addresses(submitted).items()
     if not changed:

@@ -27,7 +27,7 @@ def quorum_report(machine: Machine, engine: SimulatedEngine) -> str:
     quorum = machine.daemon.last_quorum if machine.daemon is not None else None
     if quorum is None:
         return ""
-    device, nodes = engine.device, machine.node_list.nodes
+    nodes = machine.node_list.nodes
     flags = {
         "Quorate": quorum.is_quorate,
         "2Node": quorum.is_two_node,
@@ -39,7 +39,7 @@ def quorum_report(machine: Machine, engine: SimulatedEngine) -> str:
         if engine.is_up(node_id) and engine.are_linked(node_id, machine.node_id)
     )
     return "\n".join((
-        f"Highest expected: {len(nodes) + (device.votes if device else 0)}",
+        f"Highest expected: {engine.nodes[machine.node_id].voter.expected}",
         f"Quorum: {quorum.quorum_votes}",
         f"Flags: {' '.join(name for name, is_set in flags.items() if is_set)}",
         *members,
