@@ -46,6 +46,8 @@ class FencingObstacle(NamedTuple):
     evidence: tuple[str, ...] = ()
     change: str = ""
     """A sentence about the configuration change just before the device failed."""
+    is_mistake: bool = False
+    """No device has failed: the configuration is at fault."""
 
 
 def fencing_problems(known: Known) -> Iterator[Problem]:
@@ -200,9 +202,9 @@ def cannot_be_fenced(known: Known, target: NodeState) -> FencingObstacle | None:
     if found is None:
         return None
     if found.obstacle is Obstacle.NO_DEVICE:
-        return _without_device(known, target)
+        return _without_device(known, target)._replace(is_mistake=True)
     if found.obstacle is Obstacle.BANNED:
-        return _banned(known, target.name, found.devices)
+        return _banned(known, target.name, found.devices)._replace(is_mistake=True)
     for device in found.devices:
         if device in view.failures_by_name:
             diagnosis = diagnose(known, device)

@@ -294,6 +294,11 @@ def _last_fencing(known: Known, name: str) -> FencingRecord | None:
     return next((one for one in ended if one.target == name), None)
 
 
+def _if_device_is_dead(name: str) -> Remedy:
+    confirm = confirm_remedy(name)
+    return replace(confirm, text=f"If its fence device has no power either: {confirm.text}")
+
+
 def _unclean(known: Known, state: NodeState) -> Problem:
     """Return the problem of a node that must be fenced before its resources can be recovered."""
     name = state.name
@@ -345,20 +350,26 @@ def _unclean(known: Known, state: NodeState) -> Problem:
             remedies=(confirm_remedy(name, is_first=True), *diagnosis.remedies),
         )
     if (obstacle := cannot_be_fenced(known, state)) is not None:
+        remedies = (*obstacle.remedies, confirm_remedy(name))
+        if not obstacle.is_mistake and not state.is_online:  # Its device may be dead with it.
+            remedies = (confirm_remedy(name, is_first=True), *obstacle.remedies)
         return replace(
             found,
             title=f"{found.title}, and cannot be fenced ({obstacle.why})",
             cause=f"{found.cause} {obstacle.change}".strip(),
             evidence=obstacle.evidence,
-            remedies=(*obstacle.remedies, confirm_remedy(name)),
+            remedies=remedies,
         )
     if reasons is not None and not reasons.task:
         return replace(
             found, title=f"{found.title}, and is not fenced", remedies=(confirm_remedy(name),)
         )
+    wait = Remedy(text="Wait: the cluster recovers by itself once the fencing succeeds")
+    # A device that has lost power with its node takes a minute to fail.
+    may_hang = code == "node-lost" and state.kind == "member" and not known.view.has_watchdogs
     return replace(
         found,
         title=found.title if state.is_online else f"{found.title}, and is being fenced",
-        remedies=(Remedy(text="Wait: the cluster recovers by itself once the fencing succeeds"),),
+        remedies=(wait, _if_device_is_dead(name)) if may_hang else (wait,),
         caused_by=(problem_id("resource-failed", base_name(failed["resource"])),) if failed else (),
     )

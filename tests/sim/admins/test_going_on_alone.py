@@ -16,6 +16,7 @@ from paceline.model.health.node_report import NodeReport
 from paceline.model.history import Episode, HistoryEvent
 from paceline.problems.finder import find_problems, known_from
 from paceline.sim.admins.host import COROSYNC_CONF
+from paceline.sim.agents import Trouble
 from paceline.sim.faults import Fault
 from paceline.sim.forecasts.corosync import conf_with_device, quorum_report
 
@@ -387,3 +388,23 @@ def test_new_corosync_conf_is_refused_while_it_would_end_the_confirmation():
         end = cluster.run("pcs cluster sync", "node2")
         assert end.status == 1 and "stop its services" in end.err, end.err
         assert cluster.nodes_of("server") == ["node2"]
+
+
+def test_confirmation_is_the_first_command_for_as_long_as_a_standby_has_no_power():
+    with database_on_node1() as cluster:
+        cluster.unplug("node2")
+        for seconds in (8, 15, 30, 60, 120):
+            cluster.wait(seconds)
+            shown = said(cluster, "paceline overview", "node1")
+            assert re.findall(r"# (\w+ \w+ \w+)", shown)[:1] == ["paceline stonith confirm"], shown
+
+
+def test_confirmation_comes_before_the_repair_of_a_device_that_has_failed_to_start():
+    with database_on_node1() as cluster:
+        cluster.change("pcs constraint location power prefers node2")
+        cluster.machine("node1").agents.troubles["power", "start"] = Trouble("refuse", 100)
+        cluster.unplug("node2")
+        cluster.wait(15)
+        shown = said(cluster, "paceline overview", "node1")
+        assert "and cannot be fenced (power" in shown, shown
+        assert re.findall(r"# (\w+ \w+ \w+)", shown)[0] == "paceline stonith confirm"
