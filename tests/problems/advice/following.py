@@ -46,6 +46,8 @@ class Case:
     """What the user puts in place of words in capitals."""
     undo: Sequence[Step] = ()
     """Makes a cluster that several cases share healthy again."""
+    within_s: int | None = None
+    """How soon the command must end a problem that would later end by itself."""
     options: dict | None = None
     """For the making of the cluster."""
 
@@ -64,8 +66,13 @@ def concerns(cluster: Cluster, on: str) -> list[dict]:
     return json.loads(said.splitlines()[0])["concerns"]
 
 
-def wait_for(cluster: Cluster, on: str, is_reached: Callable[[list[dict]], bool]) -> list[dict]:
-    for pause_s in PAUSES_S:
+def wait_for(
+    cluster: Cluster,
+    on: str,
+    is_reached: Callable[[list[dict]], bool],
+    pauses_s: Sequence[float] = PAUSES_S,
+) -> list[dict]:
+    for pause_s in pauses_s:
         cluster.wait(pause_s)
         if is_reached(found := concerns(cluster, on)):
             return found
@@ -102,6 +109,8 @@ def follow(cluster: Cluster, case: Case, *, is_of_service: bool = False) -> None
         return
     for placeholder, value in (case.fill or {}).items():
         command = command.replace(placeholder, value)
+    if case.within_s is not None:
+        assert any(map(is_meant, concerns(cluster, case.on)))
     further = (commands[each] for each in case.steps[1:])
     do(cluster, (*command.split(" && "), *further), case.run_on or case.on)
 
@@ -109,4 +118,4 @@ def follow(cluster: Cluster, case: Case, *, is_of_service: bool = False) -> None
         roots = {each["code"] for each in left if not each["root"]}
         return roots == set(case.then.split()) and problem["id"] not in {x["id"] for x in left}
 
-    wait_for(cluster, case.on, is_over)
+    wait_for(cluster, case.on, is_over, PAUSES_S if case.within_s is None else (case.within_s,))

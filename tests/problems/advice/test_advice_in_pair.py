@@ -50,7 +50,10 @@ CASES = {
         shows="node2.*location-web",
     ),
     "server starts nowhere": Case(
-        "service-down", [fault(Kind.NO_START, "", 60), waits(20)], fix=[waits(41)]
+        "service-down",
+        [fault(Kind.NO_START, "", 60), waits(20)],
+        fix=[waits(41)],
+        within_s=3,
     ),
     "pulled plug": Case(
         "node-lost",

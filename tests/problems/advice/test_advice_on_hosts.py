@@ -96,6 +96,7 @@ CASES = {
                 {f"{READINESS_PREFIX}web": None}, node="node2", private=True
             ),
         ],
+        within_s=0,
         options=SITE,
     ),
     "failure has expired": Case(
