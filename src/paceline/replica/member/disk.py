@@ -123,17 +123,27 @@ class Disk:
         A node that its watchdog has spared remembers more than one that has booted, and that may be
         outdated: a third node may have returned, or a remote node may run something else. In a pair
         it remembers only its partner's watchdog promise, which does not count (`watchdog_fencing`).
+        But it does not fence a partner that may be healthy if it could not promote afterwards.
         """
         state = self._log.state
         core = state.core.value
         if self.is_journal_damaged or not core.voters:
             return False
         is_pair = len(state.nodes) == 2 and not len(state.remotes)
-        remembers_others = len(state.watchdogs) and not is_pair
+        remembers_others = len(state.watchdogs) and (not is_pair or self._promotes_by_changes())
         has_seen_others = self._has_left or self._left_running[0] or remembers_others
         if self._log.node_id in core.electorate and not has_seen_others:
             return True
         return not (self._settings.read().watchdog_timeout_ms or uses_sbd(self._settings))
+
+    def _promotes_by_changes(self) -> bool:
+        """Return whether an agent keeps promotion scores in the configuration, as PostgreSQL's.
+
+        It cannot promote while changes are refused.
+        """
+        configuration = self._settings.whole()
+        sets = (x for node in configuration.nodes for x in node.attributes) if configuration else ()
+        return any(name.startswith("master-") for each in sets for name, _ in each.pairs)
 
     def begin(self) -> None:
         """Log any problem that was found in the journal, and write cib.xml."""

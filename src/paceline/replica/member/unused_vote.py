@@ -21,6 +21,7 @@ from paceline.replica.member.settings import SettingsReader
 
 FIRST_PAUSE_MS = 10_000
 """After a network outage, the other nodes have rejoined or reached the device within this time."""
+PAUSE_MS_MAX = 600_000
 
 
 class UnusedVote:
@@ -72,7 +73,7 @@ class UnusedVote:
             )
             self._outlet.note("notice", "vote-offered", text)
             self._outlet.emit(ReconnectQuorumDevice())
-            self._pause_ms *= 2
+            self._pause_ms = min(2 * self._pause_ms, PAUSE_MS_MAX)
         self._outlet.set_timer(self._timer, self._pause_ms)
 
     def _is_waiting(self) -> bool:
