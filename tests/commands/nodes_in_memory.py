@@ -453,6 +453,7 @@ class _QuorumDevice:
         self.authority, self.sign = node.authority, node.sign_request
         self.make_request, self.accept = node.make_request, node.accept
         self.trust, self.import_key = node.trust, node.import_key
+        self.is_suspended = lambda: False
         self.has_certificate = node.has_certificate
         self.forget, self.device_text = node.forget_device, node.device_text
 

@@ -113,6 +113,8 @@ def test_one_confirmation_is_enough_if_the_witness_is_dead_too() -> None:
         lab.crash("worker1")
         confirm(lab, CONFIRM)
         check_alone(lab)
+        run(two, "paceline cluster start")
+        assert "stop its services" in two.shell("paceline cluster reload corosync").err
 
         # The partner's return restores the votes, so a second loss takes a second confirmation.
         with keeping_quorum(lab):

@@ -59,6 +59,10 @@ class QuorumDeviceTools(Protocol):
         """Remove key and certificates of this node's end. Raises OSError."""
         ...
 
+    def is_suspended(self) -> bool:
+        """Say whether Corosync counts no votes for the device here. This end cannot run then."""
+        ...
+
     def device_text(self, *, is_full: bool) -> str:
         """Return what the running end of this node says."""
         ...

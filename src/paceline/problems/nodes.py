@@ -260,7 +260,8 @@ def _confirmed_off(known: Known, state: NodeState) -> Problem:
             f" {name} is back, you may have to confirm again."
         )
     back = Remedy(
-        text=f"When {name} is repaired, power it on, and start the cluster there if needed"
+        text=f"When {name} is repaired and connected to the other nodes, power it on, and start"
+        " the cluster there if needed"
     )
     found = _about(state, "node-fenced", "is off, as you confirmed", Severity.WARNING, cause, back)
     return replace(found, since_ms=last.completed_ms if last else 0)

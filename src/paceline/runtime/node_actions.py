@@ -72,6 +72,7 @@ from paceline.runtime.history_ports import answer_peer
 
 PORT_MAX = 65_535
 HERE = "this node"
+_START_DEVICE = ServiceAction.START, Service.QDEVICE
 
 
 def perform(request: NodeRequest, node: Node, *, source: str = HERE) -> NodeAnswer:
@@ -312,6 +313,8 @@ def _control(request: ControlServices, node: Node) -> Done:
     if is_start and node.files.read(FileName.COROSYNC_CONF) is None:
         raise refusal("no-cluster", "the node is not in a cluster: it has no corosync.conf")
     for service in request.services:
+        if (request.action, service) == _START_DEVICE and node.quorum_device.is_suspended():
+            continue  # The daemon starts it when the other nodes are back.
         problem = node.services.act(request.action, service, request.instance)
         if problem and request.action is not ServiceAction.KILL:
             raise refusal("service-failed", problem)

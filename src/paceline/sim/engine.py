@@ -197,6 +197,7 @@ class SimulatedEngine:
             corosync.sequence = 0
         if self.device is not None:
             self.device.lose(node_id, is_silent=is_power_loss)
+            self.device.stopped.discard(node_id)
         self._reconsider()
 
     def stop(self, node_id: NodeId) -> None:

@@ -50,6 +50,8 @@ class QuorumDevice:
         """Called for each node that has gained or lost the votes."""
         self._rings: dict[NodeId, Members] = {}
         self._unreachable: set[NodeId] = set()
+        self.stopped: set[NodeId] = set()
+        """The nodes whose client is stopped, until their ring has all nodes or Corosync ends."""
         self._timeouts: dict[NodeId, Moment] = {}
         self._waiting: dict[Members, Act] = {}
         self._silent: Members = frozenset()
@@ -74,6 +76,8 @@ class QuorumDevice:
     def report(self, members: Members, answered: Act) -> None:
         """Take the report of a new ring; `answered` is called when Corosync may go on."""
         self.holders -= members
+        if len(members) == self.node_count:
+            self.stopped.clear()
         self._waiting = {ring: act for ring, act in self._waiting.items() if not ring & members}
         self._waiting[members] = answered
         for node in members:
@@ -97,6 +101,12 @@ class QuorumDevice:
         elif node not in self._timeouts:
             wait_ms = self._chance.between(self._heartbeat_ms // 2, self._heartbeat_ms * 3 // 2)
             self._timeouts[node] = self._clock.after_ms(wait_ms, lambda: self._drop(node))
+
+    def stop_client(self, node: NodeId) -> None:
+        """Disconnect a node whose votes are suspended."""
+        self.stopped.add(node)
+        self._give(self.holders - {node})
+        self._decide_soon()
 
     def hear(self, node: NodeId, members: Members | None = None) -> None:
         """Note that a node responds again; `members` is its ring, in case it was dropped."""
@@ -170,7 +180,8 @@ class QuorumDevice:
         self._clock.after_ms(self._chance.between(*ANSWER_MS) + self._delay_ms, self._decide)
 
     def _decide(self) -> None:
-        reports = {n: ring for n, ring in self._rings.items() if n not in self._unreachable}
+        away = self._unreachable | self.stopped
+        reports = {n: ring for n, ring in self._rings.items() if n not in away}
         rings = sorted(set(reports.values()), key=sorted)
         is_stable = all(reports.get(node, ring) == ring for ring in rings for node in ring)
         is_stable &= reports.keys().isdisjoint(self._undropped)
@@ -178,7 +189,7 @@ class QuorumDevice:
             stale = self.holders.intersection(self._unaware)
             self._give(self._choose(rings) & frozenset(reports) | stale)
         for members in list(self._waiting):
-            if (is_stable or members <= self._unreachable) and members.isdisjoint(self._unaware):
+            if (is_stable or members <= away) and members.isdisjoint(self._unaware):
                 self._waiting.pop(members)()
 
     def _choose(self, rings: list[Members]) -> Members:

@@ -182,7 +182,6 @@ def test_partner_that_returns_with_only_the_witness_starts_no_second_copy(setup)
         follow_overview(cluster, "node1")
         engine.cut([frozenset({1})])
         engine.device.repair()
-        engine.device.cut_off(frozenset({2}))
         boot(cluster, "node1")
         cluster.wait(15)
         assert engine.nodes[1].voter.is_quorate
@@ -382,10 +381,11 @@ def test_remote_nodes_stay_while_the_witnesss_votes_are_suspended():
         assert end.status == 1 and "node1 could start alone" in end.err
 
 
-def test_new_corosync_conf_is_refused_while_it_would_end_the_confirmation():
+@pytest.mark.parametrize("command", ["sync", "reload corosync"])
+def test_reload_of_corosync_is_refused_while_it_would_end_the_confirmation(command):
     with database_on_node1("witness") as cluster:
         go_on_without_witness(cluster)
-        end = cluster.run("pcs cluster sync", "node2")
+        end = cluster.run(f"pcs cluster {command}", "node2")
         assert end.status == 1 and "stop its services" in end.err, end.err
         assert cluster.nodes_of("server") == ["node2"]
 
@@ -408,3 +408,19 @@ def test_confirmation_comes_before_the_repair_of_a_device_that_has_failed_to_sta
         shown = said(cluster, "paceline overview", "node1")
         assert "and cannot be fenced (power" in shown, shown
         assert re.findall(r"# (\w+ \w+ \w+)", shown)[0] == "paceline stonith confirm"
+
+
+@pytest.mark.parametrize(("attribute", "is_fenced"), [("note", True), ("master-db", False)])
+def test_spared_node_fences_only_if_it_could_promote_afterwards(attribute, is_fenced):
+    with database_on_node1("watchdogs") as cluster:
+        engine = cluster.world.engine
+        cluster.change(
+            "pcs stonith create power fence_sim pcmk_host_list=node1 --force",
+            f"pcs node attribute node1 {attribute}=1",
+        )
+        engine.device.cut_off(frozenset({1, 2}))
+        engine.cut([frozenset({1})])
+        cluster.wait(60)
+        engine.device.cut_off(frozenset({1}))
+        cluster.wait(40)
+        assert cluster.fenced() == ["node1"] * is_fenced

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.process.run_command import run_bounded
+from paceline.adapters.programs.quorumtool import DEVICE_VOTES_KEY, MAP_PROGRAM
 from paceline.adapters.storage.durable_files import read_if_there
 from paceline.model.errors import UnreachableError
 from paceline.ports.node_calls import FILE_BYTES_MAX
@@ -144,6 +145,13 @@ class NssTools:
         """Return the state of this node's end."""
         verbose = ("-v",) if is_full else ()
         return self._run(DEVICE_TOOL, "-s", *verbose, limit_ms=ASK_MS_MAX)
+
+    def is_suspended(self) -> bool:
+        """Read from Corosync's map what `QuorumTool.suspend_device_votes` has set."""
+        with contextlib.suppress(UnreachableError):
+            said = self._run(MAP_PROGRAM, "-g", DEVICE_VOTES_KEY, limit_ms=ASK_MS_MAX)
+            return said.split()[-2:] == ["=", "0"]
+        return False
 
     # ---- both ----
 

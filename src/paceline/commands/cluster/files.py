@@ -7,7 +7,7 @@ from pathlib import PurePosixPath
 from paceline.cib.edit.option_messages import quoted
 from paceline.commands.cluster.refitting import refit_members
 from paceline.commands.cluster.remote_host import key_for
-from paceline.commands.corosync.spreading import spread
+from paceline.commands.corosync.spreading import check_keeps_quorum, spread
 from paceline.commands.corosync.watchdogs import find_short_watchdog
 from paceline.commands.peers.asking import START_THEM, ask_all, check_all_present
 from paceline.commands.peers.introducing import introduce
@@ -131,10 +131,19 @@ def reload_conf(request: Request, ports: Ports) -> Outcome:
     """`cluster reload corosync`."""
     if request.arguments not in ((), ("corosync",)):
         raise UsageError
+    if conf := _find_conf(ports):
+        check_keeps_quorum(request, ports, conf)
     reload_corosync(ports.open_engine_tools(), has_new_token=True)  # It may have been edited.
-    with suppress(InvalidRequestError):
-        _warn_of_watchdogs(request, ports, read_cluster_conf(ports))
+    if conf:
+        with suppress(InvalidRequestError):
+            _warn_of_watchdogs(request, ports, conf)
     return Outcome(text="Corosync reloaded")
+
+
+def _find_conf(ports: Ports) -> Section | None:
+    with suppress(InvalidRequestError):
+        return read_cluster_conf(ports)
+    return None
 
 
 def show_conf(request: Request, ports: Ports) -> Outcome:

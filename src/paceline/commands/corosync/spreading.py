@@ -36,7 +36,7 @@ def spread(
     Where a node does not take it, or Corosync, all members get `base` back. `is_edited`: by
     hand, so anything in it may be new.
     """
-    _check_keeps_quorum(request, ports, root)
+    check_keeps_quorum(request, ports, root)
     content = render_corosync_conf(root).encode()
     conf = File(name=FileName.COROSYNC_CONF, content=content)
     request.progress(f"Sending 'corosync.conf' to {quoted(names)}")
@@ -78,7 +78,7 @@ def spread(
     request.progress("Corosync configuration reloaded")
 
 
-def _check_keeps_quorum(request: Request, ports: Ports, root: Section) -> None:
+def check_keeps_quorum(request: Request, ports: Ports, root: Section) -> None:
     """Refuse if this node goes on without its witness: a reload would count that one again."""
     if not votes_of(root).device_votes:
         return
@@ -90,8 +90,8 @@ def _check_keeps_quorum(request: Request, ports: Ports, root: Section) -> None:
     if running.has_quorum and not running.device_votes:
         request.findings.error(
             "quorum-lost",
-            "this node goes on without the witness, as you confirmed. With a new corosync.conf it "
-            "would need the witness's vote again, and stop its services",
+            "this node goes on without the witness, as you confirmed. After a reload of Corosync "
+            "it would need the witness's vote again, and stop its services",
             advice="  Wait until the other nodes are back, or remove the witness first:\n"
             f"  {request.program} quorum device remove --skip-offline",
         )

@@ -318,6 +318,9 @@ class _DeviceClient:
         is_connected = self._device is not None and self._device.is_connected(self._node_id)
         return f"State: {'Connected' if is_connected else 'Connect failed'}"
 
+    def is_suspended(self) -> bool:
+        return self._device is not None and self._node_id in self._device.stopped
+
     def forget(self) -> None:
         pass
 

@@ -207,7 +207,10 @@ class EngineTools:
 
     def suspend_device_votes(self) -> None:
         """Let this node count no votes for the quorum device."""
-        self._network.engine.nodes[self._host.machine.node_id].voter.suspend_device()
+        engine, node_id = self._network.engine, self._host.machine.node_id
+        engine.nodes[node_id].voter.suspend_device()
+        if engine.device is not None:
+            engine.device.stop_client(node_id)
 
     def set_expected_votes(self, votes: int) -> None:
         """Change the expected votes of this node's partition."""
