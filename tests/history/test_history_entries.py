@@ -274,3 +274,30 @@ def test_service_that_is_still_down_has_no_downtime_although_one_part_is_back():
     assert entry_line(entry) == "quorum was gained. db did not come up in this incident."
     (entry,) = own_entries([replace(episode, effects=(effect,), deeds=("started db on a",))])
     assert happening_of(entry).level is Level.WARNING
+
+
+def test_end_of_a_maintenance_is_one_entry(cluster):
+    cluster.run(WEB)
+    cluster.run("paceline service maintenance web")
+    cluster.run("paceline service unmaintenance web")
+    *_, began, ended = cluster.run("paceline history").splitlines()
+    assert began.endswith("put web in maintenance")
+    assert ended.endswith("  root (paceline on node1) ended the maintenance of web")
+
+
+def test_refresh_long_before_the_end_of_a_maintenance_is_its_own_entry(cluster):
+    cluster.run(WEB)
+    cluster.run("paceline service maintenance web")
+    cluster.run("paceline resource refresh web")
+    cluster.replicas.rest()
+    cluster.replicas.tick(60_000)
+    cluster.run("paceline service unmaintenance web")
+    assert cluster.run("paceline history").count("ran a refresh") == 1
+
+
+@pytest.mark.parametrize("step", [1, -1])
+def test_confirmation_that_regains_quorum_is_one_entry(step):
+    causes = (("quorum-gained", "quorum was gained"), ("node-confirmed", "b is down, confirmed"))
+    first, second = episodes(*causes[::step])
+    (entry,) = own_entries([replace(first, ended_ms=second.began_ms - 500), second])
+    assert entry_line(entry) == "b is down, confirmed"

@@ -38,6 +38,7 @@ _FAILBACK = re.compile(rf"{FAILBACK_PREFIX}(\S+) of (\S+) changed to {FailbackSt
 _MARK = re.compile(rf"{AVOID_PREFIX}(\S+) of (\S+) changed to (failed|no-carrier|cut-off)")
 _STANDBY = re.compile(r"node (\S+) standby(?:=(?:on|true)|( unset|=off|=false))")
 _RETRY = re.compile(r"([^\s:]+)\S* is tried again on ")
+_REFRESH = re.compile(r" ran a refresh of ([^\s,]+)")
 _OWN_ATTRIBUTES = ("paceline-", "master-")
 _OWN_CHANGE = re.compile(
     r"properties (cluster-name (changed|set), )?dc-version \w+"
@@ -52,6 +53,7 @@ _CLEANUP = re.compile(
 _OF_NODES = ("fenced ", "unfenced ", "could not ", "cancelled ")
 """The deeds that concern no resource begin so."""
 _TOLD_AS_TROUBLE = ("resource-failed", "check-failed", "commits-waiting")
+_RESUMED = "ended the maintenance of "
 _PLURALS = {"its": "their", "is": "are", "was": "were"}
 
 
@@ -60,6 +62,20 @@ def is_internal(cause: HistoryEvent) -> bool:
     if cause.kind == "attribute":
         return cause.text.startswith(_OWN_ATTRIBUTES) and not _FAILBACK.fullmatch(cause.text)
     return bool(cause.changes) and all(map(_OWN_CHANGE.fullmatch, cause.changes))
+
+
+def is_prelude(cause: HistoryEvent, causes: Sequence[HistoryEvent]) -> bool:
+    """Say whether a cause is the first step of the command that made one of `causes`.
+
+    `stonith confirm` regains quorum first, and `service unmaintenance` probes the service.
+    """
+    if cause.kind == "quorum-gained":
+        return any(each.kind == "node-confirmed" for each in causes)
+    if cause.kind != "reconsidered" or not (found := _REFRESH.search(cause.text)):
+        return False
+    intents = (x for each in causes if each.user == cause.user for x in each.intents)
+    names = (x.removeprefix(_RESUMED) for x in intents if x.startswith(_RESUMED))
+    return any(found[1] == name or found[1].startswith(f"{name}-") for name in names)
 
 
 def is_worth_listing(entry: Entry) -> bool:
@@ -197,7 +213,7 @@ def _plain_causes(episode: Episode) -> tuple[HistoryEvent, ...]:
             continue  # The address of a lost node was taken over, or has fallen silent.
         if is_cut_off and cause.kind in ("node-lost", "quorum-lost"):
             continue
-        if cause.kind == "node-left" and cause.node in asked:
+        if (cause.kind == "node-left" and cause.node in asked) or is_prelude(cause, episode.causes):
             continue
         if text := _attribute_text(cause, names):
             found.append(replace(cause, kind=episode.kind, text=text))

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from paceline.cib.options.node_attributes import PATCH_PROGRESS
 from paceline.display.history import CHANGED, first_few
-from paceline.display.history_entries import is_internal
+from paceline.display.history_entries import is_internal, is_prelude
 from paceline.model.history import Entry, Episode, HistoryEvent, Outage, ServiceEffect
 
 PATCH_PAUSE_MS_MAX = 3_600_000
@@ -21,6 +21,8 @@ ASKING_MS_MAX = 2_000
 """Nodes that are asked to stop within this time are taken to be stopped by one command."""
 SEQUEL_MS_MAX = 60_000
 """Within this time a node leaves after it was asked to, or a database elects its primary."""
+PRELUDE_MS_MAX = 10_000
+"""A command goes on within this time after it has probed a service, or has regained quorum."""
 _PATCH = re.compile(rf"node (\S+) (?:.*, )?{PATCH_PROGRESS} (set|changed|unset)")
 _DRAINING = re.compile(rf"node \S+ standby(=\w+| unset)$|.*\b{PATCH_PROGRESS}")
 """What a patch run changes. Releases before 0.7.0 did not record which command made a change."""
@@ -51,7 +53,8 @@ def entries_of(named: Sequence[Named]) -> list[Entry]:
             elif groups and (_is_sequel(groups[-1], episode) or _is_set_up(groups[-1], episode)):
                 group = groups[-1]
         if group is None:
-            groups.append(group := [])
+            group = _take_preludes(groups, episode)
+            groups.append(group)
         group.append((name, episode))
         if not episode.has_fault:
             by_epoch |= {each.epoch: group for each in episode.causes if each.epoch}
@@ -75,6 +78,19 @@ def _goes_on_patching(last: Episode, episode: Episode) -> bool:
     """A run goes on in another process when it is resumed, or handed to another node."""
     is_soon = episode.began_ms - max(last.began_ms, last.ended_ms) <= PATCH_PAUSE_MS_MAX
     return is_soon and bool(_patch_steps(episode.causes))
+
+
+def _take_preludes(groups: list[list[Named]], episode: Episode) -> list[Named]:
+    """Remove and return the last episodes, if the command of this one has only prepared in them."""
+    taken: list[Named] = []
+    while groups:
+        earlier, later = [each for _, each in groups[-1]], taken[0][1] if taken else episode
+        is_soon = later.began_ms - earlier[-1].ended_ms <= PRELUDE_MS_MAX
+        told = [x for each in earlier for x in each.causes if x.epoch or not is_internal(x)]
+        if not (is_soon and told and all(is_prelude(x, episode.causes) for x in told)):
+            break
+        taken = groups.pop() + taken
+    return taken
 
 
 def _absorb_routine(groups: list[list[Named]], group: list[Named]) -> None:
@@ -138,6 +154,8 @@ def _is_sequel(group: Sequence[Named], episode: Episode) -> bool:
     if episode.began_ms - max(last.began_ms, last.ended_ms) > SEQUEL_MS_MAX:
         return False
     told = [each for each in episode.causes if not is_internal(each)]
+    if told and all(each.kind == "quorum-gained" for each in told):
+        return is_prelude(told[0], last.causes)
     if told:
         leaving = {x.node for _, each in group for x in each.causes if x.kind == "node-leaving"}
         # The nodes of one `cluster stop` are asked one after the other.
