@@ -114,12 +114,16 @@ class KeptCluster(Bus):
         self.settle()
         for _ in range(50):  # A fencing that fails is tried for ever.
             if self._due:
-                self._due.sort(key=lambda each: each[0])
-                at_ms, end = self._due.pop(0)
-                self.tick(max(0, at_ms - self.now_ms))
-                end()
-                self.settle()
+                self.step()
         self.tick(1000)
+
+    def step(self) -> None:
+        """Let the next operation end."""
+        self._due.sort(key=lambda each: each[0])
+        at_ms, end = self._due.pop(0)
+        self.tick(max(0, at_ms - self.now_ms))
+        end()
+        self.settle()
 
     def _decide(self, status: ClusterStatus, configuration: bytes) -> Plan:
         self.inputs.append(status)

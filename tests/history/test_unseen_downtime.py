@@ -40,9 +40,9 @@ def reboot(cluster, *nodes):
 
 def test_outage_that_spans_a_reboot_is_counted_from_the_last_record(cluster):
     reboot(cluster, "node1", "node2")
-    entry = last_entry(cluster)
-    assert re.search(r"web started on node\d\. Down for up to 60 min", entry_line(entry))
-    assert happening_of(entry).level is Level.WARNING
+    assert happening_of(last_entry(cluster)).level is Level.WARNING
+    for line in ("paceline history", "paceline why web"):
+        assert re.search(r"web started on node\d\. Down for up to 60 min", cluster.run(line))
 
 
 def test_outage_that_began_before_two_reboots_keeps_its_beginning(cluster):
@@ -51,7 +51,7 @@ def test_outage_that_began_before_two_reboots_keeps_its_beginning(cluster):
         reboot(cluster, "node1", "node2")
         cluster.replicas.rest()
     cluster.run("paceline node unstandby --all")
-    assert "Down for up to 2 h" in entry_line(last_entry(cluster))
+    assert "Down for up to 2 h" in cluster.run("paceline history").splitlines()[-1]
 
 
 def test_node_that_returns_to_a_running_service_reports_no_outage(tmp_path):

@@ -12,7 +12,7 @@ from paceline.commands.booth.holders import say_holder
 from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.history import AT, find_named_episode, get_moment, is_episode_name
-from paceline.commands.request.incidents import entry_around
+from paceline.commands.request.incidents import CLOCK_SKEW_MS, all_episodes, entry_around
 from paceline.commands.request.no_daemon import why_no_daemon
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.why_node import why_node, why_node_without_cluster
@@ -42,11 +42,12 @@ from paceline.display.status.records import failure_record
 from paceline.display.status.repetitions import repetition_text
 from paceline.display.status.sections import outcome_text
 from paceline.display.status.view import StatusView, find_resources, primitives
-from paceline.history.entries import own_entries
+from paceline.history.entries import entries_of, own_entries
 from paceline.model.agents.exit_status import rc_text
-from paceline.model.errors import UnreachableError, refusal
+from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.explanation import Explanation, ScoreTable
 from paceline.model.health.problem import Kind, Problem, ServiceState, Subject
+from paceline.model.history import Entry
 from paceline.model.identifiers import ResourceId, base_name
 from paceline.model.rights import Right
 from paceline.model.service.services import Service, part_noun
@@ -174,13 +175,28 @@ def _service_blocks(
 
 def _last_change(request: Request, ports: Ports, known: Known, service: Service) -> Iterator[str]:
     """Yield what the history says about the service: in the incident asked for, or in its last."""
-    entries = own_entries(known.episodes)
     if named := find_named_episode(ports, request.value("at") or ""):
         entries = [entry_around(request, ports, *named)]
+    else:
+        entries = _recent_entries(request, ports, known, service)
     for entry in reversed(entries):
         if words := service_words(entry, service.name):
             yield f"At {time_text(entry.whole.began_ms)} (incident {entry.name}):\n  {words}"
             return
+
+
+def _recent_entries(request: Request, ports: Ports, known: Known, service: Service) -> list[Entry]:
+    """Other nodes are asked only if this one was away since its last news of the service."""
+    own = own_entries(known.episodes)
+    if not own:
+        return []
+    last = next((x for x in reversed(own) if service_words(x, service.name)), own[0]).whole
+    since_ms = min([last.began_ms, *(x.began_ms for x in last.outages if x.is_upper_bound)])
+    try:
+        found = all_episodes(request, ports, since_ms=max(0, since_ms - CLOCK_SKEW_MS))
+    except InvalidRequestError:  # The present is shown anyway; `paceline history` says why.
+        return own
+    return entries_of([(source.name_of(each), each) for source, each in found])
 
 
 def _resource_blocks(

@@ -6,6 +6,7 @@ from itertools import groupby
 from typing import NamedTuple
 
 from msgspec import to_builtins
+from msgspec.structs import replace
 
 from paceline.display.dates import length_text, local_time
 from paceline.model.history import (
@@ -24,6 +25,8 @@ from paceline.model.values.json import JsonRecord
 
 CHANGED = "changed the configuration"
 """Ends the text of a `configured` event, after the user."""
+AFTER_UPGRADE = " after its upgrade"
+"""Ends the text of a join for which only the daemon was away."""
 NAMED_MAX = 3
 """Causes, changes, deeds and resources that one line names; the others are counted."""
 ROWS_MAX = 40
@@ -129,7 +132,8 @@ def outage_words(episode: Episode) -> Iterator[str]:
     if longest_first:
         told = [_downtime_text(each, is_first=not at) for at, each in enumerate(longest_first)]
         if rest := longest_first[NAMED_MAX:]:
-            told[NAMED_MAX:] = [f"{len(rest)} more for up to {length_text(_total_ms(rest[0]))}"]
+            bounds = [replace(each, is_upper_bound=True) for each in rest[0]]
+            told[NAMED_MAX:] = [f"{len(rest)} more for {downtime_length(bounds)}"]
         yield ", ".join(told)
     yield from (f"{first_few(names, ', ')} {text}" for text, names in lasting.items())
     yield from filter(None, [_client_words(episode)])
@@ -149,6 +153,8 @@ def _total_ms(outages: Sequence[Outage]) -> int:
 
 def downtime_length(outages: Sequence[Outage]) -> str:
     """Return for how long at least one of these outages lasted. They have ended."""
+    if any(each.is_length_unknown for each in outages):
+        return "an unknown time"
     spans = joined_spans((each.began_ms, each.ended_ms) for each in outages)
     length = length_text(sum(ended_ms - began_ms for began_ms, ended_ms in spans))
     return f"up to {length}" if any(each.is_upper_bound for each in outages) else length
@@ -190,6 +196,7 @@ class _Row(NamedTuple):
     ended_ms: int | None
     mark: str
     text: str
+    has_length: bool = True
 
 
 def time_line(episode: Episode, *, is_full: bool = False) -> list[str]:
@@ -203,7 +210,10 @@ def time_line(episode: Episode, *, is_full: bool = False) -> list[str]:
     rows += [_Row(step.began_ms, step.ended_ms, "#", step_text(step, episode)) for step in steps]
     rows.sort(key=lambda row: row.began_ms)
     outages = episode.outages if is_full else episode.outages[-OUTAGES_MAX:]
-    rows += [_Row(each.began_ms, each.ended_ms, "=", outage_text(each)) for each in outages]
+    rows += [
+        _Row(each.began_ms, each.ended_ms, "=", outage_text(each), not each.is_length_unknown)
+        for each in outages
+    ]
     rows += [
         _Row(
             each.began_ms,
@@ -250,7 +260,7 @@ def _row_line(row: _Row, zero_ms: int, whole_ms: int) -> str:
     first = min(column(row.began_ms), BAR_COLUMNS - 1)
     last = BAR_COLUMNS if row.ended_ms == 0 else column(row.ended_ms or 0)
     bar = (" " * first + row.mark * max(1, last - first)).ljust(BAR_COLUMNS)
-    took = length_text(row.ended_ms - row.began_ms) if row.ended_ms else ""
+    took = length_text(row.ended_ms - row.began_ms) if row.ended_ms and row.has_length else ""
     at = f"{(row.began_ms - zero_ms) / 1000:.3f}" if row.began_ms >= zero_ms else "before"
     return f"{at:>8} {took:>8} |{bar}{'>' if row.ended_ms == 0 else '|'} {one_line(row.text)}"
 

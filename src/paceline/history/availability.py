@@ -54,6 +54,8 @@ class Sample(NamedTuple):
     serving: Collection[Service]
     enabled: Collection[str]
     disabled: Collection[str]
+    left_running: Collection[str] = ()
+    """What may be running on a node on which the cluster is stopped."""
 
 
 class Recording(NamedTuple):
@@ -98,7 +100,7 @@ class _Track:
     def __init__(self, part: Service, began_ms: int) -> None:
         self._part, self._name = part, base_name(part.resource)
         self._changes = [(began_ms, State.NO_DATA, "")]
-        self._is_disabled = False
+        self._is_disabled = self._is_left_running = False
         self.has_outage = False
         """The history has an open outage for it, and so will record when it is back."""
 
@@ -114,20 +116,23 @@ class _Track:
     def is_doubtful(self, episode: Episode) -> bool:
         """Say whether only a stored moment can tell the state after this incident."""
         if self.state not in DOWN:
-            return self.state is State.NO_DATA
+            return self.state is State.NO_DATA or self._part.resource in episode.left_running
         if any("target-role" in change for cause in episode.causes for change in cause.changes):
             return True
         return bool(episode.deeds) and not self.has_outage and not self._is_disabled
 
     def see(self, sample: Sample | None, time_ms: int, incident: str) -> None:
-        was_disabled = self._is_disabled
+        was_disabled, was_left_running = self._is_disabled, self._is_left_running
+        self._is_left_running = sample is not None and self._part.resource in sample.left_running
         self._is_disabled = sample is not None and self._name in sample.disabled
         if sample is None:
             if not self.has_outage:
                 self.change(time_ms, State.NO_DATA)
         elif self._part in sample.serving:
             self.change(time_ms, State.UP)
-        elif self._is_disabled:
+        elif self._is_left_running and not self.has_outage:
+            self.change(time_ms, State.NO_DATA)
+        elif self._is_disabled or was_left_running:
             self.change(time_ms, State.PLANNED, incident)
         elif self._name not in sample.enabled:
             self.change(time_ms, State.ABSENT)

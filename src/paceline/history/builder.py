@@ -15,7 +15,8 @@ from msgspec.structs import replace
 from paceline.cib.tree import parse_cib
 from paceline.display.checks import check_text
 from paceline.display.dates import length_text
-from paceline.display.history import downtime_length
+from paceline.display.history import AFTER_UPGRADE, downtime_length
+from paceline.display.history_entries import is_planned
 from paceline.foresight.duration import agent_of, task_of, times_of
 from paceline.foresight.outage import outages_by
 from paceline.history import causes
@@ -34,7 +35,7 @@ from paceline.history.intents.finder import find_intents
 from paceline.history.pages import Memory, Pages
 from paceline.history.picture import Change, Picture, Tables
 from paceline.history.secrets import KeptConfiguration
-from paceline.history.services import Services
+from paceline.history.services import Services, may_others_go_on
 from paceline.history.takeovers import Takeover, Takeovers
 from paceline.history.unseen import Interruption, find_interruptions, find_stayed
 from paceline.model.history import STOPPED_OUTSIDE, Episode, HistoryEvent, Outage
@@ -114,7 +115,9 @@ class HistoryBuilder:
         if self._episode is not None:
             self._pages.episodes[self._episode.number] = self._episode.as_value()
         if self._configured is not None:
-            things, every = self._configured.things, self._services.last_served()
+            is_unknown = self._agreed is not None and may_others_go_on(self._agreed)
+            things = self._configured.things
+            every = self._services.last_served(is_length_unknown=is_unknown)
             kept = (each for each in every if ("resource", base_name(each.resource)) in things)
             self.memory.last_served = tuple(kept)
         return self._pages
@@ -207,6 +210,8 @@ class HistoryBuilder:
         for outage in self._follow_services(change, unseen, started):
             if all(each.resource != outage.resource for each in taken):
                 self._tell_outage(outage)
+        for resource, node in self._services.left_running.items():
+            self._tell_left_running(resource, node)
         if glance.view and (change.rows or change.outline):
             self._follow_commits(status, started)
         if glance.answering is not None:
@@ -234,8 +239,13 @@ class HistoryBuilder:
             self._tell("episode-ended", f"incident {episode.number} ended")
             # The others go on without this node, and may bring back what it has stopped.
             is_cut = has_left and any(each.is_online for each in status.nodes)
-            self._store_ended(replace(episode.as_value(self._now_ms), is_cut=is_cut))
+            ended = replace(episode.as_value(self._now_ms), is_cut=is_cut)
+            self._store_ended(ended)
             self._episode = None
+            if ended.has_fault:
+                self._services.note_fault()
+            elif is_planned(ended):
+                self._services.note_planned(ended.outages)
 
     def _store_ended(self, episode: Episode) -> None:
         """A check that passes again, or commits that go on, may still add to it."""
@@ -246,8 +256,8 @@ class HistoryBuilder:
         self._waiting_in |= {x: episode for x, e in self._waiting_in.items() if e.number == number}
 
     def _find_started(self) -> set[Service]:
-        """Return what the actions bring up that end in this moment, and began in this life."""
-        ended = (each.action for each in self._tables.ended if each.ref in self._began_ms)
+        """Return what the actions bring up that end in this moment."""
+        ended = (each.action for each in self._tables.ended)
         return {
             Service(each.resource, each.task == "promote")
             for each in ended
@@ -286,7 +296,7 @@ class HistoryBuilder:
         if before is None:
             node = status.local_node
             is_upgraded = any(each.name == node and each.is_restarting for each in status.nodes)
-            when = causes.AFTER_UPGRADE if is_upgraded else ""
+            when = AFTER_UPGRADE if is_upgraded else ""
             text = f"{node} joined the cluster{when}"
             self._tell_cause(HistoryEvent(time_ms=self._now_ms, kind="began", text=text, node=node))
             return
@@ -490,10 +500,18 @@ class HistoryBuilder:
         self._effects.note(episode.effects, outage.resource, self._picture.outline.status)
         if outage.ended_ms:
             length = downtime_length([outage])
-            text = f"{name} is running again on {outage.node} after {length} of downtime"
+            text = f"{name} is running again on {outage.node}"
+            text += "" if outage.is_length_unknown else f" after {length} of downtime"
             self._tell("service-back", text, node=outage.node, resource=outage.resource)
         else:
             self._tell("service-away", f"{name} is down", resource=outage.resource)
+
+    def _tell_left_running(self, resource: str, node: str) -> None:
+        episode = self._get_episode(f"{node} left")
+        episode.left_running.append(resource)
+        self._effects.note_left_running(
+            episode.effects, resource, node, self._picture.outline.status
+        )
 
     def _tell_answer(self, outage: Outage) -> None:
         """An outage that an earlier episode has stored can only be ended, not withdrawn."""

@@ -8,7 +8,7 @@ from paceline.cib.diff.compare import Difference, Facts, Thing, differences
 from paceline.cib.features.fence_tests import NOT_OVER, PROBLEM_ATTRIBUTE
 from paceline.cib.tree import Element
 from paceline.display.dates import length_text
-from paceline.display.history import CHANGED, first_few
+from paceline.display.history import AFTER_UPGRADE, CHANGED, first_few
 from paceline.history.intents.comparison import Comparison
 from paceline.model.agents.exit_status import rc_text
 from paceline.model.agents.symptoms import find_symptoms
@@ -36,7 +36,6 @@ SWITCHES = frozenset({
 """The only settings whose values an event has: any other may be a password."""
 OWN_ATTRIBUTES = ("fail-count-", "last-failure-", "#", "shutdown")
 """Other events tell of these."""
-AFTER_UPGRADE = " after its upgrade"
 
 
 def status_events(

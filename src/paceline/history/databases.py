@@ -10,7 +10,7 @@ from paceline.display.dates import length_text
 from paceline.model.history import HELD_COMMITS, HistoryEvent
 from paceline.model.identifiers import NodeName
 from paceline.model.postgresql.report import STREAMING, Report
-from paceline.model.serving import Service
+from paceline.model.serving import Service, find_left_running
 from paceline.model.status import ClusterStatus
 
 
@@ -70,12 +70,13 @@ class CommitWaits:
             if report.node not in offers.get(Service(name, is_promotion=True), ()):
                 continue
             rows = {each.node for each in report.standbys if each.state == STREAMING}
-            streaming = self._standbys[name] = {x for x in offers[Service(name)] if x in rows}
+            running = offers[Service(name)] | find_left_running(status).get(name, set())
+            streaming = self._standbys[name] = {x for x in running if x in rows}
             if len(streaming) >= report.standbys_per_commit:
                 continue
             waiting.add(name)
             if name not in self._waits:
-                gone = before.get(name, set()) - offers[Service(name)]
+                gone = before.get(name, set()) - running
                 self._waits[name] = CommitWait(
                     name,
                     report.node,

@@ -119,6 +119,17 @@ class Effects:
         if self._owners.get(base_name(resource)) not in self._places:
             self.note(effects, resource, status)
 
+    def note_left_running(
+        self, effects: dict[str, ServiceEffect], resource: str, node: str, status: ClusterStatus
+    ) -> None:
+        """A node has left a resource running. Probes will find the service's parts one by one."""
+        if self._owners.get(base_name(resource)) not in self._places:
+            return
+        if effect := self.note(effects, resource, status):
+            troubles = dict.fromkeys((*effect.troubles, f"was left running on {node}"))
+            effects[effect.service] = replace(effect, troubles=tuple(troubles))
+            self._has_served.discard(effect.service)
+
     def find_standby_change(self, resource: str, node: str, task: str) -> StandbyChange | None:
         """Return what an action that has succeeded means, if it concerns only a standby."""
         name = self._owners.get(base_name(resource), "")

@@ -50,6 +50,7 @@ class OpenEpisode:
         self.effects: dict[str, ServiceEffect] = {}
         self.standbys: dict[tuple[str, str], StandbyChange] = {}
         """The last change for each service and node."""
+        self.left_running: list[str] = []
         self._steps: list[Step] = []
         self._flying: dict[str, int] = {}
         self._fencings: dict[str, int] = {}
@@ -212,6 +213,7 @@ class OpenEpisode:
             had_quorum=self.had_quorum,
             effects=tuple(self.effects.values()),
             standbys=tuple(self.standbys.values()),
+            left_running=tuple(self.left_running),
         )
 
 

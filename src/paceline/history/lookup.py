@@ -5,12 +5,14 @@ from collections.abc import Collection, Sequence
 from msgspec.structs import replace
 
 from paceline.display.reasons.fencing import FENCING_REASONS, LOST
-from paceline.model.history import FENCE, Episode, Fencing, HistoryEvent, Step
+from paceline.model.history import FENCE, Episode, Fencing, HistoryEvent, Outage, Step
 from paceline.model.identifiers import base_name
 
 _VAGUE = ("", "unclean", "node is known to be unclean")
 NEAR_MS = 15_000
 """An alert may notice a fault this long after the cluster has dealt with it."""
+SAME_END_MS = 2_000
+"""Records of two nodes are of one outage if they end within this time: clocks differ a little."""
 
 
 def has_fencing(episode: Episode, node: str) -> bool:
@@ -78,9 +80,42 @@ def with_later_ends(named: Sequence[tuple[str, Episode]]) -> list[Episode]:
             later = "" if outage.ended_ms else ended_in.get(outage.service, "")
             outages.append(replace(outage, ended_in=later))
             is_older = outage.ended_ms and outage.began_ms < episode.began_ms
-            ended_in[outage.service] = name if is_older else ""
+            ended_in[outage.service] = name if is_older and not outage.is_length_unknown else ""
         found.append(replace(episode, outages=tuple(reversed(outages))))
     return found[::-1]
+
+
+def with_best_bounds(
+    episode: Episode, bounds: Sequence[Sequence[Outage]], *, is_complete: bool
+) -> Episode:
+    """Begin each outage that a node has not watched when any node last knew the service to run.
+
+    `bounds` are the ended outages of each node. If `is_complete`, no member is missing from them.
+    """
+
+    def narrowed(own: Outage) -> Outage:
+        records = [
+            [x for x in of_node if x.service == own.service and _is_same_end(x, own)]
+            for of_node in bounds
+        ]
+        every = (own, *(x for each in records for x in each))
+        best = max(every, key=lambda x: (not x.is_upper_bound, x.began_ms))
+        return replace(
+            own,
+            began_ms=best.began_ms,
+            is_upper_bound=best.is_upper_bound,
+            is_length_unknown=best.is_length_unknown and not (is_complete and all(records)),
+            is_planned=best.is_planned,
+        )
+
+    if not any(each.is_upper_bound for each in episode.outages):
+        return episode
+    outages = (narrowed(each) if each.is_upper_bound else each for each in episode.outages)
+    return replace(episode, outages=tuple(outages))
+
+
+def _is_same_end(other: Outage, own: Outage) -> bool:
+    return other.began_ms < own.ended_ms and abs(other.ended_ms - own.ended_ms) <= SAME_END_MS
 
 
 def find_down_since_ms(

@@ -93,6 +93,8 @@ class Outage(Struct, frozen=True, kw_only=True):
     expected when it was decided, None where too little was measured. `ended_in` is not stored: a
     listing sets it to the name of the later episode that brought the service back.
     `is_upper_bound`: this node was down meanwhile, and counts from when it last knew it to run.
+    `is_length_unknown`: another node may have run it for most of that time, so no length is shown.
+    `is_planned`: a command began it in an earlier episode, and nothing is known to have failed.
     """
 
     resource: str
@@ -103,6 +105,8 @@ class Outage(Struct, frozen=True, kw_only=True):
     expected_ms: int | None = None
     ended_in: str = ""
     is_upper_bound: bool = False
+    is_length_unknown: bool = False
+    is_planned: bool = False
 
     @property
     def service(self) -> str:
@@ -165,6 +169,8 @@ class Episode(Struct, frozen=True, kw_only=True):
     is_cut: bool = False
     effects: tuple[ServiceEffect, ...] = ()
     standbys: tuple[StandbyChange, ...] = ()
+    left_running: tuple[str, ...] = ()
+    """The resources that a node has left without stopping them. Nobody watches them any more."""
 
     @property
     def has_fault(self) -> bool:

@@ -16,6 +16,7 @@ downtime at every event and cannot run the scheduler each time. They differ in t
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from paceline.model.identifiers import NodeName
 from paceline.model.state import ActiveOn, ResourceState
 from paceline.model.status import (
     ClusterStatus,
@@ -91,6 +92,21 @@ def _newness(row: HistoryEntry) -> tuple[bool, int, int, int]:
 def can_serve(node: NodeStatus) -> bool:
     """Say whether what runs on a node counts."""
     return node.is_online if node.kind is NodeKind.MEMBER else not node.is_fenced
+
+
+def has_left_cleanly(node: NodeStatus) -> bool:
+    """Say whether a member was stopped. It has then left its unmanaged resources running."""
+    is_gone = node.is_lost or node.is_fenced or node.is_unclean
+    return node.kind is NodeKind.MEMBER and not (node.is_online or node.is_expected or is_gone)
+
+
+def find_left_running(status: ClusterStatus) -> dict[str, set[NodeName]]:
+    """Return the stopped members on which each resource may still be running."""
+    found: dict[str, set[NodeName]] = {}
+    for node in filter(has_left_cleanly, status.nodes):
+        for each in node.activations:
+            found.setdefault(each.resource, set()).add(node.name)
+    return found
 
 
 def serving_in(status: ClusterStatus) -> dict[Service, set[str]]:

@@ -105,6 +105,7 @@ class Hidden:
                 for one in episode.standbys
                 if not self.is_in(one.service, one.resource, one.node)
             ),
+            left_running=tuple(each for each in episode.left_running if not self.is_in(each)),
         )
 
     def _step(self, step: Step) -> Step:

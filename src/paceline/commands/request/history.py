@@ -183,7 +183,7 @@ def sources(request: Request, ports: Ports) -> Iterator[tuple[Source, tuple[Span
         members.sort(key=lambda each: each.online_since_ms)
         others = [str(each.name) for each in members if each.name != status.local_node]
     else:
-        others = _configured_others(ports)
+        others = configured_others(ports)
     for node in others[:OTHERS_MAX]:
         source = Source(node, ports.open_past_of(node))
         try:
@@ -210,7 +210,8 @@ def _spans(source: Source, status: ClusterStatus | None, now_ms: int) -> tuple[S
     return spans
 
 
-def _configured_others(ports: Ports) -> list[str]:
+def configured_others(ports: Ports) -> list[str]:
+    """Return the other nodes in corosync.conf; none if that cannot be read."""
     try:
         _, names = read_names(ports.files.read(ports.corosync_conf_path))
     except (OSError, ValueError):

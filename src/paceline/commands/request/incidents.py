@@ -3,12 +3,12 @@
 from collections.abc import Iterator, Sequence
 
 from paceline.commands.request.contract import Ports, Request
-from paceline.commands.request.history import Source, is_within, sources
+from paceline.commands.request.history import Source, configured_others, is_within, sources
 from paceline.display.history import time_text
 from paceline.history.entries import entries_of
-from paceline.history.lookup import find_episode_at, with_later_ends
+from paceline.history.lookup import find_episode_at, with_best_bounds, with_later_ends
 from paceline.model.errors import refusal
-from paceline.model.history import Entry, Episode, Span
+from paceline.model.history import Entry, Episode, Outage, Span
 
 COMINGS = ("began", "node-joined", "quorum-gained")
 """Causes at the very edge of the time that a node has."""
@@ -28,8 +28,10 @@ def all_episodes(
     now_ms = ports.now_ms()
     found: list[tuple[Source, Episode]] = []
     seen: list[Span] = []
+    bounds: list[list[Outage]] = []
     for source, spans in sources(request, ports):
         episodes = source.past.episodes(since_ms=since_ms, limit=limit)
+        bounds.append([one for each in episodes for one in each.outages if one.ended_ms])
         known = {each.key: each for _, each in found}
         new = [e for e in episodes if not source.node or _has_news(e, known.get(e.key), seen)]
         keys = {each.key for each in new}
@@ -40,6 +42,8 @@ def all_episodes(
         if any(span.began_ms <= since_ms and span.ended_ms >= now_ms for span in seen):
             break
     found = sorted(found, key=lambda pair: pair[1].began_ms)[-limit:]
+    is_complete = len(bounds) > 1 and len(bounds) == len(configured_others(ports)) + 1
+    found = [(x, with_best_bounds(each, bounds, is_complete=is_complete)) for x, each in found]
     linked = with_later_ends([(source.name_of(each), each) for source, each in found])
     return [(source, each) for (source, _), each in zip(found, linked, strict=True)]
 
@@ -58,7 +62,7 @@ def get_episode_at(request: Request, ports: Ports, at_ms: int) -> tuple[Source, 
 
 
 def entry_around(request: Request, ports: Ports, source: Source, episode: Episode) -> Entry:
-    """Return the entry that has an episode. Other nodes are asked only if it has several."""
+    """Return the entry that has an episode. Other nodes are asked only if they may know more."""
     name, since_ms = source.name_of(episode), max(0, episode.began_ms - ENTRY_MS_MAX)
 
     def find_among(named: Sequence[tuple[str, Episode]]) -> Entry | None:
@@ -67,7 +71,8 @@ def entry_around(request: Request, ports: Ports, source: Source, episode: Episod
     heads = source.past.episodes(since_ms=since_ms, limit=SEARCHED_MAX)
     linked = with_later_ends([(source.name_of(each), each) for each in heads])
     own = find_among([(source.name_of(each), each) for each in linked])
-    if own is None or len(own.parts) == 1:
+    is_watched = not any(each.is_upper_bound for each in episode.outages)
+    if own is None or (len(own.parts) == 1 and is_watched):
         return own or entries_of([(name, episode)])[0]
     every = all_episodes(request, ports, since_ms=since_ms)
     return find_among([(other.name_of(each), each) for other, each in every]) or own

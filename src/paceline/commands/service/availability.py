@@ -28,7 +28,7 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.history import Span
 from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
-from paceline.model.serving import serving_in
+from paceline.model.serving import find_left_running, serving_in
 from paceline.model.values.json import Json
 from paceline.ports.cib_store import CibSnapshot
 from paceline.ports.history import RECORDS_MAX
@@ -121,6 +121,7 @@ def _find_sample(source: Source, time_ms: int) -> Sample | None:
         serving=serving_in(moment.status),
         enabled={base_name(each.id) for each in found if not each.is_disabled},
         disabled={base_name(each.id) for each in found if each.is_disabled},
+        left_running=find_left_running(moment.status),
     )
 
 

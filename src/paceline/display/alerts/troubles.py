@@ -251,7 +251,7 @@ def _downtimes(view: StatusView, entries: Sequence[Entry]) -> Iterator[Downtime]
     }
     services |= {top.id: top.id for top in view.resources if top.id in services.values()}
     outages = (one for x in entries for one in (*x.whole.outages, *x.whole.client_outages))
-    for outage in (each for each in outages if each.ended_ms):
+    for outage in (each for each in outages if each.ended_ms and not each.is_length_unknown):
         if service := services.get(base_name(outage.resource)):
             yield Downtime(
                 service=service,

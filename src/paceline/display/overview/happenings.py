@@ -1,10 +1,12 @@
 """The history in an overview: what happened, and the details of an episode."""
 
 from collections.abc import Sequence
+from itertools import pairwise
 
 from msgspec.structs import replace
 
 from paceline.display.history import (
+    AFTER_UPGRADE,
     episode_line,
     is_bookkeeping,
     other_changes,
@@ -38,6 +40,7 @@ from paceline.model.text.plain_text import one_line
 HAPPENINGS_MAX = 10
 DECISIONS_MAX = 3
 """How many decisions of an episode are computed again for their reasons."""
+AWAY = "For what happened while this node was away, run: paceline history"
 
 
 def happening_of(entry: Entry) -> Happening:
@@ -48,7 +51,8 @@ def happening_of(entry: Entry) -> Happening:
     elif episode.has_fault:
         level = Level.WARNING
     elif episode.has_outage or not all(each.is_up for each in episode.effects):
-        level = Level.OFF if is_planned(episode) else Level.WARNING
+        ends_planned = bool(episode.outages) and all(each.is_planned for each in episode.outages)
+        level = Level.OFF if is_planned(episode) or ends_planned else Level.WARNING
     else:
         level = Level.WELL if episode.deeds and episode.had_quorum else Level.OFF
     what, outcome = entry_words(entry)
@@ -60,7 +64,30 @@ def happening_of(entry: Entry) -> Happening:
 def with_past(overview: Overview, entries: Sequence[Entry]) -> Overview:
     """Return the overview with this node's last entries, which come newest last."""
     newest = [x for x in reversed(entries) if is_worth_listing(x) and not is_bookkeeping(x.whole)]
-    return replace(overview, happenings=tuple(map(happening_of, newest[:HAPPENINGS_MAX])))
+    returns = _find_returns(entries) if len(overview.columns) > 1 else set()
+    told = map(happening_of, newest[:HAPPENINGS_MAX])
+    return replace(
+        overview, happenings=tuple(_as_return(x) if x.name in returns else x for x in told)
+    )
+
+
+def _find_returns(entries: Sequence[Entry]) -> set[str]:
+    """Return the entries in which this node came back to a cluster that may have gone on."""
+    episodes = sorted(((x.name, e) for x in entries for _, e in x.parts), key=lambda x: x[1].number)
+    found = set()
+    for (_, before), (name, episode) in pairwise(episodes):
+        first, last = episode.causes[0], before.causes[-1]
+        was_last = (last.kind, last.node) == ("node-left", first.node) and not before.is_cut
+        if first.kind == "began" and not (was_last or first.text.endswith(AFTER_UPGRADE)):
+            found.add(name)
+    return found
+
+
+def _as_return(told: Happening) -> Happening:
+    """The overview asks no other node, so it cannot tell that all was well meanwhile."""
+    outcome = f"{told.outcome.removesuffix('.')}. {AWAY}" if told.outcome else AWAY
+    level = Level.OFF if told.level is Level.WELL else told.level
+    return replace(told, level=level, outcome=outcome)
 
 
 def with_events(detail: Detail, events: Sequence[HistoryEvent]) -> Detail:
