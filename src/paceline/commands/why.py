@@ -35,7 +35,7 @@ from paceline.display.reasons.services import (
     trouble_lines,
     without_scores,
 )
-from paceline.display.services import serving_nodes
+from paceline.display.services import quorum_text, serving_nodes
 from paceline.display.status.activations import BlockingRecord, refusal_text
 from paceline.display.status.history import task_text
 from paceline.display.status.records import failure_record
@@ -156,11 +156,14 @@ def _service_blocks(
     now, view, parts = known.snapshot, known.view, tuple(primitives(tuple(states)))
     told = [explanations[each.id] for each in parts if each.id in explanations]
     nodes = serving_nodes(view, service.resources)
+    is_stopping = any(step.task in ("stop", "demote") for each in told for step in each.steps)
+    no_quorum = quorum_text(view, service.resources) if is_stopping or not nodes else ""
     if told and len(nodes) == 1 and is_staying(told, nodes[0]):
         yield "\n".join(staying_lines(now, service, told, nodes[0], node))
-    elif is_explained:
+    elif no_quorum or is_explained:
         asked = refusal_lines(told, node) if node else ()
-        yield "\n".join((outage_text(service, told), *asked, *trouble_lines(now, service)))
+        outage = f"{service.name} {no_quorum}" if no_quorum else outage_text(service, told)
+        yield "\n".join((outage, *asked, *trouble_lines(now, service)))
         yield "\n".join(_obstacles(told, view, holder_of))
     else:
         plain = {each.resource: without_scores(each) for each in told}

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from paceline.display.problems import names_are
 from paceline.display.status.view import StatusView, find_resources, primitives
 from paceline.model.identifiers import base_name
 from paceline.model.service.services import TIMER_PREFIX
@@ -44,6 +45,22 @@ def service_state(view: StatusView, main: str, nodes: Sequence[str]) -> str:
     if is_disabled(view, main):
         return "disabled"
     return "held" if view.is_held_elsewhere(main) else "down"
+
+
+def quorum_text(view: StatusView, resources: Sequence[str]) -> str:
+    """Return what the lack of quorum does to a service, as a predicate; "" if nothing."""
+    main = resources[0]
+    needs_none = view.option("no-quorum-policy") == "ignore" or any(
+        each in view.without_quorum for each in primitive_names(view, (main,))
+    )
+    if view.is_quorate or needs_none or is_disabled(view, main):
+        return ""
+    missing = [each.name for each in view.nodes if each.kind == "member" and not each.is_online]
+    why = f", because {names_are(missing)} missing" if missing else ""
+    what = "has to stop" if serving_nodes(view, resources) else "cannot start"
+    unseen = [each.name for each in view.nodes if each.is_unclean]
+    doubt = f" It may be running on {' or '.join(unseen)}." if unseen else ""
+    return f"{what} here: this node has no quorum{why}.{doubt}"
 
 
 def is_disabled(view: StatusView, resource: str) -> bool:

@@ -30,7 +30,7 @@ from paceline.display.failback import failback_text
 from paceline.display.paragraphs import columns
 from paceline.display.problems import HELD, remedy_text
 from paceline.display.service_files import file_lines, files_record
-from paceline.display.services import service_state, serving_nodes
+from paceline.display.services import quorum_text, service_state, serving_nodes
 from paceline.display.status.view import StatusView, find_resources, view_of
 from paceline.foresight.failover import Failover
 from paceline.foresight.takeover import Takeover, foresee_takeovers
@@ -70,7 +70,7 @@ class Shown:
     lacking: tuple[str, ...] = ()
     """A sentence for each service that it needs and that is down."""
     waiting: str = ""
-    """Why its stateless address is not here while a node is out of contact, and what ends that."""
+    """Why it is not here: there is no quorum, or a node out of contact has its address."""
     failback: str = ""
     """What it waits for, while it runs on another node than its preferred one."""
     is_in_maintenance: bool = False
@@ -142,8 +142,9 @@ def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict
         check = next((each for each in checks.get(main, ()) if not each.fault), None)
         lacking = find_down_needs(cluster, main) if service.needs else {}
         is_away = nodes and main in preferences and preferences[main].node not in nodes
+        no_quorum = "" if nodes else quorum_text(view, service.resources)
         found[name] = Shown(
-            waiting=_waiting_text(view, main),
+            waiting=_waiting_text(view, main) or (no_quorum and f"It {no_quorum}"),
             failback=failback_text(cluster, main) if is_away else "",
             lacking=tuple(f"It needs {need.name}, which {why}." for need, why in lacking.items()),
             service=replace(service, answers=present_answers(configuration, service)),
