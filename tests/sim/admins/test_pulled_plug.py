@@ -21,7 +21,9 @@ def test_first_advice_after_a_failed_attempt_is_to_confirm_that_the_node_is_off(
         cluster.change("pcs resource create x ocf:heartbeat:Dummy", "pcs resource move x node2")
         cluster.unplug("node2")
         cluster.wait(10)
-        assert [each["text"][:4] for each in incident(cluster)["remedies"]] == ["Wait"]
+        wait, confirm = incident(cluster)["remedies"]
+        assert wait["text"].startswith("Wait") and not confirm["is_first"]
+        assert confirm["text"].startswith("If its fence device has no power either")
         for seconds in (25, 60):
             cluster.wait(seconds)
             assert "Pending Fencing Actions" in cluster.do("pcs status")
