@@ -79,7 +79,7 @@ def play_pulled_plug(scene: Scene) -> None:
     stage.until(
         survivor,
         "paceline overview",
-        expect=(f"paceline stonith confirm {lost}",),
+        expect=("1. DANGER", f"paceline stonith confirm {lost}"),
         seconds=WAIT_SECONDS,
         means="The site is up. A service with data would wait for that confirmation.",
     )
