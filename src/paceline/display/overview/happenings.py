@@ -40,7 +40,7 @@ from paceline.model.text.plain_text import one_line
 HAPPENINGS_MAX = 10
 DECISIONS_MAX = 3
 """How many decisions of an episode are computed again for their reasons."""
-AWAY = "For what happened while this node was away, run: paceline history"
+AWAY = "For what happened while this node was down, run: paceline history"
 
 
 def happening_of(entry: Entry) -> Happening:
