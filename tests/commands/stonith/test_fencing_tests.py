@@ -41,7 +41,9 @@ class Admin(Prompt):
             super()._ports(places),
             files=SimpleNamespace(read=lambda _: CONF),
             open_engine_tools=lambda: SimpleNamespace(quorum_text=lambda: quorum),
-            open_peers=lambda: SimpleNamespace(ask=lambda asked, _, **__: [(asked[0][0], read)]),
+            open_peers=lambda: SimpleNamespace(
+                ask=lambda asked, _, **__: [(asked[0][0], read)], is_local=lambda name: name == "a"
+            ),
             open_node=lambda: SimpleNamespace(
                 services=SimpleNamespace(begin_states=lambda _: tuple)
             ),
