@@ -21,7 +21,7 @@ PLACING = {
     "replica/member": "stateless/* announcer",
     "model": "stateless gateways",
     "adapters/host": "neighbors places known_hosts uplinks client_network address_probes replies"
-    " connections",
+    " connections segment",
     "daemon": "network_survey stateless",
 }
 """By folder: all modules that have a say in which node gets an address."""

@@ -1,16 +1,22 @@
 """The test of carrier and gateway before a fence race, with the real kernel in namespaces."""
 
 import asyncio
+from ipaddress import ip_address
 
 import pytest
 from tests.adapters.test_address_probes import net
 from tests.daemon.test_driver import FakeClock
+from tests.daemon.test_server import ask, talk
 
+from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.host.client_network import ClientNetworks, is_unreachable
+from paceline.api.service_checks import WatchDriver
 from paceline.daemon.stateless import StatelessAddresses
 from paceline.model.address_probe import Obstacle
 from paceline.model.client_network import Connection, VirtualAddress
+from paceline.model.service.observation import Hearing
 from paceline.replica.effects import ProbeNetwork
+from paceline.services.questions import AskNetwork
 
 __all__ = ["net"]
 pytestmark = pytest.mark.lab
@@ -76,7 +82,7 @@ def test_device_is_unreachable_only_if_it_is_local_and_silent(net):
 @pytest.mark.smoke
 @pytest.mark.parametrize("net", [("198.51.100.", 24)], indirect=True, ids=["IPv4"])
 def test_daemon_tells_the_replica_what_it_has_found(net):
-    async def ask(**more):
+    async def probe_network(**more):
         events = asyncio.Queue()
         probe = ProbeNetwork(
             operation_id="1", addresses=(), target="n", devices=(net.address,), **more
@@ -88,9 +94,9 @@ def test_daemon_tells_the_replica_what_it_has_found(net):
         return await asyncio.wait_for(events.get(), 60)
 
     net.node.run(f"ip route add default via {net.gateway}")
-    found = asyncio.run(ask())
+    found = asyncio.run(probe_network())
     assert (found.connection, found.is_device_unreachable) == (Connection.NO_GATEWAY, True)
-    found = asyncio.run(ask(is_for_clients=False))
+    found = asyncio.run(probe_network(is_for_clients=False))
     assert (found.connection, found.is_device_unreachable) == (Connection.CONNECTED, True)
 
 
@@ -109,6 +115,8 @@ def judge(net):
 def test_gateway_counts_only_once_it_has_answered(net, is_default):
     far = "fd09::/64" if ":" in net.address else "203.0.113.0/24"
     net.node.run(f"ip route add {'default' if is_default else far} via {net.gateway}")
+    # After 5 s, the other host would introduce its link-local address, which then counts as a host.
+    net.other.run("echo 3600 >/proc/sys/net/ipv6/neigh/eth0/delay_first_probe_time")
     connected = (Obstacle.NONE, Obstacle.NONE, Connection.CONNECTED)
     assert judge(net) == connected
     net.give(net.other, net.gateway)
@@ -136,3 +144,37 @@ def test_another_host_allows_a_takeover_but_does_not_open_the_fence_gate(net):
         assert net.networks.test(addresses) is Connection.NO_GATEWAY
         net.give(net.other, net.address)  # That host is the holder now, and would be lost with it.
         assert net.networks.survey(addresses) == {net.address: Obstacle.NO_GATEWAY}
+
+
+def test_gateway_that_has_answered_only_the_watch_counts_in_a_fence_race(net):
+    far = "fd09::/64" if ":" in net.address else "203.0.113.0/24"
+    net.node.run(f"ip route add {far} via {net.gateway}")
+    net.give(net.other, net.gateway)
+    net.give(net.node, net.address)
+    with net.node.entered():
+        assert net.networks.hear(ip_address(net.address)).gateway
+        net.other.run(f"ip address delete {net.gateway}/{net.length} dev eth0")
+        assert net.networks.test([VirtualAddress(ip=net.address)]) is Connection.NO_GATEWAY
+
+
+@pytest.mark.smoke
+@pytest.mark.parametrize("net", [("198.51.100.", 24)], indirect=True, ids=["IPv4"])
+def test_watch_gets_its_answers_from_the_probe_of_the_daemon(net, tmp_path):
+    daemon = DaemonClient({"PACELINE_RUNTIME_DIR": str(tmp_path)})
+    watch = WatchDriver(daemon, tmp_path, None)
+
+    def hear(address):
+        return watch._reply_to(AskNetwork(resource="web", address=address), print)
+
+    async def say(reader, writer, _notes):
+        heard = Hearing(gateway=True, others=True, address=True)
+        assert await asyncio.to_thread(hear, net.address) == heard
+        assert await asyncio.to_thread(hear, "203.0.113.9") is None
+        assert (await ask(reader, writer, {"do": "hear", "address": "x"}))["code"] == "bad-request"
+
+    net.node.run(f"ip route add default via {net.gateway}")
+    net.give(net.other, net.gateway)
+    net.give(net.other, net.address)
+    with net.node.entered():
+        talk(tmp_path, say, surveys=True)
+    assert hear(net.address) is None

@@ -6,7 +6,7 @@ from ipaddress import ip_address
 import pytest
 from tests.harness.namespaces import hosts
 
-from paceline.adapters.host import neighbors
+from paceline.adapters.host import client_network, neighbors, segment
 from paceline.model.service.observation import Hearing
 
 pytestmark = pytest.mark.lab
@@ -22,7 +22,7 @@ class Network:
         self.gateway, self.host, self.guest, self.service, self.own = (
             f"{prefix}{each}" for each in (1, 7, 8, 30, 31)
         )
-        self.length, self.neighbors = length, neighbors.Neighbors()
+        self.length, self.networks = length, client_network.ClientNetworks()
         self.outside.connect("eth0", self.node)
         self.give(self.node, self.own)
         for each in (self.host, self.gateway, self.service):
@@ -42,13 +42,13 @@ class Network:
 
     def hear(self):
         with self.node.entered():
-            return self.neighbors.hear(ip_address(self.service))
+            return self.networks.hear(ip_address(self.service))
 
 
 @pytest.fixture(params=[("198.51.100.", 24), ("fd00::", 64)], ids=["IPv4", "IPv6"])
 def net(request, monkeypatch):
-    monkeypatch.setattr(neighbors, "SHARED_S", 0)
-    monkeypatch.setattr(neighbors, "TABLES_S", 0)
+    monkeypatch.setattr(client_network, "SHARED_S", 0)
+    monkeypatch.setattr(segment, "TABLES_S", 0)
     with hosts() as make_host:
         yield Network(make_host, *request.param)
 
@@ -86,7 +86,7 @@ def test_gateway_and_hosts_are_still_asked_after_the_kernel_forgot_them(net):
 
 
 def test_living_host_is_found_among_many_dead_ones_and_then_always_asked(net, monkeypatch):
-    monkeypatch.setattr(neighbors, "WAITS_S", (0.1, 0.2))
+    monkeypatch.setattr(segment, "WAITS_S", (0.1, 0.2))
     for number in (2, 3, 4, 5, 6):
         dead = f"{net.gateway[:-1]}{number} dev eth0 lladdr 02:00:00:00:00:0{number}"
         net.node.run(f"ip neighbor add {dead} nud reachable")
@@ -96,7 +96,7 @@ def test_living_host_is_found_among_many_dead_ones_and_then_always_asked(net, mo
 
 
 def test_host_that_answered_last_is_heard_as_soon_as_an_outage_ends(net, monkeypatch):
-    monkeypatch.setattr(neighbors, "WAITS_S", (0.1, 0.2))
+    monkeypatch.setattr(segment, "WAITS_S", (0.1, 0.2))
     net.meet(net.host)
     assert net.hear().others
     net.node.run(f"ip neighbor delete {net.host} dev eth0")
@@ -118,7 +118,7 @@ def test_hosts_count_on_a_macvlan_interface(net):
 
 
 def test_holder_neither_waits_for_its_address_nor_asks_in_its_name(net, monkeypatch):
-    monkeypatch.setattr(neighbors, "WAITS_S", (3600,))
+    monkeypatch.setattr(segment, "WAITS_S", (3600,))
     net.take(net.outside, net.service)
     net.take(net.node, net.own)
     net.give(net.node, net.service)
@@ -162,5 +162,5 @@ def test_hardware_address_of_another_host_is_found(net):
     with net.node.entered():
         host = ip_address(net.host)
         free = [host + 100 + number for number in range(20)]
-        assert net.neighbors.find_hardware([ip_address(net.own), *free, host]) == {host: hardware}
-        assert net.neighbors.addresses() == {f"{net.own}/{net.length}": "eth0"}
+        assert neighbors.find_hardware([ip_address(net.own), *free, host]) == {host: hardware}
+        assert neighbors.read_interfaces() == {f"{net.own}/{net.length}": "eth0"}

@@ -11,6 +11,7 @@ from paceline.adapters.process.loop_turns import LoopTurns
 from paceline.daemon.answers import Answerer
 from paceline.daemon.driver import Driver
 from paceline.daemon.loop import StallMeter, make_loop
+from paceline.daemon.network_survey import NetworkSurvey
 from paceline.daemon.notes import NoteLog
 from paceline.daemon.server import SOCKET_NAME, SocketServer
 from paceline.daemon.settings import Settings
@@ -77,7 +78,14 @@ class NoHands:
     """An outside that nothing may be asked of."""
 
 
-def talk(folder: Path, say: Talk, replica: Echo | None = None, *, seconds_max: float = 10) -> Echo:
+def talk(
+    folder: Path,
+    say: Talk,
+    replica: Echo | None = None,
+    *,
+    seconds_max: float = 10,
+    surveys: bool = False,
+) -> Echo:
     """Serve on a socket in `folder` and let `say` talk to it."""
     clock = SteadyClock()
     meter = StallMeter(clock)
@@ -105,6 +113,7 @@ def talk(folder: Path, say: Talk, replica: Echo | None = None, *, seconds_max: f
         notes=notes,
         clock=clock,
         check_configuration=check,
+        probe_network=NetworkSurvey(notes, loop).hear if surveys else None,
     )
     server = SocketServer(folder, answerer, notes.say)
 

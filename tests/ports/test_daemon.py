@@ -28,6 +28,7 @@ CALLS: dict[str, tuple[Callable[[Daemon], object], wire.Ask]] = {
     ),
     "internals": (Daemon.internals, wire.AskInternals()),
     "identify": (Daemon.identify, wire.AskIdentify()),
+    "hear": (lambda daemon: daemon.hear("192.0.2.1"), wire.AskHear(address="192.0.2.1")),
     "wait": (
         lambda daemon: daemon.wait("quorate", timeout_ms=5, waited_ms=7, slack_ms=9),
         wire.AskWait(until=wire.Goal.QUORATE, timeout_ms=5, waited_ms=7),

@@ -33,7 +33,7 @@ from paceline.model.configuration import Configuration
 from paceline.model.errors import UnreachableError
 from paceline.model.resource_tree import virtual_ips
 from paceline.model.service.decision import AVOID_PREFIX
-from paceline.model.service.observation import Answer
+from paceline.model.service.observation import Answer, Hearing
 from paceline.model.service.preference import FAILBACK_PREFIX
 from paceline.model.service.user_commands import CHECK_COMMAND
 from paceline.model.snapshot import Snapshot
@@ -63,6 +63,8 @@ CARRIER_S = 0.25
 PAUSE_S_MIN, PAUSE_FACTOR = 0.1, 10
 """After a look at the state, wait ten times as long as it took: a large cluster is slow to read."""
 WATCH_MS, PUBLISH_MS_MAX = 30_000, 5_000
+PROBES_MAX = 64
+"""How many of the daemon's 200 connections may wait for a probe of the network."""
 _SIGNS = tuple(each.encode() for each in (CHECK, AVOID_PREFIX, FAILBACK_PREFIX, CHECK_COMMAND))
 
 
@@ -137,7 +139,7 @@ class WatchDriver:
         self._daemon, self._state, self._system = daemon, state, system
         self._news: SimpleQueue[Callable[[], None]] = SimpleQueue()
         self._kernel, self._interfaces = InterfaceWatch(), InterfaceMemory()
-        self._traffic = TrafficMeter()
+        self._traffic, self._probes = TrafficMeter(), threading.Semaphore(PROBES_MAX)
         self._writer = ThreadPoolExecutor(max_workers=1)  # A frozen disk must not stop the watch.
         self._watch: NodeWatch | None = None
         self._configuration: Configuration | None = None
@@ -217,7 +219,7 @@ class WatchDriver:
                     return self._system.run_check(command)
                 return ask_server(question, deliver)
             case AskNetwork():
-                return self._system.neighbors.hear(ip_address(question.address))
+                return self._hear(question.address)
             case AskKernel():
                 return self._traffic.measure(question.addresses, question.ports, question.ignored)
             case Resolve():
@@ -225,6 +227,13 @@ class WatchDriver:
                 return next((each for each in found if not ip_address(each).is_loopback), None)
             case _:
                 assert_never(question)
+
+    def _hear(self, address: str) -> Hearing | None:
+        """Ask the daemon, which has the node's only probe of the network."""
+        with self._probes, suppress(UnreachableError):
+            hearing = self._daemon.hear(address)
+            return None if hearing is None else msgspec.convert(hearing, Hearing)
+        return None
 
 
 def ask_server(question: AskServer, deliver: Callable[[Reply], None]) -> Reply:

@@ -5,6 +5,7 @@ import pwd
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
 from dataclasses import dataclass
 from functools import partial
+from ipaddress import ip_address
 from itertools import count
 from typing import ParamSpec, Protocol, TypeVar, assert_never
 
@@ -41,10 +42,12 @@ from paceline.daemon.permissions import (
 from paceline.daemon.stored_attributes import CLIENT, with_stored
 from paceline.daemon.terminate import askers_of, with_asker
 from paceline.model.errors import InvalidRequestError, PacelineError
+from paceline.model.gateways import Address
 from paceline.model.health.node_report import NodeReport
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.replan_reasons import replan_text
 from paceline.model.rights import ENABLE, Right
+from paceline.model.service.observation import Hearing
 from paceline.model.status import ChangeOrigin, ClusterStatus, EngineOutage
 from paceline.model.text.plain_text import as_plain_json, as_plain_text
 from paceline.model.values.node_name import find_name
@@ -59,6 +62,7 @@ from paceline.ports.daemon_protocol import (
     AskFence,
     AskForgetFencing,
     AskForgetNode,
+    AskHear,
     AskIdentify,
     AskInternals,
     AskRelease,
@@ -121,6 +125,8 @@ UNPLANNABLE = (
 Json = dict[str, object]
 PlanTrial = Callable[[bytes, bytes, ClusterStatus], Awaitable[str]]
 """Takes the running and the submitted configuration; returns why only the latter has no plan."""
+NetworkProbe = Callable[[Address], Awaitable[Hearing | None]]
+"""Takes a virtual IP; returns who answers in its network, or None if that cannot be asked."""
 ProcessStamp = Callable[[int], str]
 """Returns the stamp of the process with this pid, and "" if none runs."""
 _Arguments = ParamSpec("_Arguments")
@@ -225,6 +231,7 @@ class Answerer:
         clock: Clock,
         check_configuration: Checker,
         find_plan_error: PlanTrial | None = None,
+        probe_network: NetworkProbe | None = None,
         stamp_of: ProcessStamp | None = None,
         figures: Callable[[], dict[str, str]] = dict,
         is_engine_blocked: Callable[[], bool] = lambda: False,
@@ -244,6 +251,7 @@ class Answerer:
         self._clock = clock
         self._check = check_configuration
         self._find_plan_error = find_plan_error
+        self._probe_network = probe_network
         self.stamp_of = stamp_of or partial(stamp_of_process, identity.boot_id)
         self._numbers = count(1)
         self._unmanaged: Unmanaged | None = None
@@ -262,6 +270,8 @@ class Answerer:
                 return encode_line(await self._wait(ask, peer))
             case AskWatch():
                 return encode_line(await self._watch(ask))
+            case AskHear():
+                return encode_line(await self._hear(ask))
             case AskIdentify():
                 owner = {"node": self._identity.node, "pid": peer.pid}
                 return encode_line({"ok": True, **owner, "stamp": self.stamp_of(peer.pid)})
@@ -447,6 +457,14 @@ class Answerer:
 
         await self._driver.wait_until(lambda: mark() != ask.seen, timeout_ms=ask.timeout_ms)
         return {"ok": True, "mark": mark()}
+
+    async def _hear(self, ask: AskHear) -> Json:
+        try:
+            address = ip_address(ask.address)
+        except ValueError as problem:
+            return refusal("bad-request", str(problem))
+        hearing = await self._probe_network(address) if self._probe_network else None
+        return {"ok": True, "hearing": msgspec.to_builtins(hearing)}
 
     def _internals(self) -> dict[str, str]:
         return {

@@ -510,6 +510,7 @@ class Daemon:
             clock=self._clock,
             check_configuration=check,
             find_plan_error=trial,
+            probe_network=self._survey.hear,
             figures=figures,
             is_engine_blocked=lambda: link.is_blocked,
             find_engine_outage=link.restarter.find_outage,

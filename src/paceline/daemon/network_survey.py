@@ -1,8 +1,9 @@
-"""Test the clients' networks while all is well, so that a failover meets no surprise."""
+"""Probe the clients' networks regularly, and whenever the watch of the services asks."""
 
 import asyncio
 import threading
 from collections.abc import Callable
+from concurrent.futures import Future
 from contextlib import suppress
 
 from paceline.adapters.host.client_network import ClientNetworks
@@ -12,6 +13,7 @@ from paceline.daemon.notes import NoteLog
 from paceline.model.address_probe import Obstacle
 from paceline.model.client_network import VirtualAddress
 from paceline.model.health.node_report import UNREACHED_GATEWAY, UNREACHED_NETWORK
+from paceline.model.service.observation import Hearing
 
 PAUSE_S = 5.0
 
@@ -46,6 +48,24 @@ class NetworkSurvey:
             await asyncio.sleep(PAUSE_S)
             while thread.is_alive():  # noqa: ASYNC110  # Only several silent gateways take so long.
                 await asyncio.sleep(PAUSE_S)
+
+    async def hear(self, address: Address) -> Hearing | None:
+        """Return who answers now in the network of a virtual IP; None if that cannot be asked."""
+        result: Future[Hearing | None] = Future()
+        result.set_running_or_notify_cancel()  # The probe goes on if the client leaves.
+
+        def probe() -> None:
+            hearing = None
+            try:
+                hearing = self.networks.hear(address)
+            finally:
+                result.set_result(hearing)
+
+        try:
+            threading.Thread(target=probe, daemon=True).start()
+        except RuntimeError:  # No thread can be started at the moment.
+            return None
+        return await asyncio.wrap_future(result)
 
     def _test(self, addresses: tuple[VirtualAddress, ...]) -> None:
         self._obstacles = self.networks.survey(addresses)

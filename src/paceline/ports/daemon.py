@@ -136,6 +136,11 @@ class Daemon(ABC):
         """Ask how the daemon knows this process."""
         return IdentityAnswer(self.ask(_request("identify")))
 
+    def hear(self, address: str) -> JsonRecord | None:
+        """Probe the network of a virtual IP. Return a `Hearing` as JSON, or None without one."""
+        hearing = self.ask(_request("hear", address=address)).get("hearing")
+        return hearing if isinstance(hearing, Mapping) else None
+
     def wait(
         self, until: GoalName, *, timeout_ms: int, waited_ms: int = 0, slack_ms: int = 0
     ) -> DaemonAnswer:

@@ -70,6 +70,12 @@ The mark is another one whenever the state may have changed. The answer comes as
 
 That is the asking process, as the owner of a temporary change. Daemons up to 0.4.0 refuse it.
 
+    {"do": "hear", "address": "192.0.2.10"}  -> {"ok": true, "hearing": {Hearing}}
+
+The daemon probes the network of that virtual IP, which can take seconds. `hearing` is
+`model.service.observation.Hearing`, or null if that network cannot be asked. Daemons up to 0.6.0
+refuse the request.
+
     {"do": "internals"}          -> {"ok": true, "internals": {"name": "value", ...}}
     {"do": "subscribe", "level": "notice"}
       -> {"ok": true}, then a line per note:
@@ -269,6 +275,13 @@ class AskIdentify(Struct, frozen=True, kw_only=True, tag_field="do", tag="identi
     user: str = ""
 
 
+class AskHear(Struct, frozen=True, kw_only=True, tag_field="do", tag="hear"):
+    """Probe who answers this node in the network of a virtual IP."""
+
+    address: str
+    user: str = ""
+
+
 class AskInternals(Struct, frozen=True, kw_only=True, tag_field="do", tag="internals"):
     """Read figures for people."""
 
@@ -297,7 +310,7 @@ AskChange = (
     | AskShutdown
 )
 _AskOther = AskStoreAttributes | AskWait | AskWatch | AskIdentify | AskInternals | AskSubscribe
-Ask = AskState | AskChange | _AskOther
+Ask = AskState | AskChange | AskHear | _AskOther
 _WithValues = AskSetAttributes | AskStoreAttributes | AskSetTicket
 
 _DECODER: msgspec.json.Decoder[Ask] = msgspec.json.Decoder(Ask)

@@ -20,7 +20,7 @@ CHUNK_BYTES = 1 << 16
 ANSWER_SLACK_MS = 5_000
 """What the socket waits longer than the daemon itself does."""
 RESTART_LOOK_S = 0.05
-READS = ("state", "internals", "watch", "wait", "identify")
+READS = ("state", "internals", "watch", "wait", "identify", "hear")
 """These requests change nothing, so they may be sent again."""
 DENIED = "permission denied: only root and members of the group haclient may use the cluster"
 

@@ -1,22 +1,27 @@
-"""Test the clients' carrier and gateway, and whether fence devices are reachable."""
+"""Answer all questions about the clients' networks, and whether fence devices are reachable."""
 
 import socket
 from collections.abc import Callable, Iterator, Sequence, Set
 from contextlib import suppress
+from dataclasses import replace
 from ipaddress import ip_address
 
 from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.host import network_tables as tables
 from paceline.adapters.host.known_hosts import KnownHosts
-from paceline.adapters.host.network_tables import Address
+from paceline.adapters.host.network_tables import Address, Network
 from paceline.adapters.host.places import Place, find_answers, find_gateways, find_place
+from paceline.adapters.host.segment import Pace, Segment, Targets
 from paceline.model.address_probe import Obstacle
 from paceline.model.client_network import Connection, VirtualAddress
+from paceline.model.service.observation import Hearing
 
 RESOLVE_MS_MAX = 300
 """A fencing waits for the lookup, and the name server may have been on the lost node."""
+SHARED_S = 0.25
+"""For this long, the answer of a gateway or host counts for all services in its network."""
 
-Network = tuple[int, Address]
+Attachment = tuple[int, Address]
 """An interface's index, and any address of a network on it."""
 
 
@@ -30,10 +35,36 @@ class ClientNetworks:
         """
         self._defaults, self._on_mute = _read_defaults(), on_mute
         self._hosts: dict[tuple[str, int], KnownHosts] = {}
+        self._segments: dict[tuple[str, Network], Segment] = {}
+        self._paces: dict[str, Pace] = {}
+        self._watched: frozenset[Address] = frozenset()
 
     def known_hosts(self, place: Place) -> KnownHosts:
         """Return the gateways at a place, and the hosts that can stand in for them."""
         return self._hosts.setdefault((place.device.name, place.network.version), KnownHosts())
+
+    def _segment(self, place: Place) -> Segment:
+        new = Segment(self.known_hosts(place), self._paces.setdefault(place.device.name, Pace()))
+        return self._segments.setdefault((place.device.name, place.network), new)
+
+    def hear(self, address: Address) -> Hearing | None:
+        """Ask for a virtual IP, and for the gateways and hosts in its network, for the watch.
+
+        None means that the network is not local, or cannot be asked. Many questions at once wait
+        for their turns.
+        """
+        virtual = self._watched = self._watched | {address}
+        with suppress(OSError):
+            place = find_place(address, virtual)
+            if place and address not in place.local and self._segment(place).pace.wait():
+                place = find_place(address, virtual)
+            if place is not None:
+                segment = self._segment(place)
+                targets = segment.regular_targets(place, virtual)
+                if address not in place.local:
+                    targets = replace(targets, address=address)
+                return segment.probe(place, targets, shared_s=SHARED_S).hearing
+        return None
 
     def test(self, addresses: Sequence[VirtualAddress]) -> Connection:
         """Return the result for the worst interface. This blocks for about a second if it fails."""
@@ -79,10 +110,11 @@ class ClientNetworks:
         if not required:
             return Obstacle.NONE
         held = sorted(each for each in virtual - place.local if each in place.network)
-        holder = b"".join(find_answers(place, held[:1]).values()) if held else b""
+        segment = self._segment(place)
+        holder = segment.probe(place, Targets(address=held[0])).holder if held else b""
         # The holder will not answer when its address is to be taken over.
         asked = hosts.choose(place, {*virtual, *routes}, holder)
-        is_heard = bool(asked and hosts.hear(find_answers(place, asked)))
+        is_heard = segment.probe(place, Targets(hosts=asked)).hearing.others
         if (holder or is_heard) and not any(map(hosts.gateways.has_answered, required)):
             if not self._hears(place, required):  # The network may have only just come up.
                 for gateway in required:
@@ -108,11 +140,7 @@ class ClientNetworks:
 
     def _hears(self, place: Place, gateways: Sequence[Address]) -> bool:
         """A gateway that is this machine's guest counts too: the clients come through it."""
-        answers, known = find_answers(place, gateways), self.known_hosts(place)
-        for gateway in answers:
-            known.gateways.note_answer(gateway)
-        known.hear_landmarks(place, answers)
-        return bool(answers)
+        return self._segment(place).probe(place, Targets(gateways=gateways)).has_gateway
 
 
 def is_unreachable(host: str, addresses: Sequence[VirtualAddress]) -> bool:
@@ -131,15 +159,15 @@ def _is_silent(address: Address, virtual: Set[Address]) -> bool:
     return not find_answers(place, (address,))
 
 
-def _read_defaults() -> list[Network]:
-    found: list[Network] = []
+def _read_defaults() -> list[Attachment]:
+    found: list[Attachment] = []
     for version in tables.FAMILIES:
         with suppress(OSError):
             found += [(x.device, x.address) for x in tables.read_gateways(version) if x.is_default]
     return found
 
 
-def _find_networks(addresses: Sequence[VirtualAddress]) -> Iterator[Network]:
+def _find_networks(addresses: Sequence[VirtualAddress]) -> Iterator[Attachment]:
     for each, place in _find_places(addresses):
         with suppress(OSError):
             address = ip_address(each.ip)

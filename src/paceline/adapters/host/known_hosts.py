@@ -1,7 +1,7 @@
 """The hosts whose answer shows that this machine is connected to a network (ADR 26).
 
-The takeover, the fence race and the watch of the services all choose whom to ask here, and judge
-the answers here. The daemon has its own instances, so that it needs no other process.
+The takeover and the probe of the network (`segment`) choose whom to ask here, and judge the answers
+here. Only the daemon has instances.
 """
 
 import threading
@@ -22,30 +22,16 @@ class KnownHosts:
     Only a few are asked at a time, so they take turns. All methods raise OSError.
     """
 
-    def __init__(self, *, trusts_macvlan: bool = False) -> None:
-        """Know none yet.
-
-        On macvlan and ipvlan, guests on the same interface cannot be told from other hosts. Only a
-        caller that compares its result with another node's may count them, by `trusts_macvlan`.
-        """
-        self._trusts_macvlan = trusts_macvlan
+    def __init__(self) -> None:
+        """Know none yet."""
         self.gateways = Gateways()
         self._uplinks = Uplinks()
-        self._routed: list[Address] = []
         self._lock = threading.Lock()
         self._queue: list[Address] = []
 
     def required_gateways(self, place: Place, virtual: Set[Address]) -> list[Address]:
         """Return the gateways of which one must answer, for a node that decides alone."""
         return self.gateways.required(find_gateways(place, virtual))
-
-    def last_gateways(self, place: Place, virtual: Set[Address]) -> list[Address]:
-        """Return the gateways, also after the kernel has dropped their routes with a link.
-
-        They may be gone for good, so their silence counts only if another node hears its own.
-        """
-        self._routed = list(find_gateways(place, virtual)) or self._routed
-        return self._routed
 
     def choose(
         self,
@@ -54,13 +40,17 @@ class KnownHosts:
         unfit_mac: bytes = b"",
         *,
         kept: Sequence[Address] = (),
+        trusts_macvlan: bool = False,
     ) -> list[Address]:
         """Return the hosts to ask now. Those that the kernel has heard lately have two places.
 
         `kept` come first, and do not have to wait for their turn.
+
+        On macvlan and ipvlan, guests on the same interface cannot be told from other hosts. Only a
+        caller that compares its result with another node's may count them, by `trusts_macvlan`.
         """
         device = place.device
-        if device.kind in ("macvlan", "ipvlan") and device.lower and not self._trusts_macvlan:
+        if device.kind in ("macvlan", "ipvlan") and device.lower and not trusts_macvlan:
             return []
         self._uplinks.learn(device)
         neighbors = tables.read_neighbors(place.network.version, device.index)

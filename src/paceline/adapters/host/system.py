@@ -16,7 +16,7 @@ from typing import assert_never
 from paceline.adapters.auth.expiry import expiry_ms
 from paceline.adapters.executor.service import UNIT_FOLDERS, has_unit_file, unit_name
 from paceline.adapters.host.handshakes import try_handshakes
-from paceline.adapters.host.neighbors import Neighbors
+from paceline.adapters.host.neighbors import find_hardware, read_interfaces
 from paceline.adapters.host.os_release import read_os_release
 from paceline.adapters.host.user_commands import program_environment, run_user_command, why_refused
 from paceline.adapters.process.run_command import RC_NOT_STARTED, Completed, run_bounded
@@ -53,7 +53,6 @@ class LocalSystem:
 
     def __init__(self, environment: Mapping[str, str]) -> None:
         """Programs get only PATH and Paceline's own variables."""
-        self.neighbors = Neighbors()
         self._environment = program_environment(environment)
         self._path = self._environment["PATH"]
 
@@ -65,7 +64,7 @@ class LocalSystem:
             raise refusal("too-many", f"more than {ITEMS_MAX} names in one request")
         for path in paths:
             _check_path(path)
-        interfaces = self.neighbors.addresses() if request.with_network else {}
+        interfaces = read_interfaces() if request.with_network else {}
         site_ms = SLOW_SITE_MS_MAX if request.waits_long else SITE_MS_MAX
         answers = _ask_sites(request.sites, site_ms) if request.sites else ()
         system = read_os_release()
@@ -217,7 +216,7 @@ class LocalSystem:
                 addresses[text] = ip_address(text)
             except ValueError as error:
                 raise refusal("no-address", f"'{text}' is not an IP address") from error
-        found = self.neighbors.find_hardware(addresses.values())
+        found = find_hardware(addresses.values())
         return {text: found[address] for text, address in addresses.items() if address in found}
 
     def _listeners(self) -> tuple[Listener, ...]:
