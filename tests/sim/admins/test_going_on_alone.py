@@ -189,6 +189,45 @@ def test_partner_that_returns_with_only_the_witness_starts_no_second_copy(setup)
         assert len(cluster.nodes_of("server")) == 1
 
 
+@pytest.mark.parametrize(("setup", "dead"), [("witness", "node1"), ("bmcs", "node1 node3")])
+@pytest.mark.safety("0.7.0")
+def test_without_fencing_no_second_quorum_is_made_unless_forced(setup, dead):
+    with database_on_node1(setup, nodes=len(dead.split()) + 1) as cluster:
+        engine = cluster.world.engine
+        cluster.change("pcs property set stonith-enabled=false --force")
+        if engine.device:
+            lose_witness(cluster)
+        for name in dead.split():
+            cluster.unplug(name)
+        cluster.wait(60)
+        end = cluster.run(f"paceline stonith confirm {dead} --yes", "node2")
+        engine.cut([frozenset({2})])
+        if engine.device:
+            engine.device.repair()
+            engine.device.cut_off(frozenset({2}))
+        for name in dead.split():
+            boot(cluster, name)
+        cluster.wait(300)
+        assert cluster.nodes_of("server") == ["node1"]
+        assert end.status == 1 and "run twice" in end.err and "--force" in end.err
+
+
+@pytest.mark.parametrize(("is_empty", "option"), [(False, "--force"), (True, "--yes")])
+def test_without_fencing_the_survivor_goes_on_if_forced_or_nothing_can_run_twice(is_empty, option):
+    with database_on_node1("witness") as cluster:
+        cluster.change("pcs property set stonith-enabled=false --force")
+        if is_empty:
+            cluster.change("pcs resource delete db")
+        lose_witness(cluster)
+        cluster.unplug("node1")
+        cluster.wait(60)
+        cluster.world.judge.saw_confirmed_off("node1")
+        cluster.do(f"{CONFIRM} {option}", on="node2")
+        cluster.wait(30)
+        assert snapshot(cluster).status.is_quorate
+        assert cluster.nodes_of("server") == ([] if is_empty else ["node2"])
+
+
 @pytest.mark.parametrize("program", ["paceline", "pcs"])
 def test_node_that_has_the_vote_of_the_witness_is_refused(program):
     with database_on_node1("witness") as cluster:

@@ -15,11 +15,12 @@ from paceline.commands.request.snapshots import cluster_of, status_of, view_of_s
 from paceline.display.problems import names_are
 from paceline.model.corosync.votes import Votes
 from paceline.model.errors import UnreachableError, refusal
-from paceline.model.stateless import find_address_waits
+from paceline.model.stateless import find_address_waits, find_needing_fencing
 from paceline.model.status import NodeKind
 from paceline.model.text.tool_output import read_fields
 from paceline.ports.node_calls import ReadServices, Service, ServiceAction, ServicesRead
 from paceline.ports.peers import CONNECT_MS_MAX
+from paceline.replica.member.settings import read_settings
 
 QUORUM_MS_MAX, LOOK_MS = 5_000, 100
 """How long the daemons may take to notice that Corosync has quorum."""
@@ -91,23 +92,54 @@ def witness_warnings(ports: Ports, names: Sequence[str]) -> list[str]:
     ]
 
 
+def check_may_regain_quorum(request: Request, ports: Ports) -> None:
+    """Raise InvalidRequestError if `regain_quorum` is unsafe, unless that is forced."""
+    if (votes := _find_short_votes(ports)) is None:
+        return
+    _check_may_lower(request, ports, votes)
+    snapshot, missing = ports.cib.read(), [x for x in votes.votes if x not in votes.members]
+    if (
+        votes.held(missing, has_device=True) >= votes.needed_votes
+        and not read_settings(snapshot.document, ports.now_ms()).is_fencing_on
+        and find_needing_fencing(cluster_of(snapshot, ports.now_ms()).configuration)
+    ):
+        names = " and ".join(missing)
+        voters = f"{names} and the witness" if votes.device_votes else names
+        request.findings.error(
+            "no-fencing",
+            f"fencing is off, and {voters} have quorum without this node. If they return while"
+            " they cannot reach it, the services run twice",
+            advice=f"  Keep the power of {names} disconnected until the network to this node"
+            " works.",
+            is_forceable=True,
+        )
+        request.findings.stop_if_errors()
+
+
+def _find_short_votes(ports: Ports) -> Votes | None:
+    """Return the votes if the members that are present need more than they have."""
+    conf = read_cluster_conf(ports)
+    votes = find_running_here(ports, votes_of(conf), conf)
+    held = votes.held(votes.members, has_device=True) if votes else 0
+    policy = view_of_snapshot(ports.cib.read(), ports.now_ms()).option("no-quorum-policy")
+    is_short = votes and not votes.has_quorum and 0 < held < votes.needed_votes
+    return votes if is_short and policy != "ignore" else None
+
+
 def regain_quorum(request: Request, ports: Ports) -> None:
     """Let the members that are present have quorum. All others must be off.
 
     No file changes. Corosync raises the expected votes again with each node that returns, and
     counts a quorum device again with the first. Raises InvalidRequestError.
     """
-    tools, conf = ports.open_engine_tools(), read_cluster_conf(ports)
-    votes = find_running_here(ports, votes_of(conf), conf)
-    held = votes.held(votes.members, has_device=True) if votes else 0
-    policy = view_of_snapshot(ports.cib.read(), ports.now_ms()).option("no-quorum-policy")
-    if votes and not votes.has_quorum and 0 < held < votes.needed_votes and policy != "ignore":
+    tools = ports.open_engine_tools()
+    if votes := _find_short_votes(ports):
         _check_may_lower(request, ports, votes)
         if _needs_device(votes):
             # The client would crash without its votes. The daemon starts it when all are back.
             ports.open_node().services.act(ServiceAction.STOP, Service.QDEVICE)
             tools.suspend_device_votes()
-        tools.set_expected_votes(held)
+        tools.set_expected_votes(votes.held(votes.members, has_device=True))
     if tools.is_waiting_for_all():
         tools.cancel_waiting_for_all()
     wait_for_quorum(ports)

@@ -3,6 +3,7 @@
 from paceline.commands.peers.dry_run import show_deeds
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.quorum.absent_nodes import (
+    check_may_regain_quorum,
     check_not_running,
     confirm_off,
     missing_nodes,
@@ -67,6 +68,8 @@ def confirm(request: Request, ports: Ports) -> Outcome:
     for name, evidence in check_not_running(request, ports, names).items():
         _object_to_living(request, name, evidence)
     request.findings.stop_if_errors()
+    if _restores_quorum(ports, names):
+        check_may_regain_quorum(request, ports)
     now = cluster_of(ports.cib.read(), ports.now_ms())
     doubts = () if now.status.is_quorate else witness_warnings(ports, names)
     losses = possible_losses(now, names)
@@ -77,11 +80,16 @@ def confirm(request: Request, ports: Ports) -> Outcome:
         request.progress(f"WARNING: {danger}")
         if not says_yes(request, "Are you sure you want to continue? [y/N] "):
             raise refusal("not-confirmed", "canceled")
-    is_quorate = status_of(ports.cib.read(), ports.now_ms()).is_quorate
-    if not is_quorate and (missing := missing_nodes(ports)) and {*missing} <= {*names}:
+    if _restores_quorum(ports, names):
         regain_quorum(request, ports)
     confirm_off(request, ports, names)
     return Outcome(text="\n".join(f"Node: {name} confirmed fenced" for name in names))
+
+
+def _restores_quorum(ports: Ports, names: list[str]) -> bool:
+    """Say whether this node has no quorum now, and all missing nodes are named."""
+    is_quorate = status_of(ports.cib.read(), ports.now_ms()).is_quorate
+    return not is_quorate and bool(missing := missing_nodes(ports)) and {*missing} <= {*names}
 
 
 def _named_nodes(request: Request, ports: Ports) -> list[str]:
@@ -184,7 +192,8 @@ COMMANDS = (
         "and ends the wait for that node's vote and configuration. Without quorum, name all "
         "missing nodes; only 'paceline' lowers the expected votes, also if the witness is dead "
         "too, and 'pcs' does not. Repeat it if this node restarts before they are back. It refuses "
-        "a node that answers; --force overrides that if the cluster is not running there.",
+        "a node that answers; --force overrides that if the cluster is not running there. "
+        "Without fencing, it needs --force if the missing nodes could get quorum on their own.",
     ),
     Command(
         words="stonith history show",
