@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Protocol
 
+from paceline.model.corosync.votes import DEVICE_VOTES_KEY
 from paceline.model.corosync.watchdog_times import device_timeout_ms, device_wait_ms, ring_ms
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.events import NodesConfigured
@@ -12,7 +13,6 @@ from paceline.replica.events import NodesConfigured
 NODE_PREFIX = "nodelist.node."
 RELOAD_KEY = "config.totemconfig_reload_in_progress"
 NOTICE_KEYS = ("runtime.config.totem.token", "runtime.config.totem.consensus")
-DEVICE_VOTES_KEY = "quorum.device.votes"
 DEVICE_KEYS = ("quorum.device.model", "quorum.device.timeout", "quorum.device.sync_timeout")
 LINKS_MAX = 8
 """Source: corosync.conf(5)."""

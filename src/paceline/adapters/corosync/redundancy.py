@@ -6,13 +6,10 @@ Source: cmap_keys(7), votequorum(5).
 from contextlib import ExitStack, closing
 
 from paceline.adapters.corosync.cmap import Cmap
-from paceline.adapters.corosync.nodelist import (
-    DEVICE_VOTES_KEY,
-    read_link_addresses,
-    read_node_list,
-)
+from paceline.adapters.corosync.nodelist import read_link_addresses, read_node_list
 from paceline.adapters.corosync.ring_figures import RingFigures
 from paceline.adapters.corosync.votequorum import VoteQuorum
+from paceline.model.corosync.votes import DEVICE_VOTES_KEY
 from paceline.model.health.node_report import Link, QuorumDevice
 from paceline.model.identifiers import NodeId
 

@@ -13,8 +13,9 @@ from typing import TYPE_CHECKING
 
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.process.run_command import run_bounded
-from paceline.adapters.programs.quorumtool import DEVICE_VOTES_KEY, MAP_PROGRAM
+from paceline.adapters.programs.quorumtool import MAP_PROGRAM
 from paceline.adapters.storage.durable_files import read_if_there
+from paceline.model.corosync.votes import DEVICE_VOTES_KEY
 from paceline.model.errors import UnreachableError
 from paceline.ports.node_calls import FILE_BYTES_MAX
 from paceline.ports.waits import SILENT, Waits

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from paceline.adapters.process.run_command import Completed, run_bounded
 from paceline.model.corosync.corosync_conf import Section, parse_corosync_conf, render_corosync_conf
+from paceline.model.corosync.votes import DEVICE_VOTES_KEY
 from paceline.model.errors import UnreachableError
 from paceline.ports.waits import SILENT, Waits
 
@@ -29,7 +30,6 @@ WAITING_LINE = "runtime.votequorum.wait_for_all_status (u8) = 1"
 """Where Corosync is not told to wait for all, there is no such key."""
 CANCEL_KEY = "quorum.cancel_wait_for_all"
 """Keys of Corosync's map. Source: cmap_keys(7)."""
-DEVICE_VOTES_KEY = "quorum.device.votes"
 RECOUNT_KEY = "quorum.paceline_recount"
 """Corosync reads its votes again when any key under `quorum.` changes."""
 SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"

@@ -18,6 +18,9 @@ from paceline.model.corosync.corosync_conf import (
 )
 from paceline.model.values.numbers import clamped_int
 
+DEVICE_VOTES_KEY = "quorum.device.votes"
+"""The quorum device's votes in the database of a running Corosync (cmap)."""
+
 Side = tuple[str, ...]
 """Nodes that see each other, in the order of their ids."""
 
