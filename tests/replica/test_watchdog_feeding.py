@@ -201,8 +201,7 @@ def test_empty_history_is_not_enough_to_be_fed_without_quorum(before):
     assert (bus.rows("worker2"), bus.fed_for_ms("worker2") < 0) == ([], True)
 
 
-@pytest.mark.parametrize("is_probing", [False, True])
-def test_node_without_a_view_is_fed_and_offers_the_vote_if_it_is_idle(is_probing):
+def alone_with_the_device_vote(*, is_probing):
     bus = Guard(timeout="0")
     bus.device_votes, bus.quorum_votes = 2, 3
     bus.split(["worker1", "worker2", "worker3"])
@@ -215,10 +214,24 @@ def test_node_without_a_view_is_fed_and_offers_the_vote_if_it_is_idle(is_probing
     bus.plan(*[action(1, "monitor", "A", "worker1")] * is_probing)
     bus.device_votes = 2
     bus.split(["worker1"])
+    return bus
+
+
+@pytest.mark.parametrize("is_probing", [False, True])
+def test_node_without_a_view_is_fed_and_offers_the_vote_if_it_is_idle(is_probing):
+    bus = alone_with_the_device_vote(is_probing=is_probing)
     bus.tick(6000)
     assert (bus.figure("awaited-copies"), bus.fed_for_ms() < 0) == ("worker2, worker3", is_probing)
     bus.tick(5000)
     assert len(bus.logged("vote-offered")) == (not is_probing)
+
+
+def test_vote_is_offered_less_often_but_at_least_every_ten_minutes():
+    bus = alone_with_the_device_vote(is_probing=False)
+    bus.tick(635_000)
+    assert len(bus.logged("vote-offered")) == 6
+    bus.tick(3 * 600_000)
+    assert len(bus.logged("vote-offered")) == 9
 
 
 def test_member_that_is_to_be_switched_off_gives_up_the_rest_of_its_time():
