@@ -873,7 +873,10 @@ class World:
 
     def _node_list(self, ids: Iterable[NodeId]) -> NodesConfigured:
         nodes = tuple((node_id, NodeName(f"node{node_id}")) for node_id in sorted(ids))
-        return NodesConfigured(cluster_name="sim", nodes=nodes, token_ms=TOKEN_MS)
+        device_ms = self.engine.device.timeout_ms if self.engine.device else 0
+        return NodesConfigured(
+            cluster_name="sim", nodes=nodes, token_ms=TOKEN_MS, device_timeout_ms=device_ms
+        )
 
     def _configure_nodes(self, ids: tuple[NodeId, ...]) -> None:
         """Bring another node list to every Corosync and daemon, as a reload does."""

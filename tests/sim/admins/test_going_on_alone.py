@@ -413,8 +413,6 @@ def go_on_without_witness(cluster):
 def test_remote_nodes_stay_while_the_witnesss_votes_are_suspended():
     with database_on_node1("witness", remotes=1) as cluster:
         cluster.change("pcs constraint location db avoids remote1")
-        survivor = cluster.machine("node2")
-        survivor.configure(replace(survivor.nodes(), device_timeout_ms=10_000))
         go_on_without_witness(cluster)
         end = cluster.run("pcs resource update remote1 server=elsewhere", "node2")
         assert end.status == 1 and "node1 could start alone" in end.err
