@@ -327,6 +327,7 @@ class Daemon:
             engine.close()
             await journal.close()
             await planner.close()
+            self._volatile.close()
             if recorder is not None:
                 await recorder.close()
             if hooks is not None:  # Last, so that no other node waits for them.
