@@ -23,7 +23,6 @@ from paceline.model.status import ChangeOrigin, Reach, TicketStatus
 from paceline.replica.log.apply_activations import (
     WITH_ACTIVATIONS,
     load_activation,
-    records_of,
 )
 from paceline.replica.log.entries import BODY_BYTES_MAX, Lineage, Unedited
 from paceline.replica.log.tables import ANSWERS_MAX, Answered, NodeRow, Presence, RemoteRow, State
@@ -134,21 +133,17 @@ def find_left_running(
     the nodes in `also_of`. Any other node either reports its records after such a restart, or is
     fenced.
     """
-    kept = (Presence.LEFT, Presence.UNSEEN)
+    rows, away = state.nodes.values(), (Presence.LEFT, Presence.UNSEEN)
+    kept = {row.name for row in rows if row.presence in away or row.name in also_of}
+    by_node: dict[NodeName, list[Activation]] = {}
+    for records in state.activations.values():  # Only once: this runs after every request.
+        for each in records:
+            if each.is_stranded or each.node in kept:
+                by_node.setdefault(each.node, []).append(replace(each, parameters=None))
     return tuple(
-        LeftRunning(
-            node=row.name,
-            node_id=row.node_id,
-            records=tuple(replace(each, parameters=None) for each in records),
-        )
-        for row in state.nodes.values()
-        if (
-            records := [
-                each
-                for each in records_of(state, row.name)
-                if each.is_stranded or row.presence in kept or row.name in also_of
-            ]
-        )
+        LeftRunning(node=row.name, node_id=row.node_id, records=tuple(by_node[row.name]))
+        for row in rows
+        if row.name in by_node
     )
 
 
