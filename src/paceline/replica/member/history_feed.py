@@ -198,11 +198,13 @@ class Witness:
         """Yield the changed history rows and in-flight actions, in portions."""
         state, is_first = self._log.state, self._outline is None
         for node, table in tuple(state.history.items()):
-            for keys in in_portions(table.take_touched(is_first=is_first), PORTION):
-                yield RowsSeen(node=node, rows=tuple([(key, table.get(key)) for key in keys]))
+            if touched := table.take_touched(is_first=is_first):
+                for keys in in_portions(touched, PORTION):
+                    yield RowsSeen(node=node, rows=tuple([(key, table.get(key)) for key in keys]))
         flights = state.flights
-        for refs in in_portions(flights.take_touched(is_first=is_first), PORTION):
-            yield FlightsSeen(flights=tuple([(ref, flights.get(ref)) for ref in refs]))
+        if touched_refs := flights.take_touched(is_first=is_first):
+            for refs in in_portions(touched_refs, PORTION):
+                yield FlightsSeen(flights=tuple([(ref, flights.get(ref)) for ref in refs]))
 
     def _find_new_records(self) -> Records:
         table = self._log.state.activations

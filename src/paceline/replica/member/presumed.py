@@ -27,9 +27,11 @@ from paceline.scheduler.options import options_at
 
 def as_connected(status: ClusterStatus, holds: Sequence[Hold]) -> ClusterStatus:
     """Return the status with the remote nodes of these leases shown as still connected."""
+    if not holds:
+        return status
     remotes = {hold.node for hold in holds}
     nodes = (replace(x, reach=Reach.HELD) if x.name in remotes else x for x in status.nodes)
-    return replace(status, nodes=tuple(nodes)) if remotes else status
+    return replace(status, nodes=tuple(nodes))
 
 
 def with_presumed_rows(

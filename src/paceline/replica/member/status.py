@@ -7,7 +7,7 @@ gets further additions from `presumed` and `planned_restarts`.
 Activation records appear without their parameters, which can contain passwords.
 """
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from functools import lru_cache, partial
 from types import MappingProxyType
@@ -91,29 +91,10 @@ def read_status(
         _member_status(state, row, settings, rows_of, is_being_fenced=row.name in being_fenced)
         for row in state.nodes.values()
     ]
-    members = [replace(x, is_restarting=True) if x.name in restarting else x for x in members]
-    known = [row.name for row in state.nodes.values()]
-    others = sorted(
-        {
-            name
-            for name in (*state.history, *state.attributes.keys())
-            if name not in known and (len(state.history_of(name)) or name in state.attributes)
-        }.union(state.remotes.keys())
-    )
-    reaches = {name: row.reach for name, row in state.remotes.items()}
-    remotes = [
-        NodeStatus(
-            name=name,
-            kind=NodeKind.REMOTE,
-            is_seen=True,
-            is_fenced=reaches.get(name) is Reach.DOWN,
-            reach=reaches.get(name, Reach.UNSEEN),
-            attributes=state.attributes.get(name) or (),
-            history=rows_of(name),
-        )
-        for name in others
-    ]
-    nodes = sorted((*members, *remotes), key=lambda node: node.name)
+    if restarting:
+        members = [replace(x, is_restarting=True) if x.name in restarting else x for x in members]
+    remotes = _remote_statuses(state, rows_of)
+    nodes = sorted((*members, *remotes), key=lambda node: node.name) if remotes else members
     with_records = {
         node.name
         for node in nodes
@@ -122,13 +103,7 @@ def read_status(
     }
     coordinator = view.coordinator if view is not None else NodeName("")
     row = state.nodes.get(coordinator)
-    # The results are public attributes while a member of an earlier release is present.
-    published = [
-        (node, _read_published(state.private_attributes.get(node.name) or (), node.attributes))
-        for node in members
-        if node.is_online
-    ]
-    current = [each for node, each in published if not node.is_unresponsive]
+    published = _gather_published(state, members)
     return ClusterStatus(
         now_ms=now_ms,
         is_quorate=is_quorate,
@@ -149,11 +124,32 @@ def read_status(
         behind=behind,
         refusals=state.refusals.value,
         repetitions=repetitions,
-        checks=tuple(x for each in current for x in each.checks),
-        readiness=tuple(x for each in current for x in each.readiness),
-        decisions=tuple(x for each in current for x in each.decisions),
-        databases=tuple(x for _, each in published for x in each.databases),
+        checks=published.checks,
+        readiness=published.readiness,
+        decisions=published.decisions,
+        databases=published.databases,
     )
+
+
+def _remote_statuses(state: State, rows_of: RowsOf) -> list[NodeStatus]:
+    """Return the remote nodes, and any other name that has a history or attributes."""
+    unknown = {*state.history, *state.attributes.keys()}.difference(state.nodes.keys())
+    if not unknown and not len(state.remotes):
+        return []
+    names = {name for name in unknown if len(state.history_of(name)) or name in state.attributes}
+    reaches = {name: row.reach for name, row in state.remotes.items()}
+    return [
+        NodeStatus(
+            name=name,
+            kind=NodeKind.REMOTE,
+            is_seen=True,
+            is_fenced=reaches.get(name) is Reach.DOWN,
+            reach=reaches.get(name, Reach.UNSEEN),
+            attributes=state.attributes.get(name) or (),
+            history=rows_of(name),
+        )
+        for name in sorted(names.union(reaches))
+    ]
 
 
 def _databases(attributes: Attributes) -> Iterator[DatabaseReport]:
@@ -165,10 +161,32 @@ def _databases(attributes: Attributes) -> Iterator[DatabaseReport]:
 
 
 class _Published(NamedTuple):
-    checks: Sequence[CheckResult] = ()
-    readiness: Sequence[Readiness] = ()
-    decisions: Sequence[Decision] = ()
-    databases: Sequence[DatabaseReport] = ()
+    checks: tuple[CheckResult, ...] = ()
+    readiness: tuple[Readiness, ...] = ()
+    decisions: tuple[Decision, ...] = ()
+    databases: tuple[DatabaseReport, ...] = ()
+
+
+_NOTHING_PUBLISHED = _Published()
+
+
+def _gather_published(state: State, members: list[NodeStatus]) -> _Published:
+    """Return what the online members have published. Of an unresponsive one, only its databases."""
+    found = _NOTHING_PUBLISHED
+    for node in members:
+        if not node.is_online:
+            continue
+        # The results are public attributes while a member of an earlier release is present.
+        own = _read_published(state.private_attributes.get(node.name) or (), node.attributes)
+        if own is not _NOTHING_PUBLISHED:
+            current = _NOTHING_PUBLISHED if node.is_unresponsive else own
+            found = _Published(
+                found.checks + current.checks,
+                found.readiness + current.readiness,
+                found.decisions + current.decisions,
+                found.databases + own.databases,
+            )
+    return found
 
 
 @lru_cache(maxsize=32)  # The history reads the status after every entry.
@@ -176,10 +194,14 @@ def _read_published(private: Attributes, public: Attributes) -> _Published:
     """Return what a member's database agents have published, and its API service if that is up."""
     attributes = (*private, *public)
     own = tuple([each for each in attributes if each[0].startswith(_PUBLISHED_PREFIXES)])
+    if not own:
+        return _NOTHING_PUBLISHED
     databases = tuple(_databases(own))
     if len(own) == len(databases) or not runs_checks(attributes):
         return _Published(databases=databases)
-    return _Published(results_in(own), readiness_in(own), decisions_in(own), databases)
+    return _Published(
+        tuple(results_in(own)), tuple(readiness_in(own)), tuple(decisions_in(own)), databases
+    )
 
 
 def with_private_attributes(status: ClusterStatus, state: State) -> ClusterStatus:
@@ -248,6 +270,8 @@ def _with_records(
     for resource, lock in state.locks.items():
         if not is_lost(state, lock.node):
             locks.setdefault(lock.node, []).append((resource, lock.since_ms))
+    if not (records or stranded or locks):
+        return tuple(nodes)
     return tuple(
         replace(
             node,
