@@ -1,7 +1,10 @@
 """The test of carrier and gateway before a fence race, with the real kernel in namespaces."""
 
 import asyncio
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from ipaddress import ip_address
+from types import SimpleNamespace
 
 import pytest
 from tests.adapters.test_address_probes import net
@@ -10,7 +13,9 @@ from tests.daemon.test_server import ask, talk
 
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.host.client_network import ClientNetworks, is_unreachable
-from paceline.api.service_checks import WatchDriver
+from paceline.adapters.host.known_hosts import KnownHosts
+from paceline.adapters.host.places import find_place
+from paceline.api.service_checks import PROBES_MAX, WatchDriver
 from paceline.daemon.stateless import StatelessAddresses
 from paceline.model.address_probe import Obstacle
 from paceline.model.client_network import Connection, VirtualAddress
@@ -178,3 +183,38 @@ def test_watch_gets_its_answers_from_the_probe_of_the_daemon(net, tmp_path):
     with net.node.entered():
         talk(tmp_path, say, surveys=True)
     assert hear(net.address) is None
+
+
+def test_questions_of_the_watch_do_not_change_whom_the_first_takeover_asks(net):
+    net.node.run(f"ip route add default via {net.gateway}")
+    for each in (net.gateway, net.address):
+        net.give(net.other, each)
+    for number in range(40, 50):
+        dead = f"{net.prefix}{number} dev eth0 lladdr 02:00:00:00:00:{number}"
+        net.node.run(f"ip neighbor add {dead} nud stale")
+    with net.node.entered():
+        assert net.networks.hear(ip_address(net.address)).gateway
+        place = find_place(ip_address(net.address), set())
+        assert net.networks.known_hosts(place).choose(place, set()) == KnownHosts().choose(
+            place, set()
+        )
+
+
+def test_question_about_an_own_address_does_not_wait_behind_those_of_a_standby(net, tmp_path):
+    asked, ended = threading.Semaphore(0), threading.Event()
+
+    def hear(address):
+        if address == net.address:
+            asked.release()
+            ended.wait()
+        return {"others": True}
+
+    watch = WatchDriver(SimpleNamespace(hear=hear), tmp_path, None)
+    with net.node.entered(), ThreadPoolExecutor(PROBES_MAX + 1) as threads:
+        try:
+            for _ in range(PROBES_MAX):
+                threads.submit(watch._hear, net.address)
+                assert asked.acquire(timeout=20)
+            assert threads.submit(watch._hear, f"{net.prefix}31").result(20).others
+        finally:
+            ended.set()

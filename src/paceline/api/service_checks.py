@@ -21,6 +21,7 @@ import msgspec
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.clients.service_probe import Overtime, probe
+from paceline.adapters.host.network_tables import read_addresses
 from paceline.adapters.host.system import LocalSystem
 from paceline.adapters.host.traffic import TrafficMeter
 from paceline.adapters.interfaces import InterfaceMemory, InterfaceWatch
@@ -63,8 +64,9 @@ CARRIER_S = 0.25
 PAUSE_S_MIN, PAUSE_FACTOR = 0.1, 10
 """After a look at the state, wait ten times as long as it took: a large cluster is slow to read."""
 WATCH_MS, PUBLISH_MS_MAX = 30_000, 5_000
-PROBES_MAX = 64
-"""How many of the daemon's 200 connections may wait for a probe of the network."""
+PROBES_MAX = 48
+"""How many of the daemon's 200 connections may wait for a probe of the network: so many for this
+node's own addresses, and so many for others, which take turns there and must not delay the own."""
 _SIGNS = tuple(each.encode() for each in (CHECK, AVOID_PREFIX, FAILBACK_PREFIX, CHECK_COMMAND))
 
 
@@ -139,7 +141,8 @@ class WatchDriver:
         self._daemon, self._state, self._system = daemon, state, system
         self._news: SimpleQueue[Callable[[], None]] = SimpleQueue()
         self._kernel, self._interfaces = InterfaceWatch(), InterfaceMemory()
-        self._traffic, self._probes = TrafficMeter(), threading.Semaphore(PROBES_MAX)
+        self._traffic = TrafficMeter()
+        self._probes = {is_own: threading.Semaphore(PROBES_MAX) for is_own in (False, True)}
         self._writer = ThreadPoolExecutor(max_workers=1)  # A frozen disk must not stop the watch.
         self._watch: NodeWatch | None = None
         self._configuration: Configuration | None = None
@@ -230,8 +233,11 @@ class WatchDriver:
 
     def _hear(self, address: str) -> Hearing | None:
         """Ask the daemon, which has the node's only probe of the network."""
-        with self._probes, suppress(UnreachableError):
-            hearing = self._daemon.hear(address)
+        wanted = ip_address(address)
+        with suppress(UnreachableError, OSError):
+            is_own = any(each.address == wanted for each in read_addresses(wanted.version))
+            with self._probes[is_own]:
+                hearing = self._daemon.hear(address)
             return None if hearing is None else msgspec.convert(hearing, Hearing)
         return None
 

@@ -27,7 +27,9 @@ class KnownHosts:
         self.gateways = Gateways()
         self._uplinks = Uplinks()
         self._lock = threading.Lock()
-        self._queue: list[Address] = []
+        self._queues: dict[bool, list[Address]] = {False: [], True: []}
+        """The turns, by `for_watch`. The watch chooses hosts also while all is well, so in a shared
+        queue the first takeover would find any hosts at the front, and not the most likely ones."""
 
     def required_gateways(self, place: Place, virtual: Set[Address]) -> list[Address]:
         """Return the gateways of which one must answer, for a node that decides alone."""
@@ -40,17 +42,17 @@ class KnownHosts:
         unfit_mac: bytes = b"",
         *,
         kept: Sequence[Address] = (),
-        trusts_macvlan: bool = False,
+        for_watch: bool = False,
     ) -> list[Address]:
         """Return the hosts to ask now. Those that the kernel has heard lately have two places.
 
         `kept` come first, and do not have to wait for their turn.
 
-        On macvlan and ipvlan, guests on the same interface cannot be told from other hosts. Only a
-        caller that compares its result with another node's may count them, by `trusts_macvlan`.
+        On macvlan and ipvlan, guests on the same interface cannot be told from other hosts. Only the
+        watch may count them, because it compares its result with another node's.
         """
         device = place.device
-        if device.kind in ("macvlan", "ipvlan") and device.lower and not trusts_macvlan:
+        if device.kind in ("macvlan", "ipvlan") and device.lower and not for_watch:
             return []
         self._uplinks.learn(device)
         neighbors = tables.read_neighbors(place.network.version, device.index)
@@ -59,10 +61,11 @@ class KnownHosts:
         skipped.update(host for host, mac in met.items() if mac == unfit_mac)
         likely = [each for each in met if each not in skipped][: KNOWN_MAX // 2]
         with self._lock:
-            queue = list(dict.fromkeys((*self._queue, *met)))
+            queue = list(dict.fromkeys((*self._queues[for_watch], *met)))
             fit = dict.fromkeys(each for each in (*kept, *likely, *queue) if each not in skipped)
             chosen = list(fit)[:KNOWN_MAX]
-            self._queue = [*(each for each in queue if each not in chosen), *chosen][:HOSTS_MAX]
+            waiting = (each for each in queue if each not in chosen)
+            self._queues[for_watch] = [*waiting, *chosen][:HOSTS_MAX]
         return chosen
 
     def hear_landmarks(self, place: Place, senders: Mapping[Address, bytes]) -> list[Address]:
@@ -75,11 +78,12 @@ class KnownHosts:
             uplinks.learn(place.device)
         return [x for x, mac in senders.items() if uplinks.note_outside(mac)]
 
-    def hear(self, senders: Mapping[Address, bytes]) -> list[Address]:
+    def hear(self, senders: Mapping[Address, bytes], *, for_watch: bool = False) -> list[Address]:
         """Return the hosts whose packets came from outside. They are asked next."""
         guests = self._uplinks.find_guests(senders) if senders else set()
         others = [(host, mac) for host, mac in senders.items() if host not in guests][:KNOWN_MAX]
         heard = [host for host, mac in others if self._uplinks.is_outside(mac)]
         with self._lock:
-            self._queue = list(dict.fromkeys((*heard, *self._queue)))[:HOSTS_MAX]
+            queue = dict.fromkeys((*heard, *self._queues[for_watch]))
+            self._queues[for_watch] = list(queue)[:HOSTS_MAX]
         return heard

@@ -56,6 +56,8 @@ class Targets:
     hosts: Sequence[Address] = ()
     address: Address | None = None
     """A virtual IP that another machine may have."""
+    for_watch: bool = False
+    """A gateway that is this machine's guest is not enough, and `KnownHosts` keeps other turns."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -88,7 +90,7 @@ class Segment:
         self._regular, self._due_s = Targets(), 0.0
 
     def regular_targets(self, place: Place, virtual: Set[Address]) -> Targets:
-        """Return whom to ask for a result that is compared with another node's.
+        """Return whom the watch asks.
 
         The gateways stay after the kernel has dropped their routes with a link. The host that has
         answered last stays first, also in an outage.
@@ -100,8 +102,8 @@ class Segment:
                 heard = [x for x in before.hosts if x in answers and answers[x].is_outside]
                 last = sorted(heard, key=lambda x: answers[x].at_s)[-1:]
                 unfit = {*virtual, *gateways}
-                hosts = self._known.choose(place, unfit, kept=last, trusts_macvlan=True)
-                self._regular = Targets(gateways=gateways, hosts=hosts)
+                hosts = self._known.choose(place, unfit, kept=last, for_watch=True)
+                self._regular = Targets(gateways=gateways, hosts=hosts, for_watch=True)
                 self._due_s = time.monotonic() + TABLES_S
             return self._regular
 
@@ -147,11 +149,13 @@ class Segment:
             address=bool(holder),
         )
         silent = [x for x in targets.gateways if x not in fresh]
-        if hearing.others:
+        has_gateway = not fresh.isdisjoint(targets.gateways)
+        if has_gateway and not targets.for_watch:
+            awaited = []
+        elif hearing.others:
             awaited = silent if hearing.gateway is False else []
         else:  # At first, few hosts are bothered.
             awaited = [*silent, *targets.hosts] if is_retry else silent or [*targets.hosts[:1]]
-        has_gateway = not fresh.isdisjoint(targets.gateways)
         heard = Heard(hearing=hearing, has_gateway=has_gateway, holder=holder)
         return heard, [*awaited, address] if address and not holder else awaited
 
@@ -175,7 +179,8 @@ class Segment:
         hosts = {x: answers[x] for x in targets.hosts if x in answers}
         for gateway in landmarks.keys() & targets.gateways:
             self._known.gateways.note_answer(gateway)
-        outside = {*self._known.hear_landmarks(place, landmarks), *self._known.hear(hosts)}
+        outside = self._known.hear_landmarks(place, landmarks)
+        outside += self._known.hear(hosts, for_watch=targets.for_watch)
         for host, hardware in (hosts | landmarks).items():
             self._answers[host] = _Answer(
                 at_s=time.monotonic(), hardware=hardware, is_outside=host in outside
