@@ -58,6 +58,7 @@ def fencing_problems(known: Known) -> Iterator[Problem]:
     needing = () if view.is_fencing_enabled else find_needing_fencing(known.snapshot.configuration)
     if needing and len(view.nodes) > 1:  # One node cannot split.
         enable = Remedy(text="Enable fencing", command="pcs property set stonith-enabled=true")
+        steps = (enable,) if view.has_devices or view.has_watchdogs else (_CREATE, enable)
         yield Problem(
             code="fencing-disabled",
             severity=Severity.WARNING,
@@ -65,7 +66,8 @@ def fencing_problems(known: Known) -> Iterator[Problem]:
             cause="Fencing is disabled: a node that stops responding is assumed to be down. If it"
             " is still running, its resources will run on two nodes at once (split brain)."
             f" Fencing is needed for {names_text(needing)}.",
-            remedies=(enable,) if view.has_devices or view.has_watchdogs else (_CREATE, enable),
+            # A change that is forced without quorum would not reach the nodes that must fence.
+            remedies=steps if view.is_quorate else (),
             caused_by=("adoption",),  # Its hold disables fencing, and must not be broken.
         )
     elif view.is_fencing_enabled and not view.has_devices and not view.has_watchdogs:

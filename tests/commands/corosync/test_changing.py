@@ -300,5 +300,5 @@ def test_expected_votes_are_a_positive_number(network: MemoryNetwork) -> None:
 def test_unblock_names_the_way_out_where_nothing_waits_and_there_is_no_quorum(
     network: MemoryNetwork,
 ) -> None:
-    with pytest.raises(InvalidRequestError, match="pcs quorum expected-votes 1"):
+    with pytest.raises(InvalidRequestError, match="paceline stonith confirm NODE"):
         unblock(ask("quorum unblock").request, _ports(network, Engine(is_waiting=False)))

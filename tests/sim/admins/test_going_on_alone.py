@@ -190,17 +190,21 @@ def test_partner_that_returns_with_only_the_witness_starts_no_second_copy(setup)
 
 
 @pytest.mark.parametrize(("setup", "dead"), [("witness", "node1"), ("bmcs", "node1 node3")])
+@pytest.mark.parametrize("option", ["stonith-enabled", "startup-fencing"])
 @pytest.mark.safety("0.7.0")
-def test_without_fencing_no_second_quorum_is_made_unless_forced(setup, dead):
+def test_without_fencing_no_second_quorum_is_made_unless_forced(setup, dead, option):
     with database_on_node1(setup, nodes=len(dead.split()) + 1) as cluster:
         engine = cluster.world.engine
-        cluster.change("pcs property set stonith-enabled=false --force")
+        cluster.change(f"pcs property set {option}=false --force")
         if engine.device:
             lose_witness(cluster)
         for name in dead.split():
             cluster.unplug(name)
         cluster.wait(60)
-        end = cluster.run(f"paceline stonith confirm {dead} --yes", "node2")
+        confirm = f"paceline stonith confirm {dead}"
+        assert "stonith-enabled=true" not in said(cluster, "paceline overview")
+        assert "paceline stonith confirm" in said(cluster, "paceline quorum unblock --yes")
+        end = cluster.run(f"{confirm} --yes", "node2")
         engine.cut([frozenset({2})])
         if engine.device:
             engine.device.repair()
@@ -210,6 +214,7 @@ def test_without_fencing_no_second_quorum_is_made_unless_forced(setup, dead):
         cluster.wait(300)
         assert cluster.nodes_of("server") == ["node1"]
         assert end.status == 1 and "run twice" in end.err and "--force" in end.err
+        assert "is still running" in end.err
 
 
 @pytest.mark.parametrize(("is_empty", "option"), [(False, "--force"), (True, "--yes")])

@@ -92,28 +92,28 @@ def witness_warnings(ports: Ports, names: Sequence[str]) -> list[str]:
     ]
 
 
-def check_may_regain_quorum(request: Request, ports: Ports) -> None:
-    """Raise InvalidRequestError if `regain_quorum` is unsafe, unless that is forced."""
+def find_second_quorum(request: Request, ports: Ports) -> str:
+    """Return how the services could run twice after `regain_quorum`, or "" if they cannot.
+
+    Raises InvalidRequestError if that function would.
+    """
     if (votes := _find_short_votes(ports)) is None:
-        return
+        return ""
     _check_may_lower(request, ports, votes)
-    snapshot, missing = ports.cib.read(), [x for x in votes.votes if x not in votes.members]
+    snapshot, missing = ports.cib.read(), tuple(x for x in votes.votes if x not in votes.members)
+    settings = read_settings(snapshot.document, ports.now_ms())
     if (
-        votes.held(missing, has_device=True) >= votes.needed_votes
-        and not read_settings(snapshot.document, ports.now_ms()).is_fencing_on
-        and find_needing_fencing(cluster_of(snapshot, ports.now_ms()).configuration)
+        (settings.is_fencing_on and settings.has_startup_fencing)
+        or not votes.is_quorate(missing)
+        or not find_needing_fencing(cluster_of(snapshot, ports.now_ms()).configuration)
     ):
-        names = " and ".join(missing)
-        voters = f"{names} and the witness" if votes.device_votes else names
-        request.findings.error(
-            "no-fencing",
-            f"fencing is off, and {voters} have quorum without this node. If they return while"
-            " they cannot reach it, the services run twice",
-            advice=f"  Keep the power of {names} disconnected until the network to this node"
-            " works.",
-            is_forceable=True,
-        )
-        request.findings.stop_if_errors()
+        return ""
+    voters = " and ".join((*missing, "the witness") if votes.device_votes else missing)
+    return (
+        f"{'startup-fencing' if settings.is_fencing_on else 'fencing'} is off, and {voters} have"
+        " quorum without this node. If they return while they cannot reach it, the services run"
+        " twice"
+    )
 
 
 def _find_short_votes(ports: Ports) -> Votes | None:

@@ -17,10 +17,7 @@ from paceline.model.rights import Right
 from paceline.model.values.numbers import clamped_int
 
 VOTES_MAX = 65_535
-OFF_FOR_GOOD = (
-    "  if the missing nodes are permanently down, lower the expected votes:  pcs quorum "
-    "expected-votes 1"
-)
+OFF_FOR_GOOD = "  if the missing nodes are off, name them all:  paceline stonith confirm NODE..."
 
 
 def set_expected_votes(request: Request, ports: Ports) -> Outcome:

@@ -3,9 +3,9 @@
 from paceline.commands.peers.dry_run import show_deeds
 from paceline.commands.peers.members import cluster_names
 from paceline.commands.quorum.absent_nodes import (
-    check_may_regain_quorum,
     check_not_running,
     confirm_off,
+    find_second_quorum,
     missing_nodes,
     regain_quorum,
     witness_warnings,
@@ -68,13 +68,17 @@ def confirm(request: Request, ports: Ports) -> Outcome:
     for name, evidence in check_not_running(request, ports, names).items():
         _object_to_living(request, name, evidence)
     request.findings.stop_if_errors()
-    if _restores_quorum(ports, names):
-        check_may_regain_quorum(request, ports)
+    risk = find_second_quorum(request, ports) if _restores_quorum(ports, names) else ""
     now = cluster_of(ports.cib.read(), ports.now_ms())
     doubts = () if now.status.is_quorate else witness_warnings(ports, names)
     losses = possible_losses(now, names)
     danger = "\n  ".join((DANGER.format(node=" or ".join(names)), *doubts, *losses))
-    if request.is_forced or request.has("yes"):
+    if risk:
+        advice = f"  Keep {' and '.join(names)} powered off until the network to this node works."
+        request.findings.warn("confirm-is-final", danger)
+        request.findings.error("no-fencing", risk, advice=advice, is_forceable=True)
+        request.findings.stop_if_errors()
+    elif request.is_forced or request.has("yes"):
         request.findings.warn("confirm-is-final", danger)
     else:
         request.progress(f"WARNING: {danger}")
