@@ -94,7 +94,7 @@ def test_cluster_that_waits_for_nobody_is_left_alone(ports: Ports, world: World)
         world.is_quorate = is_quorate
         with pytest.raises(InvalidRequestError, match="is not waiting") as refused:
             unblock(ask("quorum unblock", force="").request, ports)
-        assert ("expected-votes" in str(refused.value)) is not is_quorate
+        assert ("stonith confirm" in str(refused.value)) is not is_quorate
     assert world.done == []
 
 
