@@ -1,7 +1,6 @@
 """The PostgreSQL agent stores attributes in a whole daemon, as `crm_attribute` does."""
 
 import os
-import threading
 from unittest.mock import Mock
 
 import msgspec
@@ -13,7 +12,6 @@ from tests.daemon.test_whole_daemon import CIB, Node, node
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.postgresql.cluster import DaemonLink
 from paceline.adapters.scheduler.process import SchedulerProcess
-from paceline.daemon import main
 from paceline.ports import daemon_protocol as wire
 
 __all__ = ["node"]
@@ -67,29 +65,6 @@ def test_a_configuration_needs_a_trial_plan_and_an_agents_attributes_do_not(
         changed = state.configuration.decode().replace('"kept"', '"other"')
         ask = {"do": "configure", "configuration": changed, "based_on": state.version}
         assert "cannot compute a plan" in str(DaemonClient().ask(ask)["message"])
-
-    node.run(story)
-
-
-def test_trial_plan_runs_during_validation_whose_refusal_comes_first(
-    node: Node, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    has_begun = threading.Event()
-
-    async def find_plan_error(*_arguments: object) -> str:
-        has_begun.set()
-        return "no plan"
-
-    def check(*_documents: bytes, is_forced: bool) -> str:
-        return "a mistake" if has_begun.wait(5) else "no trial has begun"
-
-    monkeypatch.setattr(SchedulerProcess, "find_plan_error", find_plan_error)
-    monkeypatch.setattr(main, "check_configuration", check)
-
-    def story() -> None:
-        node.ask("wait", until="settled")
-        ask = {"do": "configure", "configuration": BEFORE, "based_on": node.ask("state")["version"]}
-        assert DaemonClient().ask(ask)["message"] == "a mistake"
 
     node.run(story)
 

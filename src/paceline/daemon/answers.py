@@ -526,8 +526,20 @@ class Answerer:
             if problem:
                 return refusal("not-permitted", problem)
         if isinstance(ask, AskConfigure):
-            if refused := await self._judge(ask, needs_trial=needs_trial):
-                return refused
+            problem = await self._run_aside(
+                self._check,
+                self._driver.replica.configuration,
+                ask.configuration.encode(),
+                is_forced=ask.force,
+            )
+            if problem:
+                return refusal("invalid", problem)
+            if ask.client != hold.CLIENT and await self._run_aside(
+                hold.is_broken_by, self._driver.replica.configuration, ask.configuration.encode()
+            ):
+                return refusal("held", HELD)
+            if needs_trial and (error := await self._try_plan(ask)):
+                return refusal("invalid", UNPLANNABLE.format(error=error))
             if TERMINATE in ask.configuration:
                 await self._name_askers(ask, peer)
         if isinstance(ask, AskSetAttributes) and (problem := find_invalid_attribute(ask.values)):
@@ -538,40 +550,14 @@ class Answerer:
         answer = await self._driver.submit(RequestId(name), request, timeout_ms=limit_ms)
         return to_record(answer, must_be_durable=wants_durable(request))
 
-    async def _judge(self, ask: AskConfigure, *, needs_trial: bool) -> Json | None:
-        """Return the refusal of a configuration that is invalid or has no plan; otherwise None.
-
-        The trial plan runs in another process while this one validates. So it can get an invalid
-        configuration, as it does from a forced change. Validation explains that better.
-        """
-        if not needs_trial or self._find_plan_error is None:
-            return await self._validate(ask)
-        error, refused = await asyncio.gather(
-            self._try_plan(ask, self._find_plan_error), self._validate(ask)
-        )
-        return refused or (refusal("invalid", UNPLANNABLE.format(error=error)) if error else None)
-
-    async def _validate(self, ask: AskConfigure) -> Json | None:
-        replica, submitted = self._driver.replica, ask.configuration.encode()
-        problem = await self._run_aside(
-            self._check, replica.configuration, submitted, is_forced=ask.force
-        )
-        if problem:
-            return refusal("invalid", problem)
-        if ask.client != hold.CLIENT and await self._run_aside(
-            hold.is_broken_by, replica.configuration, submitted
-        ):
-            return refusal("held", HELD)
-        return None
-
-    async def _try_plan(self, ask: AskConfigure, find_plan_error: PlanTrial) -> str:
+    async def _try_plan(self, ask: AskConfigure) -> str:
         """Return why no plan can be computed after this change. `force` does not skip this."""
         await self._driver.wait_for_whole()
         replica = self._driver.replica
-        if ask.based_on != replica.version:
+        if self._find_plan_error is None or ask.based_on != replica.version:
             return ""  # The replica refuses a change of another version.
         submitted = ask.configuration.encode()
-        return await find_plan_error(replica.configuration, submitted, replica.status())
+        return await self._find_plan_error(replica.configuration, submitted, replica.status())
 
     async def _name_askers(self, ask: AskConfigure, peer: Peer) -> None:
         """Say who sets `terminate`, before the change can lead to a plan."""

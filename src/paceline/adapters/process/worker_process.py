@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import fcntl
 import os
 import signal
 import sys
@@ -29,12 +28,10 @@ class WorkerProcess:
         on_frame: Callable[[bytes], None],
         on_end: Callable[[], None],
         niceness: int = 0,
-        pipe_bytes: int = 0,
     ) -> None:
         """Start a module with its arguments. Raises OSError.
 
-        `on_end` is called once, unless it is killed or closed. `pipe_bytes` enlarges the pipe to
-        the process, if the kernel allows it.
+        `on_end` is called once, unless it is killed or closed.
         """
         self._loop = loop
         self._on_frame = on_frame
@@ -50,9 +47,6 @@ class WorkerProcess:
         if niceness:  # Now, so that it counts while the process loads.
             with contextlib.suppress(OSError):
                 os.setpriority(os.PRIO_PROCESS, self._pid, niceness)
-        if pipe_bytes:
-            with contextlib.suppress(OSError):
-                fcntl.fcntl(self._output, fcntl.F_SETPIPE_SZ, pipe_bytes)
         self._pidfd = os.pidfd_open(self._pid)
         self._gone: asyncio.Future[None] = loop.create_future()
         loop.add_reader(self._input, self._read)

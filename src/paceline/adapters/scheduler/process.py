@@ -41,8 +41,6 @@ RESTART_SECONDS = 0.2
 """The pause before a new process, so that one which dies at once does not fill the machine."""
 PART_ROWS = 500
 """Rows of a history that are encoded at a time: half a millisecond."""
-PIPE_BYTES = 1 << 20
-"""Most requests fit in one write. A second would wait while a thread validates the same change."""
 
 
 class SchedulerProcess:
@@ -216,11 +214,7 @@ class SchedulerProcess:
             return
         try:
             self._child = WorkerProcess(
-                (WORKER_MODULE,),
-                self._loop,
-                on_frame=self._answered,
-                on_end=self._died,
-                pipe_bytes=PIPE_BYTES,
+                (WORKER_MODULE,), self._loop, on_frame=self._answered, on_end=self._died
             )
         except OSError as error:
             self._computing, self._next = self._next, None
