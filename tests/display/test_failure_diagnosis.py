@@ -233,3 +233,9 @@ def test_a_failed_fencing_is_diagnosed_and_confirm_comes_last(agent, output, exe
     assert (found.kind, cause in found.cause) == (kind, True), found
     assert found.remedies
     assert not any(each.warning or "confirm" in each.command for each in found.remedies)
+
+
+def test_unit_with_an_invalid_setting_is_not_told_to_correct_parameters():
+    found = diagnose_operation(failed("invalid port '80a'"), configured(agent="systemd:app"))
+    assert "parameter" not in found.cause and "invalid port" in found.cause
+    assert found.remedies[0].command == "journalctl -u app"

@@ -55,7 +55,10 @@ def diagnose_operation(
         line=symptom.line,
         advised_ms=advised_ms,
     )
-    kind, (cause, fixes) = symptom.kind, ADVICE[symptom.kind](case)
+    kind = symptom.kind
+    if kind is FailureKind.BAD_PARAMETER and case.agent.startswith("systemd:"):
+        kind = FailureKind.UNKNOWN  # A unit has no parameters: its own settings are wrong.
+    cause, fixes = ADVICE[kind](case)
     if case.is_device and kind is not FailureKind.MISSING_AGENT:
         kind, line, (cause, fixes) = device_advice(case, _lines(failure), failure.exec_ms)
         case = replace(case, line=line)
