@@ -301,3 +301,55 @@ def test_confirmation_that_regains_quorum_is_one_entry(step):
     first, second = episodes(*causes[::step])
     (entry,) = own_entries([replace(first, ended_ms=second.began_ms - 500), second])
     assert entry_line(entry) == "b is down, confirmed"
+
+
+def of_web(number, at_ms, *causes, **fields):
+    """Return an episode. `causes` are kinds with texts, and the other fields are of its effect."""
+    outages, had_quorum = fields.pop("outages", ()), fields.pop("had_quorum", True)
+    events = tuple(
+        HistoryEvent(time_ms=at_ms, kind=kind, text=text, node="a", resource=resource)
+        for kind, text in causes
+        for resource in ["web-server" * (kind == "resource-failed")]
+    )
+    return Episode(
+        number=number,
+        kind=events[0].kind,
+        began_ms=at_ms,
+        ended_ms=at_ms + 9,
+        causes=events,
+        outages=outages,
+        had_quorum=had_quorum,
+        effects=(ServiceEffect(service="web", resources=("web", "web-server"), **fields),),
+    )
+
+
+DOWN = Outage(resource="web-server", began_ms=1000)
+FAILED = ("resource-failed", "web-server failed to start on a")
+RETRY = ("reconsidered", "web-server is tried again on a, because no other node can run it")
+FAILS = {"troubles": ("failed to start on a",), "is_fault": True}
+
+
+def test_retries_belong_to_the_entry_of_their_fault():
+    back = (replace(DOWN, ended_ms=9000),)
+    found = [
+        of_web(1, 1000, FAILED, outages=(DOWN,), was_up=True, places=("a",), **FAILS),
+        of_web(2, 3000, RETRY, FAILED, **FAILS),
+        of_web(3, 9000, RETRY, outages=back, is_up=True, places=("a",)),
+    ]
+    (down,), (over,) = (map(entry_line, own_entries(each)) for each in (found[:2], found))
+    assert down == "web failed to start on a and stayed down."
+    assert over == "web failed to start on a and was started again on a. Down for 8.0 s."
+    lost = of_web(2, 3000, RETRY, ("node-lost", "b was lost"), **FAILS)
+    assert len(own_entries([found[0], lost])) == 2
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_crash_of_corosync_and_its_return_are_one_entry(order):
+    lost = (("corosync-lost", "Corosync crashed"), ("quorum-lost", "quorum was lost"))
+    crash = of_web(1, 1000, *lost, outages=(DOWN,), had_quorum=False, was_up=True, places=("a",))
+    joined = (("node-joined", "b joined"), ("quorum-gained", "quorum was gained"))
+    over = (replace(DOWN, ended_ms=3000),)
+    back = of_web(2, 3000, *joined, outages=over, is_up=True, places=("b",))
+    (line,) = map(entry_line, own_entries([crash, back][::order]))
+    assert line == "Corosync crashed. web moved from a to b. Down for 2.0 s."
+    assert len(own_entries([crash, of_web(2, 60_000, *joined)])) == 2

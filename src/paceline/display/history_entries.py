@@ -34,6 +34,8 @@ from paceline.model.service.preference import FAILBACK_PREFIX, FailbackState
 from paceline.model.text.plain_text import one_line
 from paceline.services.databases import AGENT_RECORDS
 
+REJOINING = ("reconsidered", "node-joined", "quorum-gained", "address-taken-over")
+"""The causes that a node records when its Corosync is back."""
 _FAILBACK = re.compile(rf"{FAILBACK_PREFIX}(\S+) of (\S+) changed to {FailbackState.DUE}")
 _MARK = re.compile(rf"{AVOID_PREFIX}(\S+) of (\S+) changed to (failed|no-carrier|cut-off)")
 _STANDBY = re.compile(r"node (\S+) standby(?:=(?:on|true)|( unset|=off|=false))")
@@ -62,6 +64,11 @@ def is_internal(cause: HistoryEvent) -> bool:
     if cause.kind == "attribute":
         return cause.text.startswith(_OWN_ATTRIBUTES) and not _FAILBACK.fullmatch(cause.text)
     return bool(cause.changes) and all(map(_OWN_CHANGE.fullmatch, cause.changes))
+
+
+def is_retry(cause: HistoryEvent) -> bool:
+    """Say whether the cluster tries a failed service again, because no other node can run it."""
+    return cause.kind == "reconsidered" and _RETRY.match(cause.text) is not None
 
 
 def is_prelude(cause: HistoryEvent, causes: Sequence[HistoryEvent]) -> bool:
@@ -211,7 +218,7 @@ def _plain_causes(episode: Episode) -> tuple[HistoryEvent, ...]:
             continue
         if has_loss and cause.resource in names:
             continue  # The address of a lost node was taken over, or has fallen silent.
-        if is_cut_off and cause.kind in ("node-lost", "quorum-lost"):
+        if is_cut_off and cause.kind in ("node-lost", "quorum-lost", *REJOINING):
             continue
         if (cause.kind == "node-left" and cause.node in asked) or is_prelude(cause, episode.causes):
             continue

@@ -3,6 +3,7 @@
 The cluster comes to rest several times during one command, and each time an episode ends. They are
 joined when they are read, so the stored records and their numbers stay as they are. A fault, and
 another command's change, always get an entry of their own, also in the middle of a patch run.
+The retries of a failed service, and the return of a crashed Corosync, belong to their fault.
 """
 
 import re
@@ -12,8 +13,10 @@ from msgspec.structs import replace
 
 from paceline.cib.options.node_attributes import PATCH_PROGRESS
 from paceline.display.history import CHANGED, first_few
-from paceline.display.history_entries import is_internal, is_prelude
+from paceline.display.history_entries import REJOINING, is_internal, is_prelude, is_retry
+from paceline.history.lookup import without_repeated_outages
 from paceline.model.history import Entry, Episode, HistoryEvent, Outage, ServiceEffect
+from paceline.model.identifiers import base_name
 
 PATCH_PAUSE_MS_MAX = 3_600_000
 """A patch run that is resumed after a longer pause gets a new entry."""
@@ -23,6 +26,8 @@ SEQUEL_MS_MAX = 60_000
 """Within this time a node leaves after it was asked to, or a database elects its primary."""
 PRELUDE_MS_MAX = 10_000
 """A command goes on within this time after it has probed a service, or has regained quorum."""
+RETURN_MS_MAX = 10_000
+"""A crashed Corosync that is back within this time has caused one incident."""
 _PATCH = re.compile(rf"node (\S+) (?:.*, )?{PATCH_PROGRESS} (set|changed|unset)")
 _DRAINING = re.compile(rf"node \S+ standby(=\w+| unset)$|.*\b{PATCH_PROGRESS}")
 """What a patch run changes. Releases before 0.7.0 did not record which command made a change."""
@@ -41,9 +46,13 @@ def entries_of(named: Sequence[Named]) -> list[Entry]:
     groups: list[list[Named]] = []
     by_epoch: dict[int, list[Named]] = {}
     patch: list[Named] | None = None
-    for name, episode in named:
+    for name, episode in _with_crashes_first(without_repeated_outages(named)):
         group = None
-        if not episode.has_fault:
+        if groups and (
+            _is_retry_of(groups[-1], episode) or _is_return(groups[-1][-1], name, episode)
+        ):
+            group = groups[-1]
+        elif not episode.has_fault:
             earlier = (by_epoch.get(each.continues) for each in episode.causes if each.continues)
             group = next(filter(None, earlier), None)
             if group is None and patch is not None and _goes_on_patching(patch[-1][1], episode):
@@ -67,6 +76,50 @@ def entries_of(named: Sequence[Named]) -> list[Entry]:
 def own_entries(episodes: Sequence[Episode]) -> list[Entry]:
     """Return the entries of this node's episodes, whose names are their numbers."""
     return entries_of([(str(each.number), each) for each in episodes])
+
+
+def _with_crashes_first(named: list[Named]) -> list[Named]:
+    """A takeover dates the return of a node's Corosync back, to just before its crash."""
+    for at in range(len(named) - 1):
+        if _is_return(named[at + 1], *named[at]):
+            named[at : at + 2] = named[at + 1], named[at]
+    return named
+
+
+def _is_return(earlier: Named, name: str, episode: Episode) -> bool:
+    """Say whether a node's Corosync is back in an episode, right after its crash in `earlier`."""
+    crash_name, crash = earlier
+    return (
+        crash.kind == "corosync-lost"
+        and crash_name.rpartition("/")[0] == name.rpartition("/")[0]
+        and episode.number == crash.number + 1
+        and episode.had_quorum
+        and episode.causes[0].time_ms - crash.began_ms <= RETURN_MS_MAX
+        and all(each.kind in REJOINING or is_internal(each) for each in episode.causes)
+    )
+
+
+def _is_retry_of(group: Sequence[Named], episode: Episode) -> bool:
+    """Say whether an episode only tries again what has failed in the entry before it."""
+    failed = [each for each in group[-1][1].effects if each.is_fault and not each.is_up]
+    parts = {name for each in failed for name in each.resources}
+    return (
+        any(map(is_retry, episode.causes))
+        and bool(episode.effects)
+        and all(each.resources[0] in parts for each in episode.effects)
+        and all(
+            is_retry(x) or is_internal(x) or base_name(x.resource) in parts for x in episode.causes
+        )
+    )
+
+
+def _as_retry(episode: Episode) -> Episode:
+    """Leave out what the fault's own episode has told: the cause, and that the check failed."""
+    return replace(
+        episode,
+        causes=tuple(each for each in episode.causes if not is_retry(each)),
+        effects=tuple(replace(x, troubles=()) if x.is_up else x for x in episode.effects),
+    )
 
 
 def _patch_steps(causes: Sequence[HistoryEvent]) -> list[tuple[str, str]]:
@@ -175,7 +228,8 @@ def _entry_of(group: Sequence[Named]) -> Entry:
     name, first = next((each for each in group if each[1].deeds), group[0])
     if len(group) == 1 and not (_patch_steps(first.causes) or any(map(_is_creation, first.causes))):
         return Entry(name=name, whole=first, parts=tuple(group))
-    episodes = [each for _, each in group]
+    episodes = [group[0][1]]
+    episodes += (_as_retry(x) if any(map(is_retry, x.causes)) else x for _, x in group[1:])
     whole = replace(
         episodes[-1],
         number=first.number,
@@ -244,7 +298,7 @@ def _effects_of(episodes: Sequence[Episode]) -> tuple[ServiceEffect, ...]:
             effect,
             was_up=before.was_up,
             places=(*before.places, *effect.places[is_same_place:]),
-            troubles=(*before.troubles, *effect.troubles),
+            troubles=tuple(dict.fromkeys((*before.troubles, *effect.troubles))),
             is_fault=before.is_fault or effect.is_fault,
         )
     return tuple(found.values())

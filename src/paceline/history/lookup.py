@@ -114,6 +114,39 @@ def with_best_bounds(
     return replace(episode, outages=tuple(outages))
 
 
+def without_repeated_outages(named: Sequence[tuple[str, Episode]]) -> list[tuple[str, Episode]]:
+    """Return named episodes, newest last, with each outage in only one of them.
+
+    A node that returns in the middle of an outage records its end, as do those that saw all of it.
+    """
+    told: dict[str, tuple[str, Outage]] = {}
+    found = []
+    for name, episode in named:
+        source, outages = name.rpartition("/")[0], (*episode.outages, *episode.client_outages)
+        repeated = [
+            own
+            for own in (outages if episode.kind == "began" else ())
+            if (other := told.get(own.service)) and other[0] != source
+            if _is_same_end(other[1], own) and own.began_ms < other[1].ended_ms
+        ]
+        told |= {each.service: (source, each) for each in outages if each.ended_ms}
+        found.append((name, _without_outages(episode, repeated) if repeated else episode))
+    return found
+
+
+def _without_outages(episode: Episode, repeated: Sequence[Outage]) -> Episode:
+    outages = tuple(each for each in episode.outages if each not in repeated)
+    checked = tuple(each for each in episode.client_outages if each not in repeated)
+    effects = (
+        each
+        for each in episode.effects
+        if each.troubles
+        or any(map(each.has, outages + checked))
+        or not any(map(each.has, repeated))
+    )
+    return replace(episode, outages=outages, client_outages=checked, effects=tuple(effects))
+
+
 def _is_same_end(other: Outage, own: Outage) -> bool:
     return other.began_ms < own.ended_ms and abs(other.ended_ms - own.ended_ms) <= SAME_END_MS
 
