@@ -69,6 +69,17 @@ def test_service_in_maintenance_is_not_down_while_its_node_is_stopped(pair, read
     assert after["up"] < HOUR_MS
 
 
+def test_service_that_was_left_running_is_not_called_down(pair):
+    pair.run("paceline service move web node2")
+    pair.run("paceline service maintenance web")
+    stop(pair, "node2")
+    shown, why = (" ".join(pair.run(f"paceline {x}").split()) for x in ("overview", "why web"))
+    assert "web is in maintenance, and it is unknown whether it still runs on node2" in shown
+    assert "web (address) left running, state unknown" in shown and "DOWN" not in shown
+    assert why.startswith("web was left running on node2, where the cluster is stopped.")
+    assert "last seen running on node2" in pair.run("paceline service show web")
+
+
 def test_cluster_that_stops_in_maintenance_mode_has_not_stopped_its_service(pair):
     pair.run("paceline property set maintenance-mode=true")
     stop(pair, "node1", "node2")
@@ -159,7 +170,9 @@ def test_start_that_was_under_way_when_this_node_joined_has_no_tick(pair):
     entry = last_entry(pair)
     assert "web started on node2. Down" in entry_line(entry)
     assert happening_of(entry).level is not Level.WELL
-    assert "up to" not in pair.run("paceline history")
+    told = pair.run("paceline history")
+    assert "up to" not in told
+    assert told.count("Down for") == 1, "one outage is one entry"
 
 
 def test_resource_that_was_left_running_is_hidden_from_who_may_not_read_it(pair):

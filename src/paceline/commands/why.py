@@ -57,6 +57,7 @@ from paceline.model.status import Repetition
 from paceline.model.values.json import JsonRecord
 from paceline.problems.finder import find_problems, known_from
 from paceline.problems.known import Known
+from paceline.problems.services import find_left_on
 from paceline.replica.member.presumed import with_presumed_rows
 from paceline.scheduler.explain.explanation import explain_all, score_tables
 from paceline.services.failover.rule import find_failover_rules
@@ -160,15 +161,20 @@ def _service_blocks(
     no_quorum = quorum_text(view, service.resources) if is_stopping or not nodes else ""
     if told and len(nodes) == 1 and is_staying(told, nodes[0]):
         yield "\n".join(staying_lines(now, service, told, nodes[0], node))
+    elif states and not no_quorum and (left_on := find_left_on(view, states[0])):
+        yield (
+            f"{service.name} was left running on {left_on}, where the cluster is stopped."
+            " It is unknown whether it still runs."
+        )
     elif no_quorum or is_explained:
         asked = refusal_lines(told, node) if node else ()
         outage = f"{service.name} {no_quorum}" if no_quorum else outage_text(service, told)
-        yield "\n".join((outage, *asked, *trouble_lines(now, service)))
+        yield "\n".join((outage, *asked, *trouble_lines(now, service, told)))
         yield "\n".join(_obstacles(told, view, holder_of))
     else:
         plain = {each.resource: without_scores(each) for each in told}
         yield from _resource_blocks(view, states, plain, node, holder_of)
-        yield "\n".join((*refusal_lines(told, node), *trouble_lines(now, service)))
+        yield "\n".join((*refusal_lines(told, node), *trouble_lines(now, service, told)))
         return
     for name, each in {base_name(each.id): each for each in parts}.items():
         noun = part_noun(service.name, name)

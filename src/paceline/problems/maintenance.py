@@ -3,7 +3,7 @@
 A lost node, a failed operation and a resource that runs twice are still reported as always.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 from shlex import join
 
 from msgspec.structs import replace
@@ -16,7 +16,7 @@ from paceline.model.service.observation import Outcome
 from paceline.model.service.readiness import SERVER_SILENT
 from paceline.model.service.services import Service
 from paceline.problems.known import Known
-from paceline.problems.services import missing_parts
+from paceline.problems.services import find_left_on, missing_parts
 from paceline.services.checks.configured import read_checks
 from paceline.services.checks.results import verdict_of
 from paceline.services.maintenance import find_resuming, is_in_maintenance
@@ -78,7 +78,7 @@ class _Maintenance:
         }
         if explained or self._is_whole or self._is_ending:
             own = (each for each in explained.values() if each.subject.name in self._names)
-            yield self._problem(is_down=any(each.code in _OUTAGES for each in own))
+            yield self._problem({each.code for each in own if each.code in _OUTAGES})
         cause = (problem_id(CODE, self._main),)
         for each in found:
             if each.id in explained:
@@ -114,7 +114,9 @@ class _Maintenance:
         view = self._known.view
         tops = tuple(find_resources(view.resources, name))
         parts = [x for top in tops for x in missing_parts(top)] or list(primitives(tops))
-        is_sound = view.is_quorate and all(on.is_node_online for x in parts for on in places(x))
+        is_sound = view.is_quorate and all(
+            on.is_node_online or view.is_left_running(x, on.node) for x in parts for on in places(x)
+        )
         is_untouched = all(x.is_in_maintenance and not x.is_failed for x in parts)
         return is_sound and is_untouched and self._covers_holder()
 
@@ -135,13 +137,16 @@ class _Maintenance:
             return True
         return self._known.now_ms - max(own.since_ms, other.since_ms) < ECHO_MS
 
-    def _problem(self, *, is_down: bool) -> Problem:
-        name = self._service.name
+    def _problem(self, outages: Set[str]) -> Problem:
+        name, state = self._service.name, ", and does not serve clients" * bool(outages)
+        left_on = find_left_on(self._known.view, self._tops[0]) if self._tops else ""
+        if left_on and "check-failed" not in outages:
+            state = f", and it is unknown whether it still runs on {left_on}"
         found = Problem(
             code="service-maintenance",
             severity=Severity.WARNING,
             subject=resource(self._main),
-            title=f"{name} is in maintenance{', and does not serve clients' * is_down}",
+            title=f"{name} is in maintenance{state}",
             cause="The cluster does not start, stop, move or recover it, and its checks "
             "send no alerts.",
         )

@@ -29,7 +29,7 @@ from paceline.problems.fencing import needs_confirmation
 from paceline.problems.known import Known
 from paceline.problems.nodes import ABSENT, ids_of
 from paceline.problems.placement import Blame, blame_for_no_node, blame_for_no_promotion, waits_for
-from paceline.problems.services import lacks_promoted, missing_parts, services
+from paceline.problems.services import find_left_on, lacks_promoted, missing_parts, services
 from paceline.problems.stateless import held_parts
 from paceline.services.checks.configured import read_checks
 from paceline.services.records import read_services
@@ -140,9 +140,10 @@ def _down(
 
 
 def _outage(known: Known, top: ResourceState, name: str, blame: Blame) -> Iterator[Problem]:
-    """Without quorum, the service may be running in the other partition."""
+    """The service may be running in another partition, or on a node that has left it running."""
     view = known.view
     is_unknown = not view.is_quorate and any(each.is_unclean for each in view.nodes)
+    is_unknown = is_unknown or bool(find_left_on(view, top))
     since_ms = down_since_ms(known, top)
     state = ServiceState.UNKNOWN if is_unknown else ServiceState.DOWN
     why = Remedy(text="See all the reasons", command=join(("paceline", "why", name)))

@@ -52,3 +52,11 @@ def lacks_promoted(service: ResourceState) -> bool:
         and not any(is_held_back(each) for each in every)
         and not any(is_serving(each, on, as_promoted=True) for each in every for on in places(each))
     )
+
+
+def find_left_on(view: StatusView, top: ResourceState) -> str:
+    """Return the stopped node that has left running all that a service lacks; "" if none has."""
+    promoted = (x for x in primitives((top,)) if any(on.role == "Promoted" for on in places(x)))
+    parts = missing_parts(top) or list(promoted)
+    nodes = (on.node for each in parts for on in places(each))
+    return next((x for x in nodes if all(view.is_left_running(each, x) for each in parts)), "")

@@ -31,7 +31,7 @@ from paceline.display.paragraphs import columns
 from paceline.display.problems import HELD, remedy_text
 from paceline.display.service_files import file_lines, files_record
 from paceline.display.services import quorum_text, service_state, serving_nodes
-from paceline.display.status.view import StatusView, find_resources, view_of
+from paceline.display.status.view import StatusView, find_resources, primitives, view_of
 from paceline.foresight.failover import Failover
 from paceline.foresight.takeover import Takeover, foresee_takeovers
 from paceline.model.plan import Agent
@@ -281,6 +281,11 @@ def show(request: Request, ports: Ports) -> Outcome:
     state = f"running on {', '.join(shown.nodes)}" if shown.nodes else shown.state
     if shown.is_in_maintenance:
         end = f"{request.program} service unmaintenance {service.name}"
+        unseen = (
+            on for x in primitives(shown.states[:1]) for on in x.active if not on.is_node_online
+        )
+        if not shown.nodes and (last := next(unseen, None)):
+            state = f"running on {last.node}"
         state = f"in maintenance, last seen {state} (to end that: {end})"
     elif shown.state == "held":
         state = HELD

@@ -1,6 +1,6 @@
 """The cluster with the scheduler's reasons, worked out once; how each node and resource is."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 
 from msgspec.structs import replace
@@ -37,6 +37,8 @@ class Part:
     """A lost node that must be fenced, or confirmed to be off, before it can start."""
     is_unneeded: bool = False
     """It is the fence device of a node that is confirmed to be off."""
+    left_on: Collection[str] = ()
+    """The stopped nodes that have left it running."""
 
     @property
     def name(self) -> str:
@@ -96,6 +98,7 @@ def situation_of(snapshot: Snapshot) -> Situation:
                 is_held_elsewhere=view.is_held_elsewhere(top.id),
                 awaited_node=_find_awaited_node(view, top, reasons[each.id]),
                 is_unneeded=each.id in unneeded,
+                left_on=view.left_running.get(base_name(each.id), ()),
             )
             for top in view.resources
             for each in _shown_primitives(top)
@@ -192,6 +195,7 @@ def judge_part(part: Part, on: ActiveOn | None) -> tuple[str, Level]:
     is_pending = state.pending_task not in ("", "Monitoring") and not on.is_staying
     states = (
         (state.is_blocked and on.is_node_online, "blocked", Level.BROKEN),
+        (on.node in part.left_on, "left running, state unknown", Level.WARNING),
         (why == "unknown", "DOWN (node lost)", Level.BROKEN),
         (why == "failed", why, Level.BROKEN),
         (is_pending, state.pending_task.lower(), Level.BUSY),

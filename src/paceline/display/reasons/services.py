@@ -13,7 +13,7 @@ from paceline.display.reasons.scores import contribution_text
 from paceline.display.reasons.stateless import stateless_lines
 from paceline.model.explanation import Explanation, NodeVerdict
 from paceline.model.identifiers import base_name
-from paceline.model.service.decision import find_decision
+from paceline.model.service.decision import State, find_decision
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.model.values.scores import MINUS_INFINITY
@@ -83,10 +83,14 @@ def outage_text(service: Service, parts: Sequence[Explanation]) -> str:
     return f"{service.name} is down. The cluster is going to start it on {node}."
 
 
-def trouble_lines(now: Snapshot, service: Service) -> Iterator[str]:
+def trouble_lines(now: Snapshot, service: Service, parts: Sequence[Explanation]) -> Iterator[str]:
     """Yield the trouble of a service that is moving or down, and the nodes that it avoids."""
     main = service.resources[0]
-    yield from filter(None, [decision_text(find_decision(now.status.decisions, main))])
+    decision = find_decision(now.status.decisions, main)
+    is_starting = any(step.task in ("start", "promote") for each in parts for step in each.steps)
+    # The decision to move outlasts a start that has failed.
+    if decision is not None and (is_starting or decision.state is not State.MOVING):
+        yield from filter(None, [decision_text(decision)])
     for node, why in explain_marks(now, main).items():
         yield f"{service.name} avoids {node}, because {why}."
 

@@ -4,7 +4,7 @@
 `xml`) only arrange it. Times are milliseconds since 1970.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence, Set
 from datetime import datetime
 
 from msgspec import Struct, structs
@@ -19,6 +19,7 @@ from paceline.display.status.connectivity import expected_connectivity
 from paceline.model.activation import Refusal
 from paceline.model.configuration import Configuration, LocationConstraint, Tag, TicketConstraint
 from paceline.model.identifiers import NodeName, ResourceId, base_name
+from paceline.model.serving import find_left_running
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import (
     ActiveOn,
@@ -85,6 +86,8 @@ class StatusView(Struct, frozen=True, kw_only=True):
     """The parts of a pair's stateless services, while they run although there is no quorum."""
     address_waits: Mapping[str, AddressWait] = {}
     """The stateless addresses that the network does not show to be free, by top-level resource."""
+    left_running: Mapping[str, Set[NodeName]] = {}
+    """The stopped members on which a resource may still be running, by its name."""
     is_engine_blocked: bool = False
     """Corosync takes no messages here."""
     blocking_records: tuple[BlockingRecord, ...] = ()
@@ -118,6 +121,10 @@ class StatusView(Struct, frozen=True, kw_only=True):
     def is_held_elsewhere(self, top: str) -> bool:
         """Say whether a stateless address answers from a node that is out of contact."""
         return top in self.address_waits and self.address_waits[top].is_answered
+
+    def is_left_running(self, resource: ResourceState, node: str) -> bool:
+        """Say whether a node was stopped, and has left a primitive running."""
+        return node in self.left_running.get(base_name(resource.id), ())
 
     def description(self, resource: ResourceState) -> str:
         """Return a resource's description, "" if it has none or none is to be shown."""
@@ -250,6 +257,7 @@ def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> Sta
         for name in (FENCE_TESTS, HOLD)
         if (value := own_value(configuration.options, name))
     }
+    left_running = find_left_running(status)
     change = status.last_change if status.last_change.time_ms else _written(configuration)
     return StatusView(
         cluster_name=status.cluster_name or options.get("cluster-name", ""),
@@ -257,7 +265,8 @@ def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> Sta
         version=status.dc_version or options.get("dc-version", "") or "unknown",
         is_quorate=status.is_quorate,
         without_quorum=find_without_quorum(snapshot),
-        address_waits=find_address_waits(snapshot),
+        address_waits=_address_waits(snapshot, resources, left_running),
+        left_running=left_running,
         updated_ms=updated_ms,
         last_change=change,
         feature_set=status.feature_set if status.local_node else "",
@@ -296,6 +305,18 @@ def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> Sta
         connectivity=expected_connectivity(configuration, now.nodes),
         lost=tuple(node.name for node in status.nodes if node.is_lost and not node.is_online),
     )  # fmt: skip
+
+
+def _address_waits(
+    snapshot: Snapshot, resources: Sequence[ResourceState], left_running: Collection[str]
+) -> dict[str, AddressWait]:
+    """That an address answers is no sign of a partition if a stopped node has left it running."""
+    waits = find_address_waits(snapshot)
+    for top in resources if left_running else ():
+        is_left = any(x.is_stateless and x.id in left_running for x in primitives((top,)))
+        if is_left and top.id in waits and waits[top.id].is_answered:
+            del waits[top.id]
+    return waits
 
 
 def _blocking(status: ClusterStatus, now: Current) -> tuple[BlockingRecord, ...]:
