@@ -36,6 +36,9 @@ def with_beginning(known: Known, problem: Problem) -> Problem:
     if problem.code in (*ABSENT, *_SETTINGS, "no-quorum"):
         for episode in _newest_first(known):
             for cause in reversed(episode.causes):
+                is_back = (cause.kind, cause.node) == ("node-joined", problem.subject.name)
+                if is_back and problem.code in ABSENT:
+                    return problem  # The history does not have the present absence yet.
                 if _begins(cause, problem):  # A node is gone before that is noticed.
                     is_first = cause is episode.causes[0]
                     return replace(

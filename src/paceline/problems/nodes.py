@@ -295,6 +295,16 @@ def _last_fencing(known: Known, name: str) -> FencingRecord | None:
     return next((one for one in ended if one.target == name), None)
 
 
+def _has_joined_since(known: Known, fencing: FencingRecord) -> bool:
+    """Say whether a fencing belongs to an earlier incident: its target was back afterwards."""
+    return any(
+        (cause.kind, cause.node) == ("node-joined", fencing.target)
+        and cause.time_ms > fencing.completed_ms
+        for episode in known.episodes
+        for cause in episode.causes
+    )
+
+
 def _if_device_is_dead(name: str) -> Remedy:
     confirm = confirm_remedy(name)
     return replace(confirm, text=f"If its fence device has no power either: {confirm.text}")
@@ -334,7 +344,7 @@ def _unclean(known: Known, state: NodeState) -> Problem:
             remedies=(confirm_remedy(name, is_first=True), wait),
         )
     last = _last_fencing(known, name)
-    if last is not None and last.state == "failed":
+    if last is not None and last.state == "failed" and not _has_joined_since(known, last):
         diagnosis = diagnose_fencing(
             last,
             known.snapshot.configuration,
