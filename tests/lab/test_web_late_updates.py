@@ -37,7 +37,7 @@ def test_outage_stays_in_view_and_its_dead_node_is_not_offered(tmp_path: Path) -
 
         lab.break_power("worker1")
         lab.crash("worker1")
-        page.sees(".node[aria-label=worker1]", "unclean")
+        page.sees(".node[aria-label=worker1]", r"must be fenced.*web \(address\)")
         lab.cut("worker2", "client")
         assert "Connect" not in page.sees("#lost", "No updates")
         page.sees("#verdict", "web.* DOWN")

@@ -242,8 +242,8 @@ def _moved_away(name: str, service: str, node: str, database: str) -> Problem:
         subject=resource(name),
         key=node,
         title=f"{name} avoids {node}, where it did not answer clients",
-        cause=f"Its end-to-end check failed while it ran on {node}. This warning ends by itself: "
-        "when a warm server answers there again, and otherwise after some minutes.",
+        cause=f"Its end-to-end check failed while it ran on {node}. This warning ends by itself "
+        "within some minutes.",
         # A primary that no standby reaches could not be moved back.
         remedies=remedies_after_failure(name, node, may_try=not database),
         affected=(Impact(service=service, state=ServiceState.AT_RISK),),

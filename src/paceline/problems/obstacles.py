@@ -12,11 +12,13 @@ from paceline.model.explanation import Explanation, NodeExplanation
 from paceline.model.health.problem import Problem, flattened
 from paceline.model.identifiers import base_name
 from paceline.model.reports import Report
+from paceline.model.service.services import part_label
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, FencingRecord, OperationOutcome
 from paceline.problems.finder import find_problems
 from paceline.problems.known import Known
 from paceline.problems.nodes import ABSENT, ids_of
+from paceline.problems.service_terms import owning_services
 from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.explain.node_causes import node_explanations
 from paceline.scheduler.run import run
@@ -35,8 +37,13 @@ UNBLOCKING = {"blocked": "cleanup", "blocked-several": "refresh"}
 """Causes that keep a node from leaving for ever, and the command that ends each."""
 
 
-def obstacles(whole: Snapshot) -> tuple[str | Report, ...]:
-    """Return what is in the way; first, as reports with advice, what will not end by itself."""
+def obstacles(whole: Snapshot, *, names_services: bool = False) -> tuple[str | Report, ...]:
+    """Return what is in the way; first, as reports with advice, what will not end by itself.
+
+    With `names_services`, a line about a part of a service begins with that service, not an id.
+    """
+    owners = owning_services(whole.configuration) if names_services else {}
+    labels = {part: part_label(service, part) for part, service in owners.items()}
     work = run(whole, with_reasons=True)
     nodes = node_explanations(work)
     leaving = {each.node for each in nodes if each.task == "do_shutdown"}
@@ -52,8 +59,8 @@ def obstacles(whole: Snapshot) -> tuple[str | Report, ...]:
                 for each in nodes
                 if each.task != "do_shutdown"
             ),
-            *_under_way(whole.status),
-            *(one for each in explanations(work) for one in _of_resource(each, leaving)),
+            *_under_way(whole.status, labels),
+            *(one for each in explanations(work) for one in _of_resource(each, leaving, labels)),
             *_of_leaving(whole.status, [each for each in nodes if each.task == "do_shutdown"]),
         )
     )
@@ -98,21 +105,24 @@ def _fencing(record: FencingRecord) -> str:
     return f"{record.target}: fencing ({record.action}) by {by} is in progress."
 
 
-def _under_way(status: ClusterStatus) -> Iterator[str]:
+def _under_way(status: ClusterStatus, labels: Mapping[str, str]) -> Iterator[str]:
     yield from (_fencing(one) for one in status.fencing if one.state == "pending")
     for node in status.nodes:
         for entry in node.history:
             if entry.outcome is OperationOutcome.PENDING:
-                yield f"{entry.resource}: its {task_text(entry)} on {node.name} is in progress."
+                name = labels.get(base_name(entry.resource)) or entry.resource
+                yield f"{name}: its {task_text(entry)} on {node.name} is in progress."
 
 
-def _of_resource(resource: Explanation, leaving: Set[str]) -> Iterator[str | Report]:
+def _of_resource(
+    resource: Explanation, leaving: Set[str], labels: Mapping[str, str]
+) -> Iterator[str | Report]:
     name = base_name(resource.resource)
     holds_node = not leaving.isdisjoint(resource.nodes_now)
     for cause in resource.causes:
         if cause.code not in OBSTACLES:
             continue
-        text = f"{resource.resource}: {cause_text(cause, name)}"
+        text = f"{labels.get(name) or resource.resource}: {cause_text(cause, name)}"
         if holds_node and cause.code in UNBLOCKING:
             command = f"pcs resource {UNBLOCKING[cause.code]} {quote(name)}"
             yield _endless(text, f"stop it manually, then run:  {command}")

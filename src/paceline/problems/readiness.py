@@ -144,7 +144,7 @@ def failover_problems(known: Known) -> Iterator[Problem]:
 def remedies_after_failure(name: str, node: str, *, may_try: bool = True) -> tuple[Remedy, ...]:
     """Return how to end the doubt about a node that a service has left after failures."""
     trial = Remedy(
-        text="Or prove that it works there",
+        text="To prove that it works there, move it back",
         command=f"paceline service move {name} {node}",
         warning="Clients are not served during the move",
     )

@@ -65,7 +65,7 @@ def test_other_commands_of_a_service_are_told(cluster):
     for command, *sentences in (
         ("stop web", "asked to stop web"),
         ("start web", "asked to start web"),
-        ("restart web", "asked to restart web-server", "let web-server start again"),
+        ("restart web", "asked to restart the server of web", "let web-server start again"),
         ("move web node2", "asked to move web to node2", "removed the temporary constraint of web"),
         ("check add web http://192.168.222.30/b --name b", "added the check b to web"),
         ("check failover web off", "disabled failover by the check of web"),

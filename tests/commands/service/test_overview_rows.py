@@ -117,12 +117,12 @@ def test_resource_of_no_service_stays_visible(pair):
 def test_resource_in_trouble_is_shown_below_its_service(pair):
     pair.run("pcs resource unmanage web-ip")
     shown = said(pair)
-    assert "! web-ip started, unmanaged" in shown and "dns-ip started" not in shown
+    assert "! web (address) started, unmanaged" in shown and "dns (address)" not in shown
 
 
 def test_resource_with_a_fail_count_is_shown_below_its_service(pair):
     assert pair.set_attributes({"fail-count-web-ip#monitor_10000": "1"}, node="node1").is_ok
-    assert "web-ip started" in said(pair)
+    assert "web (address) started" in said(pair)
 
 
 def test_row_of_a_service_that_does_not_answer_is_an_error(pair):
@@ -142,7 +142,7 @@ def test_disabled_service_is_only_its_row(pair):
 def test_service_that_is_down_shows_its_stopped_resources(pair):
     pair.run("pcs constraint location web avoids node1 node2")
     shown = said(pair)
-    assert "X web 192.168.222.141 down - -" in shown and "X web-ip stopped" in shown
+    assert "X web 192.168.222.141 down - -" in shown and "X web (address) stopped" in shown
 
 
 def test_reason_against_a_failover_is_given_in_full_once(pair):

@@ -48,14 +48,17 @@ Check = Callable[[States], bool]
 
 def saying_obstacles(request: Request, ports: Ports) -> AbstractContextManager[None]:
     """Tell what the cluster waits for, while the block runs."""
-    return request.waits.saying(lambda: obstacles_of(ports.cib.read(), ports.now_ms()))
+    is_own = request.program != "pcs"
+    return request.waits.saying(
+        lambda: obstacles_of(ports.cib.read(), ports.now_ms(), names_services=is_own)
+    )
 
 
-def obstacles_of(snapshot: CibSnapshot, now_ms: int) -> Reasons:
+def obstacles_of(snapshot: CibSnapshot, now_ms: int, *, names_services: bool = False) -> Reasons:
     """Return what the cluster waits for."""
     from paceline.problems.obstacles import obstacles  # brings the scheduler: slow
 
-    return obstacles(cluster_of(snapshot, now_ms))
+    return obstacles(cluster_of(snapshot, now_ms), names_services=names_services)
 
 
 def wait_until_idle(

@@ -84,6 +84,7 @@ class Item(Struct, frozen=True, kw_only=True):
     """A resource on a node, or on none. `parent` is its group, clone or bundle.
 
     It `is_folded` if its service's row says all about it. Then it is shown only on request.
+    `label` names it as a part of its service, such as "web (server)", or is empty.
     """
 
     name: str
@@ -94,6 +95,7 @@ class Item(Struct, frozen=True, kw_only=True):
     fail_count: int = 0
     since_ms: int = 0
     is_folded: bool = False
+    label: str = ""
 
 
 class Column(Struct, frozen=True, kw_only=True):

@@ -11,6 +11,7 @@ from paceline.display.overview.situation import Situation
 from paceline.display.services import primitive_names, service_state, serving_nodes
 from paceline.model.service.check_result import CheckResult
 from paceline.model.service.check_settings import ServiceCheck
+from paceline.model.service.services import part_label
 from paceline.model.status import ClusterStatus
 from paceline.services.checks.configured import read_all_checks
 from paceline.services.checks.results import results_of, verdict_of
@@ -37,7 +38,7 @@ def with_services(
     for item in (*overview.inactive, *(x for each in overview.columns for x in each.items)):
         items.setdefault(item.name, []).append(item)
     doubts = {each.service: each.text for each in overview.failovers if each.level != Level.WELL}
-    rows, verdicts, folded = [], {}, set[Item]()
+    rows, verdicts, folded, labels = [], {}, set[Item](), dict[str, str]()
     for name, service in sorted(services.items()):
         main, parts = service.resources[0], primitive_names(now.view, service.resources)
         own = [item for part in parts for item in items.get(part, ())]
@@ -62,11 +63,12 @@ def with_services(
                 failover=targets.get(name, "-"),
             )
         )
+        labels |= {part: part_label(name, part) for part in parts}
         usual = Level.OFF if state == "disabled" else Level.WELL
         folded.update(item for item in own if item.level is usual and not item.fail_count)
 
     def fold(items: Iterable[Item]) -> tuple[Item, ...]:
-        return tuple(replace(each, is_folded=each in folded) for each in items)
+        return tuple(replace(x, is_folded=x in folded, label=labels.get(x.name, "")) for x in items)
 
     reasons = group_by_text(
         (name, text.removeprefix(name)) for name, text in sorted(doubts.items())

@@ -124,7 +124,7 @@ def overview_lines(
         list((_by_node if shown.is_by_node else _by_resource)(columns, shown, width)),
     ]
     if shown.has_inactive and (inactive := _unfolded(overview.inactive, shown)):
-        name_width = max(len(each.name) for each in inactive)
+        name_width = max(len(_name(each)) for each in inactive)
         blocks.append([_title("Not running"), *((_item(i, shown, name_width),) for i in inactive)])
     lines = [line for block in blocks if block for line in ((), *block)][1:]
     is_brief = overview.services and overview.level is Level.WELL and not shown.is_full
@@ -136,7 +136,14 @@ def overview_lines(
 
 
 def _unfolded(items: Sequence[Item], shown: Shown) -> tuple[Item, ...]:
-    return tuple(each for each in items if shown.is_full or not each.is_folded)
+    """The full view has all resources, and under their ids."""
+    if shown.is_full:
+        return tuple(replace(each, label="") for each in items)
+    return tuple(each for each in items if not each.is_folded)
+
+
+def _name(item: Item) -> str:
+    return item.label or item.name
 
 
 def _services(overview: Overview) -> Iterator[Line]:
@@ -274,7 +281,7 @@ def _node(column: Column) -> Span:
 
 
 def _item(item: Item, shown: Shown, name_width: int, node: str = "") -> Span:
-    words = [SIGNS[item.level], item.name.ljust(name_width), item.state]
+    words = [SIGNS[item.level], _name(item).ljust(name_width), item.state]
     if node:
         words.append(f"on {node}")
     if shown.has_times and item.since_ms:
@@ -287,7 +294,7 @@ def _item(item: Item, shown: Shown, name_width: int, node: str = "") -> Span:
 
 def _by_node(columns: Sequence[Column], shown: Shown, width: int) -> Iterator[Line]:
     """Yield the nodes side by side, as many as fit without cutting a word."""
-    name_width = max((len(item.name) for each in columns for item in each.items), default=0)
+    name_width = max((len(_name(item)) for each in columns for item in each.items), default=0)
     cells = [[_node(each), *(_item(i, shown, name_width) for i in each.items)] for each in columns]
     wide = max([COLUMN_WIDTH_MIN, *(len(span.text) for each in cells for span in each)])
     abreast = max(1, (width + GAP) // (wide + GAP))
@@ -304,7 +311,7 @@ def _by_node(columns: Sequence[Column], shown: Shown, width: int) -> Iterator[Li
 def _by_resource(columns: Sequence[Column], shown: Shown, _width: int) -> Iterator[Line]:
     yield from ((_node(each),) for each in columns)
     placed = [(item, each.name) for each in columns for item in each.items]
-    name_width = max((len(item.name) for item, _ in placed), default=0)
+    name_width = max((len(_name(item)) for item, _ in placed), default=0)
     if placed:
         yield ()
     for item, node in sorted(placed, key=lambda each: each[0].parent or each[0].name):

@@ -21,6 +21,7 @@ from paceline.history.intents.updates import (
     only_nodes,
 )
 from paceline.model.service.preference import preference_ids
+from paceline.model.service.services import part_noun
 from paceline.model.temporary_change import Purpose, parse_temporary_id
 from paceline.model.values.booleans import is_true
 
@@ -108,7 +109,7 @@ def _tell_temporary_stops(found: Comparison, service: ConfiguredService) -> None
         is_top = name in service.record.resources
         subject = service.record.name if name == service.main.name else name
         if (purpose := found.after.stops.get(name)) is Purpose.RESTART:
-            found.tell("restart", subject, [setting])
+            found.tell("restart", _part_text(service, name), [setting])
         elif purpose is Purpose.DELETE:
             is_whole = is_top and all(x in found.after.stops for x in service.record.resources)
             what = service.record.name if is_whole else name
@@ -130,11 +131,19 @@ def _tell_temporary_constraints(
         elif change.purpose is Purpose.MOVE:
             found.tell("move", _move_text(subject, facts), settings)
         elif change.purpose is Purpose.RESTART and "node" in facts:
-            found.tell("restart", f"{subject} on {facts['node']}", settings)
+            found.tell("restart", f"{_part_text(service, name)} on {facts['node']}", settings)
         elif change.purpose is Purpose.HOLD and "node" in facts:
             found.tell("keep", f"{subject} on {facts['node']} during a restart", settings)
         elif change.purpose is Purpose.COLD:
             found.tell("stop", f"{subject} on the standby nodes", settings)
+
+
+def _part_text(service: ConfiguredService, name: str) -> str:
+    owner = service.record.name
+    if name == service.main.name:
+        return owner
+    noun = part_noun(owner, name.removesuffix("-clone"))
+    return f"the {noun} of {owner}" if noun else name
 
 
 def _move_text(subject: str, facts: Facts) -> str:

@@ -24,8 +24,14 @@ def ban_id(resource: str, node: str) -> str:
 
 def part_noun(service: str, resource: str) -> str:
     """Return what a resource is to its service, such as "server"; "" if there is no such word."""
-    nouns = {"ip": "address", "server": "server", "fs": "file system"}
+    nouns = {"ip": "address", "server": "server", "unit": "unit", "fs": "file system"}
     return next((noun for end, noun in nouns.items() if resource == f"{service}-{end}"), "")
+
+
+def part_label(service: str, resource: str) -> str:
+    """Return a resource's name for people, such as "web (server)"; "" if there is no such word."""
+    noun = part_noun(service, resource)
+    return f"{service} ({noun})" if noun else ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -43,6 +43,7 @@
  * @property {number} fail_count
  * @property {number} since_ms
  * @property {boolean} [is_folded] Its service's row says all about it.
+ * @property {string} [label] Its name as a part of its service.
  */
 
 /**

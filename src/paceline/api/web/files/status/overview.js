@@ -110,6 +110,9 @@ function serviceCells({ name, level, state, addresses, nodes, check, failover })
 /** @type {(columns: Column[], rows: ServiceRow[], isLarge: boolean) => Child} */
 function nodeCards(columns, rows, isLarge) {
   const isCut = columns.length > NODES_SHOWN;
+  // Users of `service add` need not know Pacemaker's term.
+  const stateOf = (/** @type {Column} */ { state }) =>
+    rows.length > 0 && state === "unclean" ? "must be fenced" : state;
   const cards = (isCut ? worstFirst(columns).slice(0, NODES_SHOWN) : columns).map((node) =>
     make(
       `article.card.node.${node.level}`,
@@ -120,7 +123,7 @@ function nodeCards(columns, rows, isLarge) {
           "a.head",
           { href: linkTo("node", node.name) },
           make("span.name", node.name, " ", make("small", roleOf(node))),
-          make(`span.badge.${node.level}`, node.state),
+          make(`span.badge.${node.level}`, stateOf(node)),
         ),
       ),
       node.until_ms && make("p.until", "until ", moment(node.until_ms)),
@@ -200,7 +203,7 @@ function notRunning(items, isLarge) {
 /** @param {Item[]} items */
 function grouped(items) {
   return groupBy(items, (each) => each.parent || each.name).map((members) =>
-    members[0].parent
+    members[0].parent && !members.every((each) => each.label)
       ? make(
           "li.group",
           make("p.parent", nameLink("resource", members[0].parent)),
@@ -211,14 +214,14 @@ function grouped(items) {
 }
 
 /** @param {Item} each */
-function item({ name, state, level, agent, fail_count: count }) {
+function item({ name, label, state, level, agent, fail_count: count }) {
   return make(
     "li",
     make(
       `a.item.${level}`,
       { href: linkTo("resource", name), "data-name": name },
       sign(level),
-      make("span.name", name, " ", make("small", agent, failures(count))),
+      make("span.name", label || name, " ", make("small", agent, failures(count))),
       make("span.state", state),
     ),
   );
