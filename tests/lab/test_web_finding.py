@@ -157,7 +157,7 @@ def test_focus_stays_while_the_list_changes(lab: Lab, page: Browser) -> None:
     [
         ("#cluster/", "lab.*stonith-enabled=false"),
         ("#node/worker1", "worker1.*RESOURCES.*Web"),
-        ("#episode/1", "Incident 1.*worker1 joined"),
+        ("#episode/1", "Incident 1.*the cluster of worker1 was created"),
         ("#history", "Incidents.*Zebra failed"),
         ("#problem/no-quorum", "does not have the problem no-quorum"),
         ("#episode?at=1", "has no incident at"),
