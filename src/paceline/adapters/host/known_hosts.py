@@ -48,8 +48,8 @@ class KnownHosts:
 
         `kept` come first, and do not have to wait for their turn.
 
-        On macvlan and ipvlan, guests on the same interface cannot be told from other hosts. Only the
-        watch may count them, because it compares its result with another node's.
+        On macvlan and ipvlan, guests on the same interface cannot be told from other hosts. Only
+        the watch may count them, because it compares its result with another node's.
         """
         device = place.device
         if device.kind in ("macvlan", "ipvlan") and device.lower and not for_watch:
