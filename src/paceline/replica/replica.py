@@ -151,7 +151,9 @@ class Replica:
         self._waits = waits = NodeWaits(identity, log, outlet, settings)
         self._coordinator = Coordinator(identity, log, outlet, settings, waits, self.status)
         emptiness = Emptiness(identity.node, log, settings, self._execution)
-        self._watchdog = watchdog = OwnWatchdog(identity, log, outlet, settings, disk, emptiness)
+        self._watchdog = watchdog = OwnWatchdog(
+            identity, log, outlet, settings, disk, emptiness, kept=stored.volatile
+        )
         self._unused_vote = UnusedVote(
             log,
             outlet,
@@ -177,7 +179,7 @@ class Replica:
         self._receivers: dict[type[object], tuple[Callable[..., None], ...]] = {}
         self._subscribe_to_happenings()
         self._turns: dict[Turn, Callable[[], None]] = {
-            Turn.VOLATILE_STATE: VolatileKeeper(identity, log, outlet, inherited).keep,
+            Turn.VOLATILE_STATE: VolatileKeeper(identity, log, outlet, inherited, watchdog).keep,
             Turn.HELLO: self._membership.send_hello,
             Turn.RESULTS: self._execution.send_results,
             Turn.FENCINGS: self._fencing.send_results,

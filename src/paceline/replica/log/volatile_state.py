@@ -50,22 +50,31 @@ class VolatileState(Struct, frozen=True, gc=False, kw_only=True):
     activations: tuple[tuple[str, tuple[Activation, ...]], ...]
     failures: Kept | None = None
     """The history of failed resources. None if release 0.4.0 wrote the file."""
+    is_bound: bool = False
+    """The watchdog was fed on proof of quorum only (`member.fencing.watchdog`)."""
+
+
+class _Binding(Struct, frozen=True, gc=False, kw_only=True):
+    """The part of `VolatileState` that is kept even if the rest is not."""
+
+    boot_id: str
+    is_bound: bool
 
 
 _DECODER = msgspec.msgpack.Decoder(VolatileState)
 
 
 def encode_volatile(
-    state: State, boot_id: str, joining: Container[NodeId], failures: Kept
+    state: State, boot_id: str, joining: Container[NodeId], failures: Kept, *, is_bound: bool
 ) -> bytes:
-    """Return the volatile state as bytes. They are empty below feature level 5.
+    """Return the volatile state as bytes. Below feature level 5, only `is_bound` is kept.
 
     `joining` are the nodes with which a view is being formed. They may establish it and start
     resources before this daemon learns of that, so they are no longer saved as down.
     """
     core = state.core.value
     if core.level < WITH_VOLATILE_STATE:
-        return b""
+        return encode_binding(boot_id) if is_bound else b""
     return msgspec.msgpack.encode(
         VolatileState(
             boot_id=boot_id,
@@ -87,8 +96,23 @@ def encode_volatile(
             locks=state.locks.items(),
             activations=state.activations.items(),
             failures=failures,
+            is_bound=is_bound,
         )
     )
+
+
+def encode_binding(boot_id: str) -> bytes:
+    """Return bytes that say only that the watchdog is bound. `restore_volatile` finds no state."""
+    return msgspec.msgpack.encode(_Binding(boot_id=boot_id, is_bound=True))
+
+
+def was_bound(kept: bytes, boot_id: str) -> bool:
+    """Return whether the previous daemon of this boot has left its watchdog bound."""
+    try:
+        known = msgspec.msgpack.decode(kept, type=_Binding)
+    except msgspec.MsgspecError:
+        return False
+    return known.is_bound and known.boot_id == boot_id
 
 
 def encode_known_leave(boot_id: str) -> bytes:

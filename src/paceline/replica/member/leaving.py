@@ -39,7 +39,7 @@ from paceline.replica.log.happenings import (
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence
 from paceline.replica.log.views import View
-from paceline.replica.log.volatile_state import encode_known_leave
+from paceline.replica.log.volatile_state import encode_binding, encode_known_leave
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.execution import Execution
 from paceline.replica.member.fencing.orders import FenceOrders
@@ -382,6 +382,8 @@ class Leaving:
         """End the daemon. Only with `is_clean` may its watchdog and sbd be disarmed."""
         self.is_over = True
         # The node may stay down for long, or its state may be wrong. So the next daemon must not
-        # start from the volatile state.
+        # start from the volatile state. But the others may still rely on an armed watchdog.
+        if not is_clean and self._watchdog.is_bound:
+            kept = encode_binding(self._identity.boot_id)
         self._outlet.emit(KeepVolatile(content=kept))
         self._outlet.emit(Leave(exit_status=exit_status, is_clean=is_clean, why=why))

@@ -10,6 +10,7 @@ from paceline.replica.effects import KeepVolatile
 from paceline.replica.identity import Identity
 from paceline.replica.log.log import Log
 from paceline.replica.log.volatile_state import encode_volatile
+from paceline.replica.member.fencing.watchdog import OwnWatchdog
 from paceline.replica.member.inherited_failures import InheritedFailures
 from paceline.replica.member.outlet import Outlet, Timer
 
@@ -25,13 +26,19 @@ class VolatileKeeper:
     """Writes the volatile state after each event that has changed it."""
 
     def __init__(
-        self, identity: Identity, log: Log, outlet: Outlet, failures: InheritedFailures
+        self,
+        identity: Identity,
+        log: Log,
+        outlet: Outlet,
+        failures: InheritedFailures,
+        watchdog: OwnWatchdog,
     ) -> None:
         """Begin with the state that an earlier daemon left, if any."""
         self._identity = identity
         self._log = log
         self._outlet = outlet
         self._failures = failures
+        self._watchdog = watchdog
         self._written, self._records_written = self._change_markers(), log.state.activations.changes
         """The change markers, and the records' change counter, at the last write or at startup."""
         self._timer = Timer(
@@ -64,6 +71,7 @@ class VolatileKeeper:
             state.core.value.level,
             self._joining(),
             self._failures.to_keep(),
+            self._watchdog.is_bound,
         )
 
     def _joining(self) -> tuple[NodeId, ...]:
@@ -76,6 +84,10 @@ class VolatileKeeper:
         self._written, self._records_written = markers, state.activations.changes
         self._outlet.cancel_timer(self._timer)
         content = encode_volatile(
-            state, self._identity.boot_id, self._joining(), self._failures.to_keep()
+            state,
+            self._identity.boot_id,
+            self._joining(),
+            self._failures.to_keep(),
+            is_bound=self._watchdog.is_bound,
         )
         self._outlet.emit(KeepVolatile(content=content))

@@ -14,8 +14,9 @@ proof allows feeding until T after the `Ping` was sent. So the reset follows wit
   node makes that watchdog promise in a `Guarded` entry, and then stays bound until it exits.
 - *Condemned*: never fed again.
 
-If the property is set when the daemon starts, it starts bound, because the others may be relying on
-its predecessor's promise. `watchdog_fencing` is the other nodes' side.
+A daemon starts bound if its predecessor was bound or the property is set, because the others may be
+relying on the predecessor's promise. The property alone is not enough: the journal may be damaged,
+or have a change that the others never got. `watchdog_fencing` is the other nodes' side.
 """
 
 from paceline.model.corosync.watchdog_times import TICK_MS, ring_ms, tick_ms, why_too_short
@@ -29,10 +30,11 @@ from paceline.replica.log.happenings import FlightBegan, PingHeard, PongHeard, V
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence, Watchdog
 from paceline.replica.log.views import View
+from paceline.replica.log.volatile_state import was_bound
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.fencing.emptiness import Emptiness
 from paceline.replica.member.fencing.watchdog_fencing import has_lowered_quorum, is_long_enough
-from paceline.replica.member.outlet import Outlet, Timer
+from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
 
 ONCE_MS = 400
@@ -62,15 +64,17 @@ class OwnWatchdog:
         settings: SettingsReader,
         disk: Disk,
         emptiness: Emptiness,
+        *,
+        kept: bytes,
     ) -> None:
-        """Start free and without a proof; `begin` reads the configuration."""
+        """Start without a proof. `kept` is the previous daemon's volatile state."""
         self._identity = identity
         self._log = log
         self._outlet = outlet
         self._settings = settings
         self._emptiness = emptiness
         self._disk = disk
-        self._is_bound = False
+        self._is_bound = identity.has_watchdog and was_bound(kept, identity.boot_id)
         self._is_condemned = False
         self._fencings: set[str] = set()
         """The fencings of this node that are in flight; updated by `_follow_fencings`."""
@@ -115,7 +119,7 @@ class OwnWatchdog:
         """Start the periodic tick, if the node has a watchdog. Called at the first event."""
         if self._identity.has_watchdog:
             self._began_ms = self._outlet.now_ms
-            self._is_bound = self._settings.read().watchdog_timeout_ms > 0
+            self._is_bound |= self._settings.read().watchdog_timeout_ms > 0
             self._on_tick()
 
     def armed(self, event: WatchdogArmed) -> None:
@@ -265,6 +269,7 @@ class OwnWatchdog:
             self._log_once("error", f"this node's watchdog is no longer safe: {why_not}")
         if is_wanted and not why_not and self._has_on_disk():
             self._is_bound = self._has_promised = True
+            self._outlet.want(Turn.VOLATILE_STATE)
             self._promise(view, self._reset_ms)
         elif not self._has_promised:
             self._is_bound = False
