@@ -178,8 +178,9 @@ class Replica:
         self._has_begun = False
         self._receivers: dict[type[object], tuple[Callable[..., None], ...]] = {}
         self._subscribe_to_happenings()
+        keeper = VolatileKeeper(identity, log, outlet, inherited, watchdog, disk.addresses)
         self._turns: dict[Turn, Callable[[], None]] = {
-            Turn.VOLATILE_STATE: VolatileKeeper(identity, log, outlet, inherited, watchdog).keep,
+            Turn.VOLATILE_STATE: keeper.keep,
             Turn.HELLO: self._membership.send_hello,
             Turn.RESULTS: self._execution.send_results,
             Turn.FENCINGS: self._fencing.send_results,

@@ -27,7 +27,7 @@ from paceline.replica.log.happenings import (
     ViewEstablished,
 )
 from paceline.replica.log.log import Log
-from paceline.replica.log.tables import Presence
+from paceline.replica.log.tables import Presence, RemoteRow
 from paceline.replica.log.views import View
 from paceline.replica.member.adoption import changes_only_nodes
 from paceline.replica.member.disk import Disk
@@ -83,6 +83,8 @@ class Answering:
         self._pending = PendingRequests()
         self._first_addresses: dict[str, str] | None = None
         """The remote nodes' addresses in this daemon's first view with quorum; None before that."""
+        self._adopted_remotes: dict[str, RemoteRow] = {}
+        """The remote nodes in that view, or when another member's state last replaced this one."""
         self._relay = FenceRelay(log, settings)
         self._confirmed: set[tuple[NodeId, tuple[MemberAddress, ...]]] = set()
         """The nodes for which `Vouched` was sent, each with the process group at that time, so that
@@ -210,7 +212,9 @@ class Answering:
             view, state.configuration.value, request.configuration, has_device=self.has_device
         )
         if not why and self._first_addresses and self._settings.read().is_fencing_on:
-            why = why_probe_must_come_first(state, self._first_addresses, request.configuration)
+            why = why_probe_must_come_first(
+                state, self._first_addresses, self._adopted_remotes, request.configuration
+            )
         return refused("node-absent", why, version) if why else None
 
     def _send_confirmations(self) -> bool:
@@ -267,6 +271,8 @@ class Answering:
 
     def view_established(self, happening: ViewEstablished) -> None:
         """Answer the requests that the new view's state has applied, and send the others."""
+        if self._first_addresses is None or happening.was_replaced:
+            self._adopted_remotes = dict(self._log.state.remotes.items())
         if self._first_addresses is None and happening.view.is_quorate:
             self._first_addresses = configured_addresses(self._log.state)
         self._answer_all()

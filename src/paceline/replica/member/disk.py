@@ -66,7 +66,7 @@ class Disk:
         self._removed: set[NodeName] = set()
         """The nodes in the state that corosync.conf no longer lists. `_find_left_running`
         recomputes it in a view, and uses the last value between views."""
-        self._addresses = RemoteAddresses(log.state)
+        self.addresses = RemoteAddresses(log.state)
         self._witness_of: tuple[NodeName, ...] = ()
         """The nodes whose custodian this member is after its leave. Set by `prepare_to_leave`."""
         found = recovered.state
@@ -237,9 +237,11 @@ class Disk:
         """Journal each start and stop on a remote node, while this state may be outdated.
 
         A newer configuration may give the remote node another address, where no probe would find
-        what was started at the old one.
+        what was started at the old one. The same holds once the address has changed, because the
+        running plan goes on until it is halted.
         """
-        if len(self._log.state.remotes) and self._may_be_outdated():
+        has_remotes = len(self._log.state.remotes) > 0
+        if has_remotes and (self._may_be_outdated() or self.addresses.find_readdressed()):
             self.keep_left_running(happening)
 
     def _find_left_running(self) -> tuple[tuple[LeftRunning, ...], tuple[Activation, ...]]:
@@ -257,9 +259,9 @@ class Disk:
                 if row.node_id not in listed and row.name not in view.nodes
             }
         removed = self._removed if settings.is_fencing_on else ()
-        also_of = {*self._witness_of, *removed, *self._addresses.find_readdressed()}
+        also_of = {*self._witness_of, *removed, *self.addresses.find_readdressed()}
         if self._may_be_outdated():
-            also_of |= self._addresses.find_reached()
+            also_of |= self.addresses.find_reached()
         return find_left_running(state, also_of=also_of), find_left_on_remotes(
             state, also_of=also_of
         )

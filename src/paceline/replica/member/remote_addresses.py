@@ -15,8 +15,9 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.identifiers import NodeName
 from paceline.model.status import Reach
 from paceline.replica.log.apply_activations import records_of
-from paceline.replica.log.tables import State
+from paceline.replica.log.tables import RemoteRow, State
 from paceline.replica.log.views import View, configured_nodes, votes_of
+from paceline.replica.log.volatile_state import is_unheard
 
 
 class RemoteAddresses:
@@ -28,10 +29,14 @@ class RemoteAddresses:
         self._document = b""
         self._addresses: dict[str, str] = {}
         """The configured addresses in `_document`. Parsed again when the configuration has changed,
-        but only if a remote node has been reached."""
+        but only if a remote node has been reached. A deleted node stays, with an empty address, as
+        long as the state has it."""
 
     def find_readdressed(self) -> set[NodeName]:
-        """Return the nodes that were last reached at another address than the configured one."""
+        """Return the nodes that were last reached at another address than the configured one.
+
+        That includes a node that was deleted, whose resources may not have stopped yet.
+        """
         return {name for name, (old, new) in self._reached().items() if old != new}
 
     def find_reached(self) -> set[NodeName]:
@@ -44,8 +49,11 @@ class RemoteAddresses:
             name: row.machine.address for name, row in self._state.remotes.items() if row.machine
         }
         document = self._state.configuration.value
-        if reached and self._document is not document:
-            self._document, self._addresses = document, _read_addresses(document)
+        if not reached:
+            self._document, self._addresses = b"", {}
+        elif self._document is not document:
+            former = {name: "" for name in self._addresses if name in reached}
+            self._document, self._addresses = document, former | _read_addresses(document)
         known = self._addresses
         return {name: (old, known[name]) for name, old in reached.items() if name in known}
 
@@ -87,18 +95,19 @@ def configured_addresses(state: State) -> dict[str, str]:
     return _read_addresses(state.configuration.value)
 
 
-def why_probe_must_come_first(state: State, inherited: Mapping[str, str], submitted: bytes) -> str:
+def why_probe_must_come_first(
+    state: State, inherited: Mapping[str, str], adopted: Mapping[str, RemoteRow], submitted: bytes
+) -> str:
     """Return why a change may not remove or readdress a remote node yet; empty if it may.
 
     The journal does not usually say what runs on a remote node. After all members have restarted,
     only a probe at its old address finds out. `inherited` has the addresses from when this member
-    first had quorum.
+    first had quorum. `adopted` has the remote nodes of the last state that it did not build itself.
     """
-    seen = {name for name, row in state.remotes.items() if row.reach is not Reach.UNSEEN}
     unseen = {
         (name, address)
         for name, address in inherited.items()
-        if name not in seen and not records_of(state, NodeName(name))
+        if _may_run_unrecorded(state, NodeName(name), adopted.get(name))
     }
     if unseen:
         unseen &= _read_addresses(state.configuration.value).items()
@@ -106,10 +115,24 @@ def why_probe_must_come_first(state: State, inherited: Mapping[str, str], submit
     if not unseen:
         return ""
     return (
-        f"remote node {min(unseen)[0]} has not been reached since the cluster started, and may "
-        "still run resources, which would then run twice; wait until it is connected or fenced, "
-        "or make sure that it is off and repeat the command with --force"
+        f"remote node {min(unseen)[0]} has not been reached since the cluster or its daemons "
+        "started, and may still run resources, which would then run twice; wait until it is "
+        "connected or fenced, or make sure that it is off and repeat the command with --force"
     )
+
+
+def _may_run_unrecorded(state: State, name: NodeName, adopted: RemoteRow | None) -> bool:
+    """Return whether a remote node may run a resource that has no activation record.
+
+    A state that was restored from /run may lack the last records of a node that was in use, which
+    then counts as lost. It also lacks whatever an unheard member has done since.
+    """
+    row = state.remotes.get(name) or RemoteRow()
+    if row.reach is Reach.UNSEEN:
+        return not records_of(state, name)
+    if row.reach is Reach.LOST and row == adopted:
+        return True
+    return row.reach is not Reach.HELD and any(map(is_unheard, state.nodes.values()))
 
 
 def _read_addresses(document: bytes) -> dict[str, str]:

@@ -13,12 +13,15 @@ from paceline.replica.log.volatile_state import encode_volatile
 from paceline.replica.member.fencing.watchdog import OwnWatchdog
 from paceline.replica.member.inherited_failures import InheritedFailures
 from paceline.replica.member.outlet import Outlet, Timer
+from paceline.replica.member.remote_addresses import RemoteAddresses
 
 RECORDS_DELAY_MS = 1000
 """The delay of a write if only activation records have changed, as thousands can in a row.
 
 Losing that write is safe. Only a reachable node gains records, and the next daemon treats such a
-node as unheard: it starts nothing until that node has reported or is fenced.
+node as unheard: it starts nothing until that node has reported or is fenced. But a remote node
+reports only at its old address. So the write is not delayed once that address has changed, and
+after a restart `remote_addresses` refuses a change until the node has reported.
 """
 
 
@@ -32,6 +35,7 @@ class VolatileKeeper:
         outlet: Outlet,
         failures: InheritedFailures,
         watchdog: OwnWatchdog,
+        addresses: RemoteAddresses,
     ) -> None:
         """Begin with the state that an earlier daemon left, if any."""
         self._identity = identity
@@ -39,6 +43,7 @@ class VolatileKeeper:
         self._outlet = outlet
         self._failures = failures
         self._watchdog = watchdog
+        self._addresses = addresses
         self._written, self._records_written = self._change_markers(), log.state.activations.changes
         """The change markers, and the records' change counter, at the last write or at startup."""
         self._timer = Timer(
@@ -50,7 +55,10 @@ class VolatileKeeper:
         if (markers := self._change_markers()) != self._written:
             self._write(markers)
         elif self._log.state.activations.changes != self._records_written:
-            self._outlet.set_timer_once(self._timer, RECORDS_DELAY_MS)
+            if self._addresses.find_readdressed():
+                self._write(markers)
+            else:
+                self._outlet.set_timer_once(self._timer, RECORDS_DELAY_MS)
 
     def _change_markers(self) -> tuple[object, ...]:
         """Return a cheap value that changes whenever the state does, apart from the records."""
