@@ -119,7 +119,6 @@ CORRECTED_READERS = {
     ("with-a-clone-of-one", "crm_mon"): "a stopped surplus instance was listed for each node",
     ("with-a-clone-of-one", "crm_simulate"): "the same",
     ("with-a-clone-of-one", "crm_resource"): "the same",
-    ("surplus-instance-not-probed", "crm_simulate"): "the same",
 }
 """Cases that one program answers differently on purpose, each with what was wrong."""
 

@@ -120,3 +120,17 @@ def test_another_plan_follows_the_probe_that_makes_a_promotion_score_count() -> 
     assert plan_of(scene).has_more
     scene.absent("db", "n2")
     assert "promote db on n2" in waits_of(scene)
+
+
+def test_member_of_a_cloned_group_is_probed_beside_a_surplus_instance() -> None:
+    """Otherwise the probe would be due after the stop, for which no new plan is made."""
+    scene = Scene(random.Random(0), nodes=2)
+    group = etree.SubElement(scene.collective("clone", "all", clone_max="1"), "group", id="both")
+    for name in ("disk", "db"):
+        scene.primitive(name, parent=group)
+    scene.absent("db", "n1")
+    for node in ("n1", "n2"):
+        scene.ran("disk", node, "start")
+    waits = waits_of(scene)
+    assert "stop disk on n2" in waits
+    assert "monitor db (probe) on n2" in waits["start db on n1"]

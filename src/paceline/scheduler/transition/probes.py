@@ -128,19 +128,13 @@ def _probe_clone(work: Work, clone: Resource, nodes: list[Node]) -> None:
     if not clone.children:
         return
     members: dict[str, list[Resource]] = {}
-    known_as_surplus: set[str] = set()
     for child in clone.placing_order or clone.children:
         for each in child.primitives():
             members.setdefault(each.agent_id, []).append(each)
-            if child.is_removed:
-                known_as_surplus.update(each.known_on)
     for siblings in members.values():
         wanted = [each for each in siblings if not each.is_removed] or siblings
         nearest = _nearest_members(wanted)
         for node in nodes:
-            if node.name in known_as_surplus:
-                # An instance beyond the clone's number was there: it is stopped, not asked for.
-                continue
             if not needs_probe(wanted[0], node, siblings):
                 continue
             probe = probe_action(work, nearest.get(node.name, wanted[0]), node)
