@@ -7,7 +7,7 @@ from checked import schedule
 from lxml import etree
 from msgspec.structs import replace
 from plan_lines import render_plan
-from scenes import waits_of
+from scenes import begin, waits_of
 
 from paceline.cib.parse.document import snapshot_of_file
 from paceline.sim.generators.mixed import NOW_S
@@ -119,3 +119,34 @@ def test_failed_copy_is_not_the_one_that_stop_unexpected_keeps(home: str) -> Non
         scene.ran("vm", node, "start")
     scene.ran("vm", home, "monitor", interval_ms=10_000, rc=1)
     assert waits_of(scene)[f"start vm on {home}"] == {"stop vm on n1", "stop vm on n2"}
+
+
+def test_migration_waits_for_the_stop_of_a_later_member_beyond_one_that_stays() -> None:
+    """The group's move to n2 was interrupted, and its last member has failed there."""
+    scene = Scene(random.Random(0), nodes=2)
+    group = scene.collective("group", "all")
+    scene.constraint("location", rsc="all", node="n2", score="INFINITY")
+    for name, node, other in (("vm", "n1", "n2"), ("db", "n2", "n1"), ("app", "n2", "n1")):
+        scene.primitive(name, parent=group, meta={"allow-migrate": "true"})
+        scene.absent(name, other)
+        scene.ran(name, node, "start")
+    scene.also_last(scene.ran("app", "n2", "monitor", interval_ms=10_000, rc=1))
+    waits = waits_of(scene)
+    assert "stop db on n2" not in waits
+    assert waits["migrate_to vm on n1"] == {"stop app on n2"}
+
+
+@pytest.mark.parametrize("home", ["n1", "n3"])
+def test_resource_migrates_again_after_the_stop_that_ends_its_last_migration(home: str) -> None:
+    scene = Scene(random.Random(0), nodes=3)
+    scene.keeps_all = True
+    scene.primitive("vm", meta={"allow-migrate": "true"})
+    scene.constraint("location", rsc="vm", node=home, score="INFINITY")
+    scene.absent("vm", "n2", "n3")
+    scene.ran("vm", "n1", "start")
+    scene.ran("vm", "n1", "migrate_to", migration=("n1", "n2"))
+    scene.ran("vm", "n2", "migrate_from", migration=("n1", "n2"))
+    begin(scene, "vm", "n1", "stop")
+    waits = waits_of(scene)
+    assert f"start vm on {home}" not in waits
+    assert waits["migrate_to vm on n2"] == {"stop vm on n1"}

@@ -5,6 +5,8 @@ becomes a helper step that others can wait for. It is possible only if the resou
 both ends, and nothing that must come before it moves too without being able to migrate itself.
 """
 
+from itertools import dropwhile
+
 from msgspec import Struct
 
 from paceline.model.errors import InvariantError
@@ -59,7 +61,8 @@ def can_migrate(rsc: Resource, source: Node) -> bool:
         and not rsc.start_pending
         and rsc.in_flight.get(source.name) in (None, "migrate_to")
         and not rsc.wants_stop
-        and not rsc.dangling_on
+        # If the last step of an earlier migration is under way, the next migration waits for it.
+        and all(_is_being_stopped(rsc, each) for each in rsc.dangling_on)
         and source.name not in nodes_of_other_agent(rsc)
         # After a failed migration, two anonymous instances can stand for the one copy there.
         and not _shares_copy(rsc, source)
@@ -68,6 +71,10 @@ def can_migrate(rsc: Resource, source: Node) -> bool:
         and rsc.next_role > Role.STOPPED
         and rsc.role > Role.STOPPED
     )
+
+
+def _is_being_stopped(rsc: Resource, node: Node) -> bool:
+    return node.is_online and not node.is_unclean and rsc.in_flight.get(node.name) == "stop"
 
 
 def spread_with_migrations(work: Work) -> None:
@@ -86,7 +93,23 @@ def settle_migrations(work: Work) -> None:
     starts = _migratable_starts(work)
     moves = [move for move in (_begin(work, start) for start in starts) if move is not None]
     for move in moves:
+        for first in _next_stops_in_group(move.stop):
+            tie(first, move.stop, Tie.ORDER)
         _tie_move(move)
+
+
+def _next_stops_in_group(stop: Action) -> list[Action]:
+    """Return the stops of the nearest later members that have one.
+
+    A migration does not stop the next member, so that member may not pass the order on.
+    """
+    rsc = stop.resource
+    stages = rsc.parent.stages if rsc is not None and rsc.parent is not None else ()
+    for stage in list(dropwhile(lambda members: rsc not in members, stages))[1:]:
+        stops = (each for member in stage for each in member.actions_of("stop"))
+        if found := [each for each in stops if not (each.is_optional or each.is_dangle)]:
+            return found
+    return []
 
 
 def _migratable_starts(work: Work) -> list[Action]:
