@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from paceline.display.status.view import StatusView, is_held_back, places, primitives
+from paceline.model.identifiers import base_name
 from paceline.model.serving import is_serving
 from paceline.model.state import ResourceState
 
@@ -44,13 +45,22 @@ def _is_gone(resource: ResourceState) -> bool:
 
 
 def lacks_promoted(service: ResourceState) -> bool:
-    """Say whether an instance should be promoted, and none serves in that role."""
+    """Say whether an instance should be promoted, and none serves in that role.
+
+    A group needs each of its members promoted.
+    """
     every = list(primitives((service,)))
+    wanted = {base_name(each.id) for each in every if each.is_promotable and not each.is_removed}
+    promoted = {
+        base_name(each.id)
+        for each in every
+        if any(is_serving(each, on, as_promoted=True) for on in places(each))
+    }
     return (
         (service.is_promotable or any(each.is_promotable for each in every))
         and not is_held_back(service)
         and not any(is_held_back(each) for each in every)
-        and not any(is_serving(each, on, as_promoted=True) for each in every for on in places(each))
+        and not (promoted and promoted >= wanted)
     )
 
 
