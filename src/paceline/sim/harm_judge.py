@@ -361,6 +361,8 @@ class HarmJudge:
             return
         if not all(_is_idle(daemon, len(up)) for daemon in daemons):
             return
+        if self._has_unnoticed_reboot(daemons[0]):
+            return
         self._plans_at_rest = plans
         rest = self._make_rest(daemons[0], frozenset(each.name for each in up))
         self._check_failures(rest)
@@ -368,6 +370,12 @@ class HarmJudge:
         for node in self._nodes.values():
             if node.witnesses:
                 node.witnesses.update(each.name for each in up)
+
+    def _has_unnoticed_reboot(self, daemon: Daemon) -> bool:
+        """Say whether a remote node still counts as held, although it has lost power since."""
+        unheld = {name for name, remote in self._remotes.items() if remote.in_use.hold is None}
+        nodes = daemon.replica.status().nodes if unheld else ()
+        return any(node.name in unheld and node.reach is Reach.HELD for node in nodes)
 
     def _make_rest(self, daemon: Daemon, nodes: frozenset[NodeName]) -> Rest:
         configuration, status = daemon.replica.configuration, daemon.replica.status()

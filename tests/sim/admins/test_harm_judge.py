@@ -10,7 +10,7 @@ from calm_cluster import CalmCluster, calm_cluster
 
 from paceline.replica.member.fencing import orders
 from paceline.sim.admins.drills import Drills
-from paceline.sim.faults import HOUR_MS
+from paceline.sim.faults import HOUR_MS, Fault
 
 
 @pytest.fixture
@@ -114,3 +114,33 @@ def test_resource_that_stop_only_has_stopped_is_no_missed_work(cluster: CalmClus
     assert cluster.nodes_of("R") == []
     world.judge.check_nothing_missed(world.machines, world.planner)
     assert "L2" not in rules(cluster)
+
+
+def test_administrators_clean_up_a_failed_stop_that_holds_up_a_shutdown(
+    cluster: CalmCluster,
+) -> None:
+    """The agent rejects the definition, so the node is not fenced: it waits for a cleanup."""
+    world = cluster.world
+    world.services.homes["R"] = "/srv/new"
+    cluster.change("pcs resource refresh R")
+    assert cluster.run("pcs cluster stop node1") is None
+    assert cluster.nodes_of("R") == ["node1"] and not cluster.fenced()
+    world.services.homes.clear()
+    world.operators.stop_work()
+    assert "does not end" in world.operators.repair()
+    cluster.wait(10)
+    assert cluster.machine("node1").daemon is None
+
+
+def test_reboot_of_an_empty_remote_node_is_a_reason_to_fence_however_late_it_is_noticed() -> None:
+    with calm_cluster(is_empty=True, remotes=1) as cluster:
+        world = cluster.world
+        world.harm.begin()
+        (remote,) = world.remotes.values()
+        world.harm.saw_fault(Fault(world.clock.now_ms, "remote-crash", (1,), 300))
+        remote.power_off("crash")
+        cluster.wait(8)
+        remote.power_on()
+        cluster.wait(30)
+        assert cluster.fenced() == ["remote1"]
+        assert not rules(cluster)

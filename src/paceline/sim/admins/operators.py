@@ -298,6 +298,7 @@ class Operators:
         if any(job.process.is_alive for job in self._repair):
             return f"{self._repair[-1].line} does not end"
         for call in (each for each in self.network.calls if each.is_alive):
+            self._clean_up_failed_stop(call.machine)
             return f"a call of an interrupted command does not end on {call.machine.name}"
         able = self._able() or self._able(may_be_blank=True)
         able = [m for m in able if m.daemon and m.daemon.replica.status().is_quorate]
@@ -311,6 +312,17 @@ class Operators:
             return ""
         self._repair.append(self.type(lines[0], able[0]))
         return f"{lines[0]} does not succeed"
+
+    def _clean_up_failed_stop(self, machine: Machine) -> None:
+        """A failed stop that is no reason to fence holds up a shutdown until it is cleaned up."""
+        nodes = self.sight(machine).status.nodes if machine in self._able() else ()
+        if any(
+            row.is_unverified or (row.task == "stop" and not self._clients.may_fence)
+            for node in nodes
+            for row in node.history
+            if "_last_failure_" in row.entry_id
+        ):
+            self._repair.append(self.type(Line(argv=("pcs", "resource", "cleanup")), machine))
 
     def retire_machines(self) -> bool:
         """Switch off a remote node's former machine, and release its records. Say if that is done.
