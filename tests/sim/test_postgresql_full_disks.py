@@ -120,6 +120,18 @@ def test_a_primary_keeps_commits_that_its_mode_would_allow_to_lose(start):
     assert "all of its WAL" in fault_of(world, "n1").advice
 
 
+def test_a_standby_that_lags_now_and_then_does_not_put_the_handover_off(start):
+    """The other standby is full too, which must not restart the timeout at each such moment."""
+    world = start(3, Mode.ASYNCHRONOUS)
+    fill(world, Full.DATA, "n1", "n2", then_s=30)
+    for is_stalled in (True, False):
+        for node in ("n2", "n3"):
+            world.hosts[node].is_receiver_stalled = is_stalled
+        world.kernel.sleep(15)
+    world.kernel.sleep(25)
+    assert next_primary(world, 0) == "n3"
+
+
 def test_commits_that_a_failed_shutdown_has_not_sent_are_not_given_up(start):
     world = start(2, Mode.ASYNCHRONOUS)
     fill(world, Full.DATA, "n1")
@@ -212,6 +224,14 @@ def test_a_tablespace_that_is_full_everywhere_moves_nothing_and_hides_no_frozen_
     assert world.find_primary() is server
     inject(world, "long-freeze", "n1", then_s=1)
     assert next_primary(world, 150) == "n2"
+
+
+def test_a_synchronous_primary_stays_if_its_successor_would_wait_for_a_full_tablespace(start):
+    """Both other nodes would exit at the first write to it, and then no commit would complete."""
+    world = start(3, Mode.SYNCHRONOUS)
+    server = world.find_primary()
+    fill(world, Full.TABLESPACE, "n1", "n2", then_s=100)
+    assert world.find_primary() is server
 
 
 def test_a_standby_with_a_full_tablespace_takes_over_from_a_primary_that_is_worse_off(start):

@@ -36,6 +36,7 @@ STALL_S = 15
 """A slow disk, or one that is frozen for a snapshot, completes a write within this time."""
 REFUSING_S_MAX = 60
 """A server that cannot fork drops new connections, and still serves the sessions that it has."""
+_WAL_NOT_SENT = "no standby has all of its WAL yet"
 _GIVEN_UP = "given up"
 """In the note `RECOVERING`: the time was over before the server was restarted."""
 
@@ -265,16 +266,16 @@ class Health:
         cluster = self._cluster
         if not cluster.view.is_managed:
             return "it is unmanaged"
-        barred, failure = cluster.view.barred, self.find_write_failure()
+        barred, failure, standbys = cluster.view.barred, self.find_write_failure(), self._peers()
         if since is Topic.UNWRITABLE:  # The disks of all nodes often fill together.
             barred |= {each.node for each in self._peers() if not each.reports_full_disk}
         if since is Topic.UNWRITABLE and failure and failure.is_tablespace:
-            barred |= {each.node for each in self._peers() if each.has_fault(DISK_UNWRITABLE)}
+            standbys = [_with_disk_error(each) for each in standbys]
         known = Succession(
             policy=self._node.settings.policy,
             guarantee=cluster.guarantee(),
             written=cluster.find_written(),
-            standbys=self._peers(),
+            standbys=standbys,
             barred=barred,
             is_vote_needed=cluster.view.is_vote_needed,
         )
@@ -282,7 +283,7 @@ class Health:
         reason = find_reason_to_stay(known, needs_fencing=is_stalled)
         may_lose = since is Topic.UNWRITABLE and not known.guarantee.is_exact
         if not reason and may_lose and not self._has_sent_all_wal():
-            return "no standby has all of its WAL yet"
+            return _WAL_NOT_SENT
         return reason
 
     def _limit_s(self, since: Topic) -> float:
@@ -291,8 +292,9 @@ class Health:
     def _is_failover_due(self, since: Topic) -> bool:
         if not (lasts_s := self._age_s(since)):
             return False
-        if self._find_reason_to_stay(since):
-            if any(each.has_fault(*DISK_FAULTS) for each in self._peers()):
+        if reason := self._find_reason_to_stay(since):
+            # A healthy standby of a busy primary often lags for a moment. That restarts no timeout.
+            if reason != _WAL_NOT_SENT and any(x.has_fault(*DISK_FAULTS) for x in self._peers()):
                 self._jobs.note(Topic.SHARED_STALL)
             return False
         if shared := self._jobs.find_note(Topic.SHARED_STALL):
@@ -310,6 +312,12 @@ class Health:
         with self._node.logging_failure():
             self._cluster.set_score(BEHIND_SCORE)
         return HangError(reason)
+
+
+def _with_disk_error(standby: Report) -> Report:
+    """Count a full tablespace as an error: it would end a standby at the successor's writes."""
+    faults = (replace(x, is_error=True) if x.code == DISK_UNWRITABLE else x for x in standby.faults)
+    return replace(standby, faults=tuple(faults))
 
 
 def try_write(node: Node) -> None:
