@@ -35,6 +35,29 @@ def test_a_history_violates_no_invariant(seed):
     assert not result.violations, format_story(result)
 
 
+@pytest.mark.parametrize(
+    "seed",
+    [
+        pytest.param(208640583, id="a moment of lag restarted the timeout of a full primary"),
+        pytest.param(208640978, id="a standby with a full tablespace may take over"),
+        pytest.param(208641941, id="a successor with a full tablespace has its own timeout"),
+    ],
+)
+def test_a_history_that_once_failed_violates_no_invariant(seed):
+    assert not run_history(seed, Options()).violations
+
+
+@pytest.mark.parametrize(
+    "seed",
+    [
+        pytest.param(205, id="each full standby is tried once"),
+        pytest.param(261, id="a checkpoint crashes a full primary"),
+    ],
+)
+def test_a_shortage_that_once_failed_violates_no_invariant(seed):
+    assert not run_history(seed, Options(rounds=("shortage",))).violations
+
+
 def test_a_seed_determines_the_whole_history():
     options = Options(rounds=("storm",))
     assert run_history(1, options) == run_history(1, options)

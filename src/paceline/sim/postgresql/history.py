@@ -322,7 +322,10 @@ class _History:
             self._inject(kind if host is old else "full-disk", host)
         if kind == "full-wal" and old not in victims:
             self._inject(kind, victims[0])
-        self._kernel.sleep(DEFAULTS_S["disk_timeout"] + FAILOVER_S / 2)
+        handover_s = DEFAULTS_S["disk_timeout"] + FAILOVER_S / 2
+        self._kernel.sleep(handover_s)
+        if world.last_primary is not old and world.last_primary.full is Full.TABLESPACE:
+            self._kernel.sleep(handover_s)  # It has its own timeout before it hands over in turn.
         spare = len(world.hosts) - len(victims)
         needed = 2 if judge.mode is Mode.SYNCHRONOUS else 1
         if spare >= needed:
@@ -330,12 +333,17 @@ class _History:
             if world.last_primary.full:
                 judge.violate("no-failover", "the primary's disk is full, and a standby has room")
         has_crashed = kind == "full-wal" and old in victims
+        has_crashed |= server is not None and server.has_run_out_of_room
         may_stop = has_crashed or old.full is Full.DATA or (old in victims and spare >= needed)
+        # A full tablespace is better than a WAL without room, with which the server will exit.
+        with_room_for_wal = sum(x.full in (None, Full.TABLESPACE) for x in world.hosts.values())
+        may_stop |= old.full is Full.WAL and with_room_for_wal >= needed
         if old.server is not server and not may_stop:
             judge.violate("needless-failover", "a primary was stopped, and none could do better")
         if judge.lost_commits > lost and not has_crashed:
             judge.violate("lost-commit", "the handover from a full disk has lost commits")
-        if judge.full_promotions > tries + 1:
+        # Each standby may be tried once before its monitor has noticed the disk.
+        if judge.full_promotions > tries + len(world.hosts) - 1:
             judge.violate("full-promoted", "the cluster keeps promoting a node with a full disk")
 
     def pool(self) -> None:

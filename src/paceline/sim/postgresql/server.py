@@ -173,7 +173,7 @@ class Postmaster:
         self.senders: list[Stream] = []
         self.receiver: Stream | None = None
         self.is_hung = self.is_paused = self.is_promoting = self.is_stopping = False
-        self.was_stopped_by_agent = self.has_query = False
+        self.was_stopped_by_agent = self.has_query = self.has_run_out_of_room = False
         self.received_lsn, self.retry_s, self.observed_s = 0, 0.0, -math.inf
         self._checkpoint_s = host.kernel.now_s + CHECKPOINT_S
         self._waiting: list[Commit] = []
@@ -253,6 +253,7 @@ class Postmaster:
         if self.is_hung or self.host.is_frozen or self.is_stopping:
             return
         if now_s >= self._checkpoint_s and self.role is not Role.CRASH_RECOVERY:
+            self.has_run_out_of_room |= self.host.full is Full.DATA
             self.checkpoint()
         if self.role is Role.PRIMARY or (self.is_paused and not self.is_promoting):
             return
@@ -335,6 +336,7 @@ class Postmaster:
         for offset in range(0, size, _CHUNK_BYTES):
             end = self.replayed.end
             if not self.host.has_room_for(end, end + min(_CHUNK_BYTES, size - offset)):
+                self.has_run_out_of_room = True
                 self.crash_backend()
                 return None
             self.write(Kind.CHANGE, min(_CHUNK_BYTES, size - offset))
