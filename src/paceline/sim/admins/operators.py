@@ -351,6 +351,10 @@ class Operators:
             if destroyed.name in sight.status.awaited:
                 confirm = ("pcs", "stonith", "confirm", destroyed.name, "--force")
                 return [Line(argv=confirm, vouches_off=destroyed.name)]
+            last = self._repair[-1].end if self._repair else None
+            if last is not None and f"reboot {destroyed.name}, or start" in last.err:
+                destroyed.power_off("rebooted, as the refusal of its removal advises")
+                destroyed.power_on()
             return [Line(argv=("pcs", "cluster", "node", "remove", destroyed.name))]
         names = {each.name for each in members}
         forget = [
