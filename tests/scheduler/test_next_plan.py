@@ -122,6 +122,7 @@ def test_another_plan_follows_the_probe_that_makes_a_promotion_score_count() -> 
     assert "promote db on n2" in waits_of(scene)
 
 
+@pytest.mark.safety("0.7.0")
 def test_member_of_a_cloned_group_is_probed_beside_a_surplus_instance() -> None:
     """Otherwise the probe would be due after the stop, for which no new plan is made."""
     scene = Scene(random.Random(0), nodes=2)
