@@ -150,3 +150,16 @@ def test_resource_migrates_again_after_the_stop_that_ends_its_last_migration(hom
     waits = waits_of(scene)
     assert f"start vm on {home}" not in waits
     assert waits["migrate_to vm on n2"] == {"stop vm on n1"}
+
+
+def test_migration_waits_for_the_stop_that_ends_the_migration_of_a_later_member() -> None:
+    scene = Scene(random.Random(0), nodes=2)
+    group = scene.collective("group", "all")
+    scene.constraint("location", rsc="all", node="n2", score="INFINITY")
+    for name, node, other in (("vm", "n1", "n2"), ("db", "n2", "n1"), ("app", "n1", "n2")):
+        scene.primitive(name, parent=group, meta={"allow-migrate": "true"})
+        scene.absent(name, other)
+        scene.ran(name, node, "start")
+    scene.ran("app", "n1", "migrate_to", migration=("n1", "n2"))
+    scene.ran("app", "n2", "migrate_from", migration=("n1", "n2"))
+    assert "stop app on n1" in waits_of(scene)["migrate_to vm on n1"]

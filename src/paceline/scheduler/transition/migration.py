@@ -107,7 +107,7 @@ def _next_stops_in_group(stop: Action) -> list[Action]:
     stages = rsc.parent.stages if rsc is not None and rsc.parent is not None else ()
     for stage in list(dropwhile(lambda members: rsc not in members, stages))[1:]:
         stops = (each for member in stage for each in member.actions_of("stop"))
-        if found := [each for each in stops if not (each.is_optional or each.is_dangle)]:
+        if found := [each for each in stops if not each.is_optional]:
             return found
     return []
 
