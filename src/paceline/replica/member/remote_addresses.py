@@ -115,9 +115,9 @@ def why_probe_must_come_first(
     if not unseen:
         return ""
     return (
-        f"remote node {min(unseen)[0]} has not been reached since the cluster or its daemons "
-        "started, and may still run resources, which would then run twice; wait until it is "
-        "connected or fenced, or make sure that it is off and repeat the command with --force"
+        f"remote node {min(unseen)[0]} has not been reached since a daemon started, and may "
+        "still run resources, which would then run twice; wait until it is connected or fenced and "
+        "all daemons are back, or make sure that it is off and repeat the command with --force"
     )
 
 
