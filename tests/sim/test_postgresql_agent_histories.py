@@ -83,6 +83,10 @@ def ignore_a_frozen_disk(patch):
     patch(health.Health, "_is_failover_due", lambda *_: False)
 
 
+def hand_over_unsent_commits(patch):
+    patch(health.Health, "_has_sent_all_wal", lambda _self: True)
+
+
 def ignore_the_primarys_position(patch):
     patch(Cluster, "find_written", lambda _self: None)
 
@@ -168,6 +172,7 @@ BUGS = (
     Bug(vote_only_by_sql, "no-primary", 3, SYNC, "failover", "overflow blackout"),
     Bug(restart_after_a_refusal, "needless-restart", 2, ASYNC, "stale", "power-cut"),
     Bug(ignore_a_frozen_disk, "no-failover", 3, SYNC, "failover", "long-freeze"),
+    Bug(hand_over_unsent_commits, "needless-failover", 2, ASYNC, "backlog"),
     Bug(spare_all_queries, "no-commits", 3, SYNC, "failover", "blocked-replay power-cut"),
     Bug(spare_no_query, "needless-cancel", 2, SYNC, "calm", "blocked-replay"),
     Bug(drop_standbys_only_by_sql, "no-commits", 2, ADAPTIVE, "desertion", "catalog-lock"),

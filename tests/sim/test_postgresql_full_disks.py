@@ -65,7 +65,7 @@ def test_a_primary_hands_over_after_the_timeout_and_returns_as_a_standby(start, 
     world.kernel.sleep(25)
     assert next_primary(world, 0) != "n1"
     assert fault_of(world, "n1")
-    assert not world.judge.lost_commits
+    assert not world.judge.lost
     assert recovers(world)
 
 
@@ -142,7 +142,7 @@ def test_commits_that_a_failed_shutdown_has_not_sent_are_not_given_up(start):
     assert world.hosts["n1"].server.commit().is_acknowledged
     world.kernel.sleep(90)
     assert recovers(world)
-    assert not world.judge.lost_commits
+    assert not world.judge.lost
 
 
 @pytest.mark.parametrize("full", [Full.DATA, Full.WAL])

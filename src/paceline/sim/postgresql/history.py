@@ -64,7 +64,7 @@ def run_history(seed: int, options: Options) -> Result:
             "faults": history.faults,
             "promotions": judge.promotions,
             "commits kept": len(judge.acknowledged),
-            "commits lost": judge.lost_commits,
+            "commits lost": len(judge.lost),
             "simulated seconds": int(world.kernel.now_s),
         }
         story, violations = tuple(world.kernel.story), tuple(judge.violations)
@@ -184,7 +184,7 @@ class _History:
         """One blow to the primary, which is not repaired. A standby with all WAL must take over."""
         world, judge, old = self._world, self._judge, self._world.last_primary
         conditions, blow = self._add_conditions(), self._pick(BLOWS)
-        promotions, lost = judge.promotions, judge.lost_commits
+        promotions, lost = judge.promotions, len(judge.lost)
         self._inject(blow, old)
 
         def has_successor() -> bool:
@@ -205,7 +205,7 @@ class _History:
             judge.violate("no-failover", f"for {limit_s} s after {', '.join([*conditions, blow])}")
         if has_moved and not is_pair and "slow-replay" not in conditions:
             self._expect_commits(f"after {', '.join([*conditions, blow])}")
-        if blow in ("switchover", "node-standby") and judge.lost_commits > lost:
+        if blow in ("switchover", "node-standby") and len(judge.lost) > lost:
             judge.violate("lost-commit", f"a {blow} has lost commits")
         self._perhaps_accept_loss()
         self._pause()
@@ -317,7 +317,7 @@ class _History:
             list(world.hosts.values()), self._chance.randint(1, len(world.hosts))
         )
         kind = self._pick(("full-disk", "full-wal"))
-        server, lost, tries = old.server, judge.lost_commits, judge.full_promotions
+        server, lost, tries = old.server, len(judge.lost), judge.full_promotions
         for host in sorted(victims, key=lambda each: each is old):
             self._inject(kind if host is old else "full-disk", host)
         if kind == "full-wal" and old not in victims:
@@ -340,11 +340,24 @@ class _History:
         may_stop |= old.full is Full.WAL and with_room_for_wal >= needed
         if old.server is not server and not may_stop:
             judge.violate("needless-failover", "a primary was stopped, and none could do better")
-        if judge.lost_commits > lost and not has_crashed:
+        # A server that has crashed could not send its last commits. Any other one hands them over.
+        if not all(each.server.has_run_out_of_room for each in judge.lost[lost:]):
             judge.violate("lost-commit", "the handover from a full disk has lost commits")
         # Each standby may be tried once before its monitor has noticed the disk.
         if judge.full_promotions > tries + len(world.hosts) - 1:
             judge.violate("full-promoted", "the cluster keeps promoting a node with a full disk")
+
+    def backlog(self) -> None:
+        """The primary's disk fills while no standby receives its commits. It must keep them."""
+        world, server = self._world, self._world.find_primary()
+        if server is None or self._judge.mode is not Mode.ASYNCHRONOUS:
+            return
+        for host in world.standbys:
+            host.is_receiver_stalled = True
+        self._inject("full-disk", server.host)
+        self._kernel.sleep(DEFAULTS_S["disk_timeout"] + FAILOVER_S / 2)
+        if server.host.server is not server and not server.has_run_out_of_room:
+            self._judge.violate("needless-failover", "a primary was stopped with unsent commits")
 
     def pool(self) -> None:
         """Sessions outlive their role's lower `synchronous_commit`. Then the primary is lost."""
@@ -394,5 +407,7 @@ ROUND_KINDS: Mapping[str, Callable[[_History], None]] = {
     "desertion": _History.desertion,
     "pool": _History.pool,
     "shortage": _History.shortage,
+    "backlog": _History.backlog,
 }
-_WEIGHTED_KINDS = (*ROUND_KINDS, *("failover", "storm") * 3)
+_WEIGHTED_KINDS = (*(x for x in ROUND_KINDS if x != "backlog"), *("failover", "storm") * 3)
+"""`backlog` runs only if it is named: a new kind here would change the history of every seed."""

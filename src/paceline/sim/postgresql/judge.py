@@ -40,7 +40,9 @@ class Judge:
         """The server that last became writable."""
         self.may_lose: set[str] = set()
         """The nodes for which an administrator has accepted data loss."""
-        self.promotions = self.lost_commits = 0
+        self.promotions = 0
+        self.lost: list[Commit] = []
+        """The acknowledged commits that a later primary lacked."""
         self._wanted = self.mode = mode
         self._monitored_s = -math.inf
         self._candidates: dict[str, Postmaster] = {}
@@ -89,7 +91,7 @@ class Judge:
         if not lost:
             return
         self.acknowledged = [each for each in self.acknowledged if each[1].is_in(directory)]
-        self.lost_commits += len(lost)
+        self.lost += (commit for _, commit in lost)
         self._kernel.log("judge", f"{len(lost)} acknowledged commits are lost")
         if node in self.may_lose:
             return
