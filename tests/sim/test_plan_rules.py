@@ -341,3 +341,23 @@ def test_failed_probe_leaves_the_recorded_role(role: ActiveRole, expected: set[R
     nodes = tuple(replace(node, activations=(record,)) for node in snapshot.status.nodes)
     snapshot = replace(snapshot, status=replace(snapshot.status, nodes=nodes))
     assert {each.rule for each in check_plan(snapshot, plan_of("start b n1"))} == expected
+
+
+@pytest.mark.parametrize(("is_being_fenced", "broken"), [(False, {Rule.ORDERED}), (True, set())])
+def test_start_in_flight_need_not_be_awaited_on_a_node_that_is_being_fenced(
+    is_being_fenced: bool, broken: set[Rule]
+) -> None:
+    """Fencing was switched off after it had begun, so the plan has none."""
+    scene = Scene(random.Random(0), nodes=2)
+    scene.options(**{"stonith-enabled": "false"})
+    scene.primitive("a", parent=scene.collective("clone", "all"))
+    scene.primitive("b")
+    scene.constraint("order", first="all", then="b")
+    scene.ran("a", "n1", "start")
+    scene.ran("a", "n2", "start", rc=193, status=-1).set("call-id", "-1")
+    scene.absent("b", "n1", "n2")
+    snapshot = snapshot_of_file(etree.tostring(scene.root), NOW_S * 1000)
+    n1, n2 = snapshot.status.nodes
+    status = replace(snapshot.status, nodes=(n1, replace(n2, is_unclean=is_being_fenced)))
+    violations = check_plan(replace(snapshot, status=status), plan_of("start b n1"))
+    assert {each.rule for each in violations} == broken

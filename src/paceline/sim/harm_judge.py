@@ -17,6 +17,7 @@ from functools import cached_property
 
 from msgspec.structs import replace
 
+from paceline.cib.parse.attributes import duration_ms_or, number_or
 from paceline.model.identifiers import NodeName, OperationId, base_name
 from paceline.model.operation import OperationResult
 from paceline.model.plan import ActionKind, Plan, PlannedAction
@@ -32,6 +33,7 @@ from paceline.sim.faults import REMOTE_KINDS, Fault
 from paceline.sim.machine import SCORE_REQUEST, WALL_BASE_MS, Machine
 from paceline.sim.planner import Planner
 from paceline.sim.remotes import RemoteMachine
+from paceline.sim.rulebook import Rulebook
 from paceline.sim.services import Copy, Services
 from paceline.sim.terms import TermsLedger
 
@@ -89,6 +91,8 @@ class Rest:
     running: frozenset[tuple[str, NodeName, bool]]
     failures: frozenset[tuple[NodeName, str, str]]
     """The failures on record of the nodes that were up, and their fail counts."""
+    expired: frozenset[tuple[NodeName, str]]
+    """The fail counts that had outlived their `failure-timeout`. They may go at any time."""
     unnoticed: frozenset[NodeName]
     """The remote nodes that still counted as held, although their connection had broken."""
     compute_plan: Callable[[], Plan]
@@ -115,7 +119,8 @@ class Rest:
         """Return what is gone or changed. A connection that was broken may have failed again."""
         due = tuple(f"{prefix}{name}#" for prefix in FAILURE_PREFIXES for name in self.unnoticed)
         again = {(node, what) for node, what, _ in later.failures if what.startswith(due)}
-        return sorted(each for each in self.failures - later.failures if each[:2] not in again)
+        excused = again | self.expired
+        return sorted(each for each in self.failures - later.failures if each[:2] not in excused)
 
 
 @dataclass(slots=True)
@@ -150,6 +155,8 @@ class HarmJudge:
         self._planner, self._ledger = planner, ledger
         self._machines, self._remotes, self._accuse = machines, remotes, accuse
         self._nodes: dict[NodeName, _Node] = {}
+        self._remote_boots = 0
+        """How often the machines of the remote nodes had booted at the last look."""
         self._rests: list[Rest] = []
         self._monitors: dict[OperationId, int] = {}
         """The last exit status of each recurring operation."""
@@ -264,6 +271,7 @@ class HarmJudge:
         for machine in self._machines:
             self._follow(machine, self._nodes[machine.name])
         self._look_at_witnesses()
+        self._look_at_remotes()
         for machine in self._machines:
             if self._may_be_fenced(machine, self._nodes[machine.name]):
                 self._fence_reason_us[machine.name] = max(
@@ -293,6 +301,13 @@ class HarmJudge:
             other.peers.discard(machine.name)
         if state is State.LEFT:
             node.witnesses = {m.name for m in self._machines if self._is_steady(m)} & node.peers
+
+    def _look_at_remotes(self) -> None:
+        """A slow fence device can reboot a remote node long after its request has timed out."""
+        boots = sum(remote.boots for remote in self._remotes.values())
+        if boots != self._remote_boots:
+            self._remote_boots = boots
+            self._note()
 
     def _has_met(self, one: Machine, other: Machine) -> bool:
         return self._engine.together_us(one.node_id, other.node_id) >= JOINING_MS * MS
@@ -379,7 +394,8 @@ class HarmJudge:
 
     def _make_rest(self, daemon: Daemon, nodes: frozenset[NodeName]) -> Rest:
         configuration, status = daemon.replica.configuration, daemon.replica.status()
-        services = set(self._ledger.read(configuration).service_names)
+        rulebook, wall_ms = self._ledger.read(configuration), WALL_BASE_MS + self._clock.now_ms
+        services = set(rulebook.service_names)
 
         def compute_plan() -> Plan:
             plan = self._planner.preview(configuration, status)
@@ -402,6 +418,7 @@ class HarmJudge:
                 if not copy.resource.startswith(FENCE_DEVICE)
             ),
             failures=frozenset(x for n in status.nodes if n.name in nodes for x in _failures_of(n)),
+            expired=frozenset(x for n in status.nodes for x in _expired_of(n, rulebook, wall_ms)),
             unnoticed=frozenset(
                 node.name
                 for node in status.nodes
@@ -495,6 +512,19 @@ def _failures_of(node: NodeStatus) -> Iterator[tuple[NodeName, str, str]]:
     for name, value in node.attributes:
         if name.startswith(FAILURE_PREFIXES):
             yield node.name, name, value
+
+
+def _expired_of(
+    node: NodeStatus, rulebook: Rulebook, wall_ms: int
+) -> Iterator[tuple[NodeName, str]]:
+    """Yield the attributes of the resources whose failures have all expired on this node."""
+    for resource in rulebook.primitives:
+        own = tuple(f"{prefix}{resource}{end}" for prefix in FAILURE_PREFIXES for end in "#:")
+        values = {name: value for name, value in node.attributes if name.startswith(own)}
+        times_s = [number_or(x, 0) for name, x in values.items() if name.startswith("last-")]
+        timeout_ms = duration_ms_or(rulebook.rules_of(resource).meta.get("failure-timeout"), 0)
+        if times_s and timeout_ms and max(times_s) * 1000 + timeout_ms <= wall_ms:
+            yield from ((node.name, name) for name in values)
 
 
 def _is_idle(daemon: Daemon, members: int) -> bool:

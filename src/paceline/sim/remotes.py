@@ -149,10 +149,14 @@ class RemoteMachine:
         if outpost is None or outpost is not self._outpost:
             return
         outpost.is_leaving = True
-        if outpost.is_held(self._clock.now_ms):
-            self._after(LEAVING_LOOK_US, partial(self._leave, outpost, down_ms))
-        else:
+        if self._has_left(outpost):
             self._end_service(down_ms)
+        else:
+            self._after(LEAVING_LOOK_US, partial(self._leave, outpost, down_ms))
+
+    def _has_left(self, outpost: Outpost) -> bool:
+        """Like the real service, it serves no new connection from then until it exits."""
+        return outpost.is_leaving and not outpost.is_held(self._clock.now_ms)
 
     @property
     def _boot_id(self) -> str:
@@ -182,7 +186,7 @@ class RemoteMachine:
         """A member dials; return what the line is called here."""
         self._numbers += 1
         delay_us = self._chance.weighted([(300, 70), (20 * MS, 25), (400 * MS, 5)])
-        if self._outpost is not None:
+        if self._outpost is not None and not self._has_left(self._outpost):
             line = Line(member=member, number=number, delay_us=delay_us, post=post)
             self._lines[self._numbers] = line
         elif self.is_on:

@@ -144,3 +144,44 @@ def test_reboot_of_an_empty_remote_node_is_a_reason_to_fence_however_late_it_is_
         cluster.wait(30)
         assert cluster.fenced() == ["remote1"]
         assert not rules(cluster)
+
+
+def test_late_reboot_of_a_remote_node_by_a_slow_device_is_a_reason_to_fence() -> None:
+    with calm_cluster(is_empty=True, remotes=1) as cluster:
+        cluster.world.harm.begin()
+        cluster.wait(20)
+        remote = cluster.machine("node1").remotes["remote1"]
+        remote.power_off("an old request to a fence device")
+        remote.power_on()
+        cluster.wait(60)
+        assert (cluster.fenced(), rules(cluster)) == (["remote1"], [])
+
+
+def test_fail_count_that_has_expired_may_go_with_a_restart(cluster: CalmCluster) -> None:
+    """Its failure is no longer in the history, so it stays until the newer results are old too."""
+    cluster.change("pcs resource update R op monitor interval=2s meta failure-timeout=60s")
+    cluster.world.services.stop("R", cluster.machine("node1").name, what="died")
+    cluster.wait(40)
+    cluster.change("pcs resource disable R")
+    for agent in ("Stateful", "Dummy"):
+        cluster.change(f"""cibadmin --modify --xml-text '<primitive id="R" type="{agent}"/>'""")
+    cluster.change("pcs resource enable R")
+    cluster.wait(25)
+    assert "value=1" in cluster.do("crm_failcount --query -r R -N node1")
+    cluster.machine("node1").kill_daemon()
+    cluster.wait(15)
+    assert "value=0" in cluster.do("crm_failcount --query -r R -N node1")
+    assert not rules(cluster)
+
+
+def test_remote_node_that_leaves_is_not_taken_again_before_its_service_ends(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("paceline.sim.remotes.LEAVING_LOOK_US", 5_000_000)
+    with calm_cluster(is_empty=True, remotes=1) as cluster:
+        remote = cluster.machine("node1").remotes["remote1"]
+        taken: list[object] = []
+        remote.on_taken = lambda: taken.append(remote.hold)
+        remote.suffer(Fault(at_ms=0, kind="remote-leave", nodes=(1,), lasts_ms=60_000), ())
+        cluster.wait(10)
+        assert (taken, remote.is_serving) == ([], False)

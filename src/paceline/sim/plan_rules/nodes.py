@@ -28,6 +28,8 @@ class Members:
         self.down: set[str] = set()
         self.unclean: set[str] = set()
         self.silent = {str(name) for name, each in states.items() if each.is_silent}
+        self.being_fenced = {str(x.name) for x in states.values() if x.is_online and x.is_unclean}
+        """An earlier plan or an administrator has begun that, so fencing may be off by now."""
         self.in_maintenance: set[str] = set()
         for name, state in states.items():
             sets = configured[name].attributes if name in configured else ()

@@ -123,6 +123,9 @@ def _awaits(facts: Facts, copy: Copy, then: PlannedAction) -> bool:
     ):
         # Exemption: the plan takes this copy down again, so nothing is to be built on it.
         return True
+    if copy.in_flight in RISING and copy.node in facts.members.being_fenced:
+        # Exemption: the same holds if that fencing is already under way.
+        return True
     if then.task in FALLING and facts.is_out_of_reach(copy.node):
         # Exemption: no result will come from there, and a stop, as for lack of quorum, cannot wait.
         return True
