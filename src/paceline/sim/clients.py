@@ -155,7 +155,7 @@ class Administrators:
     def allow_format(self, machine: Machine, form: int) -> Change | None:
         """Allow a format to be written, or only an older one, as `paceline upgrade` does."""
         daemon = machine.daemon
-        if daemon is None:
+        if daemon is None or not has_markers(daemon.replica.configuration):
             return None
         return self._submit(machine, "", f"format {form} is allowed", Configure(
             based_on=daemon.replica.version,
