@@ -41,6 +41,8 @@ def test_a_history_violates_no_invariant(seed):
         pytest.param(208640583, id="a moment of lag restarted the timeout of a full primary"),
         pytest.param(208640978, id="a standby with a full tablespace may take over"),
         pytest.param(208641941, id="a successor with a full tablespace has its own timeout"),
+        pytest.param(403331001, id="a forced node replays again after its promotion timed out"),
+        pytest.param(403331165, id="a forced node has 16 minutes of WAL to replay"),
     ],
 )
 def test_a_history_that_once_failed_violates_no_invariant(seed):

@@ -22,8 +22,8 @@ FAILOVER_S = 120
 """For detection, fencing, one refused promotion, and one that succeeds."""
 REPAIR_S = 300
 """This includes the expiry of a failed start."""
-REPLAY_S = 900
-"""For the promotion of a node that replays slowly."""
+REPLAY_S = 3600
+"""For the promotion of a node that replays slowly. Each fault of a storm can add six minutes."""
 _DETECTION_S = {
     # A server on a frozen disk cannot be stopped, so its node is fenced.
     "long-freeze": DEFAULTS_S["disk_timeout"] + 2 * max(FENCE_S),
