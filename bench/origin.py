@@ -71,7 +71,7 @@ def origin_now(*words: str) -> Origin:
 def code_now(checkout: Path = CHECKOUT) -> str:
     """Return the version and a digest of the product's files, as they were at the first call.
 
-    The lab is left out: like the benchmarks, it is the equipment and not what is measured.
+    The lab and the simulators are left out: they are equipment, and may change after a freeze.
     """
     package = checkout / "src/paceline"
     files = [checkout / "package-requirements.txt", *checkout.glob("tools/*.[ch]")]
@@ -79,7 +79,7 @@ def code_now(checkout: Path = CHECKOUT) -> str:
         path
         for path in package.rglob("*")
         if path.is_file()
-        and not path.is_relative_to(package / "lab")
+        and path.relative_to(package).parts[0] not in ("lab", "sim")
         and "__pycache__" not in path.parts
         and path.name != "commit.txt"
     )
