@@ -114,7 +114,9 @@ def test_fenced_postgresql_pair_keeps_every_commit_in_the_proposed_mode(rack: Ra
     wait_for_commits()
     rack.cut_power(lost)
     wait_for_commits()
-    assert rack.is_held(lost), "the standby was promoted before the fencing"
+    # The node gets its power back only 2 s after the fencing, which may be after these commits.
+    fencings = json.loads(run(other, "paceline stonith history --output-format=json"))["fencing"]
+    assert [x["state"] for x in fencings] == ["done"], "the standby was promoted before the fencing"
     rack.boot_fenced(lost)
     assert wait_for_replication(rack, other) is other
     run_long(other, f"paceline service switchover db {lost.name}")
