@@ -161,6 +161,7 @@ class Replica:
             corosync=self._membership.corosync,
             fencing=self._fencing,
             emptiness=emptiness,
+            waits=waits,
         )
         self._leaving = Leaving(
             identity,

@@ -116,3 +116,14 @@ def test_dead_bmc_adds_nothing_to_the_watchdogs_time():
     plug = fault(Kind.UNPLUG, "node1", lasts_s=110)
     alone, behind = (run(plug, fencing=each) for each in (Fencing.WATCHDOG, Fencing.FALLBACK))
     assert behind.harms[Harm.DOWN_S] <= alone.harms[Harm.DOWN_S] + 1
+
+
+def test_offer_of_the_vote_does_not_delay_the_fencing_after_a_lone_boot():
+    faults = fault(Kind.CRASH, "node1", lasts_s=200), fault(Kind.CRASH, "node2", lasts_s=10)
+    played = run(*faults, fencing=Fencing.FALLBACK)
+    awaited, fenced = (
+        next(at_us for at_us, _, text in played.lines if code in text)
+        for code in ("copies-awaited", "fencing-began")
+    )
+    assert count_offers(played) == 1
+    assert fenced - awaited < 21_000_000, "dc-deadtime is 20 s"

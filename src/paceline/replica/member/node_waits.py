@@ -38,6 +38,8 @@ class NodeWaits:
         self._in_grace: dict[NodeName, bool] = {}
         """For each missing daemon, whether its grace time still runs on this member's clock. A new
         view adds or removes the node, and `_end_grace` sets the value to False."""
+        self._has_offered_vote = False
+        """This node has given up its quorum device's vote, and has not had quorum again since."""
 
     @property
     def is_daemon_awaited(self) -> bool:
@@ -78,10 +80,15 @@ class NodeWaits:
                 self._outlet.cancel_timer(self._grace_timer(row.name))
         has_unseen = any(row.presence is Presence.UNSEEN for row in rows)
         is_over = self._state.core.value.is_seen_deadline_over
+        self._has_offered_vote &= not happening.view.is_quorate
         if has_unseen and happening.view.is_quorate and not is_over:
             self._wait_for_unseen()
-        else:
+        elif not self._has_offered_vote:
             self._outlet.cancel_timer(self._unseen_timer)
+
+    def vote_offered(self) -> None:
+        """Let `dc-deadtime` go on through the moment without quorum, so that no offer delays it."""
+        self._has_offered_vote = True
 
     def fencing_too_early(self, _: FencingTooEarly) -> None:
         """Start the wait for unseen nodes, because the log has held back the fencing of one."""
@@ -96,7 +103,7 @@ class NodeWaits:
         view = self._coordinated_view()
         if view is None:
             self._outlet.set_timer(self._unseen_timer, self._settings.read().dc_deadtime_ms)
-        else:
+        elif view.is_quorate or not self._has_offered_vote:  # Otherwise quorum starts a new wait.
             self._outlet.send(SeenDeadline(view=view.id))
 
     def _end_grace(self, node: NodeName) -> None:

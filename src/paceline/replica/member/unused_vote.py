@@ -16,6 +16,7 @@ from paceline.replica.log.tables import Presence
 from paceline.replica.member.fencing.emptiness import Emptiness
 from paceline.replica.member.fencing.orders import FenceOrders
 from paceline.replica.member.local_word import CorosyncCallbacks
+from paceline.replica.member.node_waits import NodeWaits
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.settings import SettingsReader
 
@@ -36,10 +37,12 @@ class UnusedVote:
         corosync: CorosyncCallbacks,
         fencing: FenceOrders,
         emptiness: Emptiness,
+        waits: NodeWaits,
     ) -> None:
         """Begin without a wait."""
         self._log, self._outlet, self._settings = log, outlet, settings
         self._corosync, self._fencing, self._emptiness = corosync, fencing, emptiness
+        self._waits = waits
         self._pause_ms = FIRST_PAUSE_MS
         """The wait before the next offer. Doubled by each offer, and reset by an opened view."""
         self._has_fencing_failed = False
@@ -72,6 +75,7 @@ class UnusedVote:
                 "to the quorum device, so that it can vote for another partition"
             )
             self._outlet.note("notice", "vote-offered", text)
+            self._waits.vote_offered()
             self._outlet.emit(ReconnectQuorumDevice())
             self._pause_ms = min(2 * self._pause_ms, PAUSE_MS_MAX)
         self._outlet.set_timer(self._timer, self._pause_ms)
