@@ -152,7 +152,7 @@ class Replica:
         self._coordinator = Coordinator(identity, log, outlet, settings, waits, self.status)
         emptiness = Emptiness(identity.node, log, settings, self._execution)
         self._watchdog = watchdog = OwnWatchdog(
-            identity, log, outlet, settings, disk, emptiness, kept=stored.volatile
+            identity, log, outlet, settings, disk, emptiness, stored=stored
         )
         self._unused_vote = UnusedVote(
             log,

@@ -21,6 +21,7 @@ from msgspec.structs import replace
 from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
 from paceline.model.status import FencingRecord, Reach
+from paceline.replica.identity import Stored
 from paceline.replica.log.kept_failures import Kept
 from paceline.replica.log.tables import NodeRow, Presence, RemoteRow, ShutdownLock, State, Watchdog
 
@@ -106,12 +107,16 @@ def encode_binding(boot_id: str) -> bytes:
     return msgspec.msgpack.encode(_Binding(boot_id=boot_id, is_bound=True))
 
 
-def was_bound(kept: bytes, boot_id: str) -> bool:
-    """Return whether the previous daemon of this boot has left its watchdog bound."""
+def may_have_been_bound(stored: Stored, boot_id: str) -> bool:
+    """Return whether the previous daemon of this boot may have left its watchdog bound.
+
+    It has not said so if it was of release 0.6.0 or older, or could not write to /run. Then it may
+    have, unless it has left cleanly and nothing runs here.
+    """
     try:
-        known = msgspec.msgpack.decode(kept, type=_Binding)
+        known = msgspec.msgpack.decode(stored.volatile, type=_Binding)
     except msgspec.MsgspecError:
-        return False
+        return stored.was_current or bool(stored.started)
     return known.is_bound and known.boot_id == boot_id
 
 

@@ -14,23 +14,24 @@ proof allows feeding until T after the `Ping` was sent. So the reset follows wit
   node makes that watchdog promise in a `Guarded` entry, and then stays bound until it exits.
 - *Condemned*: never fed again.
 
-A daemon starts bound if its predecessor was bound or the property is set, because the others may be
-relying on the predecessor's promise. The property alone is not enough: the journal may be damaged,
-or have a change that the others never got. `watchdog_fencing` is the other nodes' side.
+A daemon starts bound if its predecessor may have been bound or the property is set, because the
+others may be relying on the predecessor's promise. The property alone is not enough: the journal
+may be damaged, or have a change that the others never got. `watchdog_fencing` is the other nodes'
+side.
 """
 
 from paceline.model.corosync.watchdog_times import TICK_MS, ring_ms, tick_ms, why_too_short
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.replica.effects import FeedWatchdog
 from paceline.replica.events import WatchdogArmed
-from paceline.replica.identity import Identity
+from paceline.replica.identity import Identity, Stored
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.entries import Guarded, Ping
 from paceline.replica.log.happenings import FlightBegan, PingHeard, PongHeard, ViewEstablished
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence, Watchdog
 from paceline.replica.log.views import View
-from paceline.replica.log.volatile_state import was_bound
+from paceline.replica.log.volatile_state import may_have_been_bound
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.fencing.emptiness import Emptiness
 from paceline.replica.member.fencing.watchdog_fencing import has_lowered_quorum, is_long_enough
@@ -65,16 +66,16 @@ class OwnWatchdog:
         disk: Disk,
         emptiness: Emptiness,
         *,
-        kept: bytes,
+        stored: Stored,
     ) -> None:
-        """Start without a proof. `kept` is the previous daemon's volatile state."""
+        """Start without a proof."""
         self._identity = identity
         self._log = log
         self._outlet = outlet
         self._settings = settings
         self._emptiness = emptiness
         self._disk = disk
-        self._is_bound = identity.has_watchdog and was_bound(kept, identity.boot_id)
+        self._is_bound = identity.has_watchdog and may_have_been_bound(stored, identity.boot_id)
         self._is_condemned = False
         self._fencings: set[str] = set()
         """The fencings of this node that are in flight; updated by `_follow_fencings`."""
