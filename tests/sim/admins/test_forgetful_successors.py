@@ -2,6 +2,7 @@
 
 import pytest
 from calm_cluster import calm_cluster
+from msgspec import msgpack
 from test_daemon_restarts import create, restart
 from test_outdated_addresses import CREATE, DELETE, READDRESS, plug_in, unplug
 from test_unheard_leaves import stop
@@ -26,7 +27,22 @@ def is_killed_twice(cluster, machine):
     machine.start_daemon()
 
 
-@pytest.mark.parametrize("ends", [is_killed, is_killed_twice])
+def is_killed_and_could_not_write(cluster, machine):
+    machine.kill_daemon()
+    machine.disk.volatile = b""
+
+
+def is_killed_and_was_an_older_release(cluster, machine):
+    machine.kill_daemon()
+    kept = msgpack.decode(machine.disk.volatile)
+    del kept["is_bound"]
+    machine.disk.volatile = msgpack.encode(kept)
+
+
+@pytest.mark.parametrize(
+    "ends",
+    [is_killed, is_killed_twice, is_killed_and_could_not_write, is_killed_and_was_an_older_release],
+)
 def test_watchdog_resets_a_cut_off_node_whose_next_daemon_has_lost_the_configuration(ends):
     with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
         create(cluster, "node1")
@@ -53,6 +69,19 @@ def test_watchdog_resets_it_also_if_the_previous_daemon_exited_and_left_it_armed
         cluster.wait(60)
         assert cluster.violations() == []
         assert machine.boots == 2
+
+
+def test_daemon_that_knows_nothing_of_its_predecessor_is_freed_by_a_quorum():
+    with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
+        create(cluster, "node1")
+        cluster.change("pcs property set stonith-enabled=false stonith-watchdog-timeout=0 --force")
+        cluster.change("pcs property set maintenance-mode=true")
+        machine = cluster.machine("node1")
+        is_killed_and_was_an_older_release(cluster, machine)
+        cluster.wait(10)
+        cluster.world.engine.cut([frozenset({1})])
+        cluster.wait(60)
+        assert machine.boots == 1
 
 
 def test_daemon_that_was_freed_by_a_quorum_does_not_bind_its_successor():
@@ -100,6 +129,19 @@ def test_remote_node_stays_until_it_is_reached_after_all_daemons_were_killed(pai
     assert end.status == 1 and "remote1 has not been reached" in end.err
     pair.change(READDRESS)
     assert pair.nodes_of("R") == ["remote1-new"]
+
+
+def test_start_is_remembered_if_the_name_leads_elsewhere_after_all_daemons_were_killed(
+    pair, monkeypatch
+):
+    start_on_remote(pair)
+    restart(pair, node1=0.1, node2=0.1)
+    remote = pair.world.remotes["remote1"]
+    dial = remote.dial
+    monkeypatch.setattr(remote, "dial", lambda _: dial("remote1-new"))  # As a change in DNS does.
+    pair.wait(60)
+    assert remote.in_use is remote.successor
+    assert pair.nodes_of("R") == ["remote1"]
 
 
 def cut_off_remote(cluster):
@@ -186,3 +228,16 @@ def test_resource_that_is_still_to_stop_after_a_change_is_remembered_across_a_re
     unplug(pair, "node1", "node2")
     plug_in(pair, "node1", "node2")
     assert pair.violations() == []
+
+
+def test_deleted_remote_node_is_remembered_across_a_reboot_by_daemons_that_started_later(pair):
+    pair.change("pcs resource enable R")
+    pair.change("pcs resource unmanage R")
+    pair.do(DELETE)
+    restart(pair, node1=0.1, node2=0.1)
+    pair.wait(10)
+    unplug(pair, "node1", "node2")
+    plug_in(pair, "node1", "node2")
+    pair.do("pcs resource manage R")
+    pair.wait(60)
+    assert pair.fenced() == ["remote1"] and len(pair.nodes_of("R")) == 1

@@ -9,7 +9,8 @@ one, and the resource could start a second time. Two things prevent that:
 
 from collections.abc import Mapping
 
-from paceline.cib.tree import parse_cib
+from paceline.cib.edit.remote_nodes import guest_nodes
+from paceline.cib.tree import Element, parse_cib
 from paceline.model.activation import address_of
 from paceline.model.errors import InvalidRequestError
 from paceline.model.identifiers import NodeName
@@ -29,8 +30,9 @@ class RemoteAddresses:
         self._document = b""
         self._addresses: dict[str, str] = {}
         """The configured addresses in `_document`. Parsed again when the configuration has changed,
-        but only if a remote node has been reached. A deleted node stays, with an empty address, as
-        long as the state has it."""
+        but only if a remote node has been reached."""
+        self._guests: set[str] = set()
+        """The guest nodes in `_document`, and deleted ones as long as the state has them."""
 
     def find_readdressed(self) -> set[NodeName]:
         """Return the nodes that were last reached at another address than the configured one.
@@ -44,18 +46,27 @@ class RemoteAddresses:
         return set(self._reached())
 
     def _reached(self) -> dict[NodeName, tuple[str, str]]:
-        """Return the last used and the configured address of each remote node that was reached."""
+        """Return the last used and the configured address of each remote node that was reached.
+
+        A deleted node's configured address is empty. The state does not say which nodes are guests,
+        so one that was deleted before this daemon started counts as a remote node.
+        """
         reached = {
             name: row.machine.address for name, row in self._state.remotes.items() if row.machine
         }
         document = self._state.configuration.value
         if not reached:
-            self._document, self._addresses = b"", {}
+            self._document, self._guests = b"", set()
         elif self._document is not document:
-            former = {name: "" for name in self._addresses if name in reached}
-            self._document, self._addresses = document, former | _read_addresses(document)
-        known = self._addresses
-        return {name: (old, known[name]) for name, old in reached.items() if name in known}
+            root = _parse(document)
+            self._document, self._addresses = document, _addresses_in(root)
+            guests = {each.name for each in guest_nodes(root)} if root is not None else set()
+            self._guests = (guests | (self._guests & reached.keys())) - self._addresses.keys()
+        return {
+            name: (old, self._addresses.get(name, ""))
+            for name, old in reached.items()
+            if name not in self._guests
+        }
 
 
 def why_address_must_wait(view: View, running: bytes, submitted: bytes, *, has_device: bool) -> str:
@@ -136,11 +147,21 @@ def _may_run_unrecorded(state: State, name: NodeName, adopted: RemoteRow | None)
 
 
 def _read_addresses(document: bytes) -> dict[str, str]:
+    return _addresses_in(_parse(document))
+
+
+def _parse(document: bytes) -> Element | None:
+    """Return the configuration's root; None if it is unreadable, or has no remote or guest node."""
     if b"remote" not in document:  # Most clusters have none, and need no parsing.
-        return {}
+        return None
     try:
-        root = parse_cib(document)
+        return parse_cib(document)
     except InvalidRequestError:
+        return None
+
+
+def _addresses_in(root: Element | None) -> dict[str, str]:
+    if root is None:
         return {}
     addresses = {}
     for connection in root.iterfind(".//primitive[@provider='pacemaker'][@type='remote']"):

@@ -19,9 +19,8 @@ RECORDS_DELAY_MS = 1000
 """The delay of a write if only activation records have changed, as thousands can in a row.
 
 Losing that write is safe. Only a reachable node gains records, and the next daemon treats such a
-node as unheard: it starts nothing until that node has reported or is fenced. But a remote node
-reports only at its old address. So the write is not delayed once that address has changed, and
-after a restart `remote_addresses` refuses a change until the node has reported.
+node as unheard: it starts nothing until that node has reported or is fenced. But a remote node's
+address may lead to another machine by then, so no write is delayed once a remote node was reached.
 """
 
 
@@ -55,7 +54,7 @@ class VolatileKeeper:
         if (markers := self._change_markers()) != self._written:
             self._write(markers)
         elif self._log.state.activations.changes != self._records_written:
-            if self._addresses.find_readdressed():
+            if self._addresses.find_reached():
                 self._write(markers)
             else:
                 self._outlet.set_timer_once(self._timer, RECORDS_DELAY_MS)
