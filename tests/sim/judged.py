@@ -92,7 +92,7 @@ class Judged:
         self.services.working[resource, node] = task
         self.orders.saw_begin(begun, terms)
         if task in ("start", "promote"):
-            self.copies.saw_activation(begun, terms)
+            self.copies.saw_activation(begun, terms, begun.node)
 
     def end(self, resource: str, node: NodeName, rc: int = 0) -> None:
         self.orders.saw_end(action(self.services.working.pop((resource, node)), resource, node), rc)

@@ -256,13 +256,16 @@ def test_container_may_stop_under_a_dependant_only_when_that_fences_its_guest() 
     assert broken_rules(ordered_in_guest, Plan(actions=(stop,))) == {Rule.ORDERED}
 
 
+@pytest.mark.parametrize("meta", [{}, {"requires": "nothing"}])
 @pytest.mark.parametrize("fencing", ["true", "false"])
 @pytest.mark.parametrize(("step", "expected"), [("start a n1", {Rule.ONCE}), ("start b n1", set())])
 def test_copy_counts_when_only_the_record_of_a_node_that_left_shows_it(
-    fencing: str, step: str, expected: set[Rule]
+    meta: dict[str, str], fencing: str, step: str, expected: set[Rule]
 ) -> None:
     scene = Scene(random.Random(0), nodes=2, stonith_enabled=fencing)
-    ordered(scene)
+    scene.primitive("a", meta=meta)
+    scene.primitive("b")
+    scene.constraint("order", first="a", then="b")
     scene.is_now("n2", "down")
     snapshot = snapshot_of_file(etree.tostring(scene.root), NOW_S * 1000)
     agent = Agent(agent_class="ocf", provider="heartbeat", agent_type="Dummy")
@@ -270,6 +273,7 @@ def test_copy_counts_when_only_the_record_of_a_node_that_left_shows_it(
     left = replace(left, activations=(Activation(resource=ResourceId("a"), agent=agent),))
     snapshot = replace(snapshot, status=replace(snapshot.status, nodes=(stays, left)))
     assert {each.rule for each in check_plan(snapshot, plan_of(step))} == expected
+    assert not list(check_plan(snapshot, schedule(snapshot)))
 
 
 @pytest.mark.parametrize(("on_fail", "expected"), [("ignore", set()), ("restart", {Rule.ONCE})])

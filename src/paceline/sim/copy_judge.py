@@ -101,9 +101,8 @@ class CopyJudge:
                 if self._are_in_contact(*pair):
                     self._in_contact_us[frozenset(pair)] = now_us
 
-    def saw_activation(self, action: PlannedAction, terms: Terms) -> None:
-        """Note the terms of a start, promotion or migration that begins."""
-        node = action.migrate_target if action.task == "migrate_to" else action.node
+    def saw_activation(self, action: PlannedAction, terms: Terms, node: NodeName) -> None:
+        """Note the terms of a start, promotion or migration that begins on the machine `node`."""
         self._terms[(action.resource, action.task == "promote"), node] = terms
 
     def saw_active(self, copy: Copy, *, is_promotion: bool) -> None:

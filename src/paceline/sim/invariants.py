@@ -323,7 +323,9 @@ class Judge:
         terms = self.ledger.of_action(machine.name, action)
         self._sequence.saw_begin(action, terms)
         if action.task in STARTING_TASKS:
-            self._copies.saw_activation(action, terms)
+            node = action.migrate_target if action.task == "migrate_to" else action.node
+            remote = machine.remotes.get(node)
+            self._copies.saw_activation(action, terms, remote.in_use.name if remote else node)
             self._check_quorum_to_start(machine, action, terms)
 
     def _check_quorum_to_start(self, machine: Machine, action: PlannedAction, terms: Terms) -> None:

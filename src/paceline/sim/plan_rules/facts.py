@@ -131,7 +131,12 @@ class Facts:
             return not self._is_unreachable(copy.node) or (copy.name, copy.node) in self._recorded
         # Exemption: requires=quorum or nothing asks for recovery without waiting for fencing.
         is_lost = copy.node in self.fencings or self._is_unreachable(copy.node)
-        return resource.requires_fencing or not is_lost
+        return resource.requires_fencing or not is_lost or self._was_left_behind(copy)
+
+    def _was_left_behind(self, copy: Copy) -> bool:
+        """Say whether a record shows the copy on an absent member that is not to be fenced."""
+        is_unfenced = copy.node not in self.members.unclean and copy.node not in self.fencings
+        return is_unfenced and (copy.name, copy.node) in self._recorded
 
     def _is_unreachable(self, node: str) -> bool:
         if node in self.members.names:
@@ -173,10 +178,9 @@ class Facts:
 
     def is_managed(self, copy: Copy) -> bool:
         """Say whether the cluster may stop the copy, and it was not left behind by its node."""
-        is_unfenced = copy.node not in self.members.unclean and copy.node not in self.fencings
         return (
             self.resources.get(copy.name).is_managed
-            and not (is_unfenced and (copy.name, copy.node) in self._recorded)
+            and not self._was_left_behind(copy)
             and not self.options.in_maintenance
             and not self._is_in_maintenance(copy)
             and not self._has_unmanaged_connection(copy.node)
