@@ -104,6 +104,8 @@ class FencingJudge:
 
         Its Corosync alone is not enough: only its daemon can say what has run there meanwhile.
         """
+        if self._judge.has_copy_behind_lie():
+            return False
         rulebook = self._judge.ledger.of_node(executor.name)
         waits_for_fencing = rulebook.no_quorum_policy != "ignore" and all(
             rulebook.rules_of(name).requires not in ("quorum", "nothing")

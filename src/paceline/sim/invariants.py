@@ -78,7 +78,7 @@ from paceline.sim.order_judge import OrderJudge
 from paceline.sim.plan_rules import check_plan
 from paceline.sim.planner import Planner
 from paceline.sim.remotes import node_of
-from paceline.sim.services import Copy, Services
+from paceline.sim.services import DEVICE_LIED, Copy, Services
 from paceline.sim.terms import Terms, TermsLedger
 from paceline.sim.trace import Trace
 
@@ -189,6 +189,10 @@ class Judge:
             self.accuse("S12", snapshot.status.coordinator, str(violation))
         stops = Counter(each.resource for each in plan.actions if each.task == "stop")
         self._stopped_twice |= {name for name, count in stops.items() if count > 1}
+
+    def has_copy_behind_lie(self) -> bool:
+        """Say whether a service still runs on a node that a fence device has reported as off."""
+        return any(each.excuse == DEVICE_LIED for each in self._services.running())
 
     def _are_in_one_group(self, one: NodeName, other: NodeName) -> bool:
         return self.sees(one, other) and self.sees(other, one)
