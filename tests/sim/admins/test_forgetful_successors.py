@@ -77,11 +77,42 @@ def test_daemon_that_knows_nothing_of_its_predecessor_is_freed_by_a_quorum():
         cluster.change("pcs property set stonith-enabled=false stonith-watchdog-timeout=0 --force")
         cluster.change("pcs property set maintenance-mode=true")
         machine = cluster.machine("node1")
+        cluster.world.judge.saw_spoiled("node1")
+        machine.disk.wipe()
         is_killed_and_was_an_older_release(cluster, machine)
         cluster.wait(10)
         cluster.world.engine.cut([frozenset({1})])
         cluster.wait(60)
         assert machine.boots == 1
+
+
+def is_stopped_with_resources_running(cluster, machine):
+    stop(cluster, machine.name)
+    machine.start_stack()
+
+
+@pytest.mark.parametrize(
+    "ends",
+    [
+        is_killed_and_could_not_write,
+        is_killed_and_was_an_older_release,
+        is_stopped_with_resources_running,
+    ],
+)
+def test_whole_journal_without_watchdog_fencing_needs_no_quorum(ends):
+    with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
+        create(cluster, "node1")
+        cluster.change("pcs property set stonith-enabled=false stonith-watchdog-timeout=0 --force")
+        cluster.change("pcs property set maintenance-mode=true")
+        restart(cluster, node1=0.1)
+        cluster.wait(10)
+        cluster.world.engine.cut([frozenset({1})])
+        cluster.wait(30)
+        machine = cluster.machine("node1")
+        ends(cluster, machine)
+        cluster.wait(60)
+        assert machine.daemon is not None
+        assert machine.boots == 1 and cluster.nodes_of("R") == ["node1"]
 
 
 def test_daemon_that_was_freed_by_a_quorum_does_not_bind_its_successor():

@@ -76,6 +76,8 @@ class Disk:
         """The activation records that each write includes: those of members, and those of remote
         nodes. Replaced by the result of `_find_left_running` when they may have changed."""
         has_journal = recovered.state is not None and not recovered.is_from_cib
+        self.was_journal_whole = has_journal and not recovered.is_damaged
+        """Whether this daemon has found an undamaged journal when it started."""
         self.journal = JournalKeeper(
             is_empty=not has_journal, superseded=recovered.superseded, records=stored.records
         )

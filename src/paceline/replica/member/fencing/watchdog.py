@@ -75,7 +75,9 @@ class OwnWatchdog:
         self._settings = settings
         self._emptiness = emptiness
         self._disk = disk
-        self._is_bound = identity.has_watchdog and may_have_been_bound(stored, identity.boot_id)
+        self._is_bound = identity.has_watchdog and may_have_been_bound(
+            stored, identity.boot_id, is_journal_whole=disk.was_journal_whole
+        )
         self._is_condemned = False
         self._fencings: set[str] = set()
         """The fencings of this node that are in flight; updated by `_follow_fencings`."""
