@@ -104,7 +104,7 @@ class FencingJudge:
 
         Its Corosync alone is not enough: only its daemon can say what has run there meanwhile.
         """
-        if self._judge.has_copy_behind_lie():
+        if self._judge.has_copy_behind_lie(executor.name, target.name):
             return False
         rulebook = self._judge.ledger.of_node(executor.name)
         waits_for_fencing = rulebook.no_quorum_policy != "ignore" and all(

@@ -190,9 +190,9 @@ class Judge:
         stops = Counter(each.resource for each in plan.actions if each.task == "stop")
         self._stopped_twice |= {name for name, count in stops.items() if count > 1}
 
-    def has_copy_behind_lie(self) -> bool:
-        """Say whether a service still runs on a node that a fence device has reported as off."""
-        return any(each.excuse == DEVICE_LIED for each in self._services.running())
+    def has_copy_behind_lie(self, *nodes: NodeName) -> bool:
+        """Say whether a service still runs on one of `nodes` after a device reported it as off."""
+        return any(x.excuse == DEVICE_LIED and x.node in nodes for x in self._services.running())
 
     def _are_in_one_group(self, one: NodeName, other: NodeName) -> bool:
         return self.sees(one, other) and self.sees(other, one)
