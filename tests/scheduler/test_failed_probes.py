@@ -3,11 +3,14 @@
 import random
 
 import pytest
+from checked import schedule
 from lxml import etree
+from msgspec.structs import replace
 from scenes import plan_of, snapshot_of, waits_of
 
+from paceline.model.activation import ActiveRole
 from paceline.scheduler.explain.explanation import explain
-from paceline.sim.generators.scene import ERROR, NOT_RUNNING, REMOTE, Scene
+from paceline.sim.generators.scene import ERROR, NOT_RUNNING, REMOTE, STATEFUL, Scene
 
 TIMED_OUT = 2
 UNMANAGED = {"is-managed": "false"}
@@ -57,6 +60,21 @@ def test_running_dependent_is_not_stopped_by_the_failed_probe(shape: str) -> Non
     scene = app_after_unconfirmed_disk(shape)
     scene.ran("app", "n1", "start")
     assert not waits_of(scene, is_live=True)
+
+
+@pytest.mark.parametrize(
+    ("role", "first"), [(ActiveRole.PROMOTED, "demote"), (ActiveRole.STARTED, "stop")]
+)
+def test_failed_probe_leaves_the_recorded_role_standing(role: ActiveRole, first: str) -> None:
+    scene = Scene(random.Random(0), nodes=1)
+    scene.primitive("disk", STATEFUL, parent=scene.collective("clone", "all", promotable="true"))
+    probe_times_out(scene, "disk")
+    snapshot = snapshot_of(scene, records={"disk": "n1"})
+    (node,) = snapshot.status.nodes
+    node = replace(node, activations=(replace(node.activations[0], role=role),))
+    plan = schedule(replace(snapshot, status=replace(snapshot.status, nodes=(node,))))
+    tasks = [each.task for each in plan.actions if each.resource == "disk"]
+    assert tasks[0] == first and "stop" in tasks
 
 
 def test_stop_waits_for_the_new_probe_of_a_dependent_clone_whose_probe_had_failed() -> None:

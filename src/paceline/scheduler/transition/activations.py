@@ -3,7 +3,8 @@
 The history usually shows the same as the records. They differ after a refresh, a restart of a
 daemon, or a clean leave with resources still running. A node that can be asked is then probed,
 whatever `resource-discovery` and `enable-startup-probes` say, and starts and promotions wait for
-the answer. On any other node the resource counts as active. Files have no records.
+the answer. On any other node, and after a failed probe, the resource counts as active in its
+recorded role. Files have no records.
 
 An interrupted operation has failed, whatever the probe says. A stop is repeated. A start or a
 change of role is repeated if the resource runs, and is followed by a stop if it does not.
@@ -48,7 +49,7 @@ def read_with_records(work: Work, node: Node, read_history: Callable[[Node], Non
     for record, running in _unconfirmed(node):
         if running is None:
             _assume_active(work, node, record)
-        elif not _can_be_asked(node):
+        elif not _can_be_asked(node) or _has_failed(_last_probe(node, record)):
             add_running(running, node, Role.PROMOTED)
     if is_kept:
         node.in_maintenance = False
@@ -144,7 +145,7 @@ def _assume_active(work: Work, node: Node, record: Activation) -> None:
         return
     role = Role.UNPROMOTED if rsc.is_promotable else Role.STARTED
     found = Found(role=Role.PROMOTED if record.role is ActiveRole.PROMOTED else role, is_known=True)
-    if probe is not None and not (probe.outcome is DONE and probe.rc in RUNNING):
+    if _has_failed(probe):
         # An agent that is missing or fails says nothing about the service: only a stop does.
         found.is_failed, found.on_fail = True, OnFail.RESTART
     rsc.history.setdefault(node.name, [row])
@@ -292,6 +293,10 @@ def _last_probe(node: Node, record: Activation) -> HistoryEntry | None:
     if row is None or row.task != "monitor":
         return None
     return None if (row.outcome, row.rc) == (DONE, NOT_RUNNING) else row
+
+
+def _has_failed(probe: HistoryEntry | None) -> bool:
+    return probe is not None and not (probe.outcome is DONE and probe.rc in RUNNING)
 
 
 def _row_of(record: Activation) -> HistoryEntry:
