@@ -40,7 +40,7 @@ raised  the product's program broke
 
 import hashlib
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Container, Iterable
 from dataclasses import dataclass
 
 import msgspec
@@ -193,6 +193,10 @@ class Judge:
     def has_copy_behind_lie(self, *nodes: NodeName) -> bool:
         """Say whether a service still runs on one of `nodes` after a device reported it as off."""
         return any(x.excuse == DEVICE_LIED and x.node in nodes for x in self._services.running())
+
+    def has_copy_outside(self, nodes: Container[str]) -> bool:
+        """Say whether a service runs on any other machine than `nodes`."""
+        return any(each.node not in nodes for each in self._services.running())
 
     def _are_in_one_group(self, one: NodeName, other: NodeName) -> bool:
         return self.sees(one, other) and self.sees(other, one)

@@ -6,7 +6,7 @@ failing run can be shrunk to the sequences that matter.
 
 import traceback
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 from paceline.model.identifiers import NodeName
@@ -364,7 +364,20 @@ class Operators:
             for command in ("stonith confirm", "cluster node clear")
             if node.activations or command != "stonith confirm"
         ]
-        return [line for line in (*forget, *restore(sight, self._first)) if line.argv not in done]
+        push, *others = restore(sight, self._first)
+        forced = replace(push, argv=(*push.argv, "--force"))
+        if forced.argv in done or self._may_force_readdressing():
+            push = forced
+        return [line for line in (*forget, push, *others) if line.argv not in done]
+
+    def _may_force_readdressing(self) -> bool:
+        """Say whether the last line was refused for an unreached remote node, and none runs a copy.
+
+        The configuration may keep that node's connection stopped, so waiting does not help.
+        """
+        last = self._repair[-1].end if self._repair else None
+        is_refused = last is not None and "has not been reached since a daemon" in last.err
+        return is_refused and not self._judge.has_copy_outside(self.network.hosts)
 
 
 def _is_safely_done(job: Job) -> bool:
