@@ -74,6 +74,17 @@ def test_changes_are_refused_until_the_node_with_the_newer_ones_is_back(alone):
     assert alone.violations() == []
 
 
+@pytest.mark.safety("0.7.0")
+def test_forced_change_is_not_acknowledged_although_the_awaited_node_was_fenced(alone):
+    end = alone.run("pcs resource delete R --force")
+    assert end.status == 0
+    assert "not yet safe" in end.err and "node2" in end.err
+    alone.do("pcs status wait 30")
+    plug_in(alone, "node2")
+    assert set_aside(alone) == ["node1"]
+    assert alone.violations() == []
+
+
 def test_changes_after_a_confirmation_win_and_the_others_are_set_aside(alone):
     end = alone.run(
         Line(argv=("pcs", "stonith", "confirm", "node2", "--force"), vouches_off="node2")

@@ -350,13 +350,18 @@ class Log:
         )
 
     def missing(self, view: View, durable: Sequence[NodeId]) -> Missing:
-        """Return what is still needed to acknowledge something that the nodes `durable` have."""
-        return missing_for_safety(
+        """Return what is still needed to acknowledge something that the nodes `durable` have.
+
+        An awaited node is missing even after its fencing, because its journal may still win.
+        """
+        missing = missing_for_safety(
             durable=durable,
             synced=[hello.node_id for hello in view.proposal.hellos],
             votes=votes_of(view.proposal.hellos),
             nodes=self.state.nodes.values(),
         )
+        absent = tuple(dict.fromkeys((*missing.absent, *self.awaited)))
+        return Missing(writing=missing.writing, absent=absent)
 
     def _open_if_promised(self, view: View) -> None:
         """Open the view if it has quorum, awaits no node, and enough disks promise its epoch.
@@ -365,7 +370,7 @@ class Log:
         the first entry that a Raft leader commits in its term. The members become the new
         electorate.
         """
-        if not view.is_quorate or self.is_open or self.awaited:
+        if not view.is_quorate or self.is_open:
             return
         if not self.missing(view, self.promised()).is_safe:
             return
