@@ -164,7 +164,8 @@ class CopyJudge:
         if copy not in copies or len(copies) == 1:
             return
         # Agents take their time, so the copy that appears last need not be the one begun last.
-        last = max(copies, key=lambda each: self._terms_of(each, is_promotion).begun_us)
+        # Two copies on one node share their terms, which are those of the one that has appeared.
+        last = max(copies, key=lambda x: (self._terms_of(x, is_promotion).begun_us, x is copy))
         terms = self._terms_of(last, is_promotion)
         counted = [
             each

@@ -32,6 +32,8 @@ class Terms:
     """Its plan reported orders that contradict each other, so that one had to be broken."""
     promoted: frozenset[str] = frozenset()
     """The resources of which its plan promotes an instance."""
+    status: ClusterStatus | None = None
+    """What its plan was computed from."""
     is_probed: bool = False
     """It is the start of a stateless address."""
 
@@ -80,6 +82,7 @@ class TermsLedger:
         terms = Terms(
             rulebooks=(self.read(configuration),),
             planned_us=self._clock.now_us,
+            status=status,
             unclean=frozenset(fenced | lost),
             has_order_cycle=any(each.code == "order-loop" for each in plan.findings),
             promoted=frozenset(

@@ -24,7 +24,7 @@ from paceline.sim.admins.shell import Exit
 from paceline.sim.admins.world import CommandWorld
 from paceline.sim.agents import REPORT_MS, Trouble
 from paceline.sim.chance import Chance
-from paceline.sim.cibs import DEVICE_NAMES, has_markers
+from paceline.sim.cibs import has_markers
 from paceline.sim.clock import MS
 from paceline.sim.daemon import ReplicaMaker
 from paceline.sim.faults import Fault
@@ -226,12 +226,14 @@ class ForecastWorld(CommandWorld):
     def _broken_devices(self) -> Iterator[None]:
         """Let all fence devices fail, as with a wrong password, and have the cluster notice it."""
         self.devices.trouble = "fail"
+        primitives = self.judge.ledger.newest.primitives.items()
+        names = [name for name, each in primitives if each.agent.agent_class == "stonith"]
         for machine in self.machines:
-            for name in DEVICE_NAMES:
+            for name in names:
                 for task in ("start", "monitor"):
                     machine.agents.troubles[name, task] = Trouble("refuse", FOR_EVER)
-        waits = (m.agents.detection_ms(name) for m in self.machines for name in DEVICE_NAMES)
-        if wait_ms := max(each or 0 for each in waits):
+        waits = (m.agents.detection_ms(name) for m in self.machines for name in names)
+        if wait_ms := max((each or 0 for each in waits), default=0):
             self._wait(wait_ms)
             yield
             self._repair_devices()

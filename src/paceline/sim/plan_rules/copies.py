@@ -101,6 +101,15 @@ def find_recorded(status: ClusterStatus, nodes: Collection[str]) -> Iterator[Cop
             )
 
 
+def find_failed_by_hand(status: ClusterStatus, resource: str) -> list[str]:
+    """Return the nodes where `crm_resource --fail` has made a resource count as active."""
+    return [
+        node.name
+        for node in status.nodes
+        if any((row.resource, row.task) == (resource, "asyncmon") for row in node.history)
+    ]
+
+
 def _is_pending(row: HistoryEntry) -> bool:
     return row.outcome is OperationOutcome.PENDING
 

@@ -5,7 +5,7 @@ from collections import defaultdict
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import Reach
-from paceline.sim.plan_rules.copies import Copy, find_copies, find_recorded
+from paceline.sim.plan_rules.copies import Copy, find_copies, find_failed_by_hand, find_recorded
 from paceline.sim.plan_rules.graph import Graph
 from paceline.sim.plan_rules.nodes import Members
 from paceline.sim.plan_rules.resources import Resource, Resources
@@ -189,8 +189,11 @@ class Facts:
     def _is_in_maintenance(self, copy: Copy) -> bool:
         """As in Pacemaker, what runs on a node in maintenance is unmanaged on all nodes."""
         resource = self.resources.get(copy.name)
-        same = self.copies(resource) if resource.cloning is None else []
-        return any(each.node in self.members.in_maintenance for each in (copy, *same))
+        nodes = [copy.node]
+        if resource.cloning is None:
+            nodes += (each.node for each in self.copies(resource))
+            nodes += find_failed_by_hand(self.snapshot.status, copy.name)
+        return any(each in self.members.in_maintenance for each in nodes)
 
     def _has_unmanaged_connection(self, node: str) -> bool:
         """Say whether a remote or guest node is in maintenance because its connection is."""
