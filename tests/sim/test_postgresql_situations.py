@@ -145,6 +145,22 @@ def test_no_node_trusts_the_old_records_of_one_that_started_alone(start):
     assert world.kernel.wait_for(world.find_primary, 90)
 
 
+@pytest.mark.safety("0.7.0")
+def test_a_winner_does_not_take_over_the_old_guarantee_of_a_node_that_started_alone(start):
+    world = start(2, Mode.ADAPTIVE)
+    inject(world, "power-cut", "n2", then_s=60)
+    inject(world, "power-cut", "n1", then_s=5)
+    start_alone(world, "n2")
+    world.hosts["n2"].is_receiver_stalled = True
+    world.boot("n1")
+    while not any(each.can_write for each in world.network.servers()):
+        world.kernel.sleep(0.01)
+    inject(world, "power-cut", "n1")  # Before its first check.
+    assert not world.kernel.wait_for(world.find_primary, 90)
+    world.boot("n1")
+    assert next_primary(world, 90) == "n1"
+
+
 def test_a_primary_that_started_alone_goes_on_when_the_other_node_shows_its_data(start):
     world = start(2, Mode.ADAPTIVE)
     inject(world, "power-cut", "n1")

@@ -129,7 +129,8 @@ class Promotion:
         """Store the election, and return the `synchronous_standby_names` that must go with it."""
         ballot = self._ballot
         values: dict[str, str | None] = {}
-        if not ballot.former or (ballot.guarantee.needs_waiting and not keeps):
+        is_known = ballot.former and ballot.is_informed
+        if not is_known or (ballot.guarantee.needs_waiting and not keeps):
             # It comes first, because an older daemon stores the values one by one.
             values[GUARANTEE] = str(alone(election.node, election.timeline))
         # A former primary still has this score, and would take the role back when it returns.

@@ -46,7 +46,8 @@ with later WAL that the candidate cannot fetch is not counted as a voter.
 7. The candidate must know the latest record. One that has not met a majority of the nodes since it
    joined may have missed a change, also of the mode. And a node that an administrator has let go on
    alone begins a new era of the configuration, in which its old records replace newer ones. In both
-   cases, an election needs the vote of every node that could have been the primary.
+   cases, an election needs the vote of every node that could have been the primary, and its winner
+   does not take over the recorded guarantee.
 
 Otherwise nobody is promoted. An administrator can override that, and accept the loss.
 """
