@@ -17,7 +17,7 @@ from paceline.model.identifiers import NodeName, base_name
 from paceline.model.plan import PlannedAction
 from paceline.model.values.booleans import parse_flag
 from paceline.sim.agents import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
-from paceline.sim.plan_rules.copies import find_failed_by_hand
+from paceline.sim.plan_rules.copies import find_failed_nodes
 from paceline.sim.plan_rules.order_pairs import INVERSE, RISING, Pair
 from paceline.sim.services import Copy, Services
 from paceline.sim.terms import Terms
@@ -152,7 +152,7 @@ class OrderJudge:
         is_known = not copy.excuse and not copy.failed_tasks
         nodes: list[str] = [copy.node]
         if terms.status is not None and pair.first.cloning is None:
-            nodes += find_failed_by_hand(terms.status, copy.resource)
+            nodes += find_failed_nodes(terms.status, copy.resource)
         is_managed = pair.first.is_managed and not any(_is_in_maintenance(x, terms) for x in nodes)
         return is_known and is_managed and self._counts(copy.node, action, terms)
 

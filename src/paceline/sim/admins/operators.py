@@ -11,6 +11,7 @@ from functools import partial
 
 from paceline.model.identifiers import NodeName
 from paceline.model.status import NodeKind
+from paceline.model.values.booleans import parse_flag
 from paceline.sim.admins.abandoned import Searches
 from paceline.sim.admins.daemon_socket import DaemonSocket
 from paceline.sim.admins.drawing import Line, Sight, Site, draw, restore
@@ -314,10 +315,14 @@ class Operators:
         return f"{lines[0]} does not succeed"
 
     def _clean_up_failed_stop(self, machine: Machine) -> None:
-        """A failed stop that is no reason to fence holds up a shutdown until it is cleaned up."""
+        """Clean up what holds up a shutdown: a failure that the cluster may not recover."""
         nodes = self.sight(machine).status.nodes if machine in self._able() else ()
+        rulebook = self._judge.ledger.of_node(machine.name)
+        may_fence = self._clients.may_fence and rulebook.is_fencing_on
         if any(
-            row.is_unverified or (row.task == "stop" and not self._clients.may_fence)
+            row.is_unverified
+            or (row.task == "stop" and not may_fence)
+            or not parse_flag(rulebook.rules_of(row.resource).meta.get("is-managed"), True)
             for node in nodes
             for row in node.history
             if "_last_failure_" in row.entry_id

@@ -101,12 +101,12 @@ def find_recorded(status: ClusterStatus, nodes: Collection[str]) -> Iterator[Cop
             )
 
 
-def find_failed_by_hand(status: ClusterStatus, resource: str) -> list[str]:
-    """Return the nodes where `crm_resource --fail` has made a resource count as active."""
+def find_failed_nodes(status: ClusterStatus, resource: str) -> list[str]:
+    """Return the nodes where a failure, also one by hand, makes a resource count as active."""
     return [
         node.name
         for node in status.nodes
-        if any((row.resource, row.task) == (resource, "asyncmon") for row in node.history)
+        if any(row.entry_id == f"{resource}_last_failure_0" for row in node.history)
     ]
 
 

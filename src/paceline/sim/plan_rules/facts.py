@@ -5,7 +5,7 @@ from collections import defaultdict
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import Reach
-from paceline.sim.plan_rules.copies import Copy, find_copies, find_failed_by_hand, find_recorded
+from paceline.sim.plan_rules.copies import Copy, find_copies, find_failed_nodes, find_recorded
 from paceline.sim.plan_rules.graph import Graph
 from paceline.sim.plan_rules.nodes import Members
 from paceline.sim.plan_rules.resources import Resource, Resources
@@ -192,7 +192,7 @@ class Facts:
         nodes = [copy.node]
         if resource.cloning is None:
             nodes += (each.node for each in self.copies(resource))
-            nodes += find_failed_by_hand(self.snapshot.status, copy.name)
+            nodes += find_failed_nodes(self.snapshot.status, copy.name)
         return any(each in self.members.in_maintenance for each in nodes)
 
     def _has_unmanaged_connection(self, node: str) -> bool:
