@@ -315,6 +315,7 @@ def test_watchdog_is_fed_while_the_daemon_turns_and_disarmed_when_it_leaves(lab:
         wait_until(lambda: len(fed()) > 1, lambda: log_of(lab, "worker2"))
         standing = daemon_pid(node)
         node.shell(f"kill -STOP {standing}").check()
+        node.shell("sleep 1")  # The feeder is a process of its own, and may use its last permit.
         before = fed()
         node.shell("sleep 2.5")  # Longer than two meals.
         assert fed() == before

@@ -174,6 +174,9 @@ def test_what_is_disabled_on_the_stopped_nodes_never_starts(site: Site, node: Sy
     run(node, "pcs cluster start --all --wait && pcs cluster stop --all")
     for each in site.nodes:
         run(each, "pcs -f /var/lib/pacemaker/cib/cib.xml resource disable web")
+        run(each, "systemctl start corosync")
+    # Alone, with the quorum device's vote, a node would refuse the edit and start `web`.
+    wait_for(node, "corosync-quorumtool -l", "worker2")
     run(node, "pcs cluster start --all --wait")
     wait_for(node, "crm_resource --locate -r db", "worker")
     history = run(node, "crm_resource --wait && cibadmin -Q -o status")

@@ -450,7 +450,7 @@ TROUBLES = (
         is_fenced=True,
         before=("pcs property set stonith-action=off",),
         service=BUSY,
-        after=(HOLD_MOUNT, on("worker1", "pcs resource update shop options=size=2m")),
+        after=(HOLD_MOUNT, on("worker1", "pcs resource update shop device=other")),
         cause="worker2 was fenced.*shop failed to stop.*/srv/t/data: target is busy",
         advice="Power worker2 on",
     ),
