@@ -56,6 +56,38 @@ def test_watchdog_resets_a_cut_off_node_whose_next_daemon_has_lost_the_configura
         assert machine.boots == 2 and cluster.nodes_of("R") in (["node2"], ["node3"])
 
 
+@pytest.mark.parametrize(
+    "ends", [is_killed_and_could_not_write, is_killed_and_was_an_older_release]
+)
+def test_watchdog_resets_a_cut_off_node_that_has_removed_the_property_by_force(ends):
+    freeze = "<nvpair id='policy' name='no-quorum-policy' value='freeze'/>"
+    options = f"<crm_config><cluster_property_set id='set'>{freeze}</cluster_property_set>"
+    remove = f'cibadmin --replace --force -o crm_config --xml-text "{options}</crm_config>"'
+    with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
+        create(cluster, "node1")
+        cluster.change("pcs property set no-quorum-policy=freeze")
+        machine = cluster.machine("node1")
+        cluster.world.engine.cut([frozenset({1})])
+        assert any(cluster.run(remove).status == 0 for _ in range(6))
+        cluster.wait(0.3)
+        ends(cluster, machine)
+        cluster.wait(60)
+        assert cluster.violations() == []
+        assert machine.boots == 2
+
+
+def test_promise_of_an_older_release_binds_although_the_journal_has_no_watchdog_fencing():
+    with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
+        create(cluster, "node1")
+        cluster.change("pcs property set stonith-enabled=false stonith-watchdog-timeout=0 --force")
+        cluster.change("pcs property set maintenance-mode=true")
+        machine = cluster.machine("node1")
+        cluster.world.engine.cut([frozenset({1})])
+        is_killed_and_was_an_older_release(cluster, machine)
+        cluster.wait(60)
+        assert machine.boots == 2
+
+
 def test_watchdog_resets_it_also_if_the_previous_daemon_exited_and_left_it_armed():
     with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
         create(cluster, "node3")

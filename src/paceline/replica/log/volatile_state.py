@@ -107,17 +107,17 @@ def encode_binding(boot_id: str) -> bytes:
     return msgspec.msgpack.encode(_Binding(boot_id=boot_id, is_bound=True))
 
 
-def may_have_been_bound(stored: Stored, boot_id: str, *, is_journal_whole: bool) -> bool:
+def may_have_been_bound(stored: Stored, boot_id: str, *, trusts_journal: bool) -> bool:
     """Return whether the previous daemon of this boot may have left its watchdog bound.
 
-    It has not said so if it was of release 0.6.0 or older, or could not write to /run. A whole
-    journal then shows whether the watchdog is relied on. Without one, the answer is yes, unless
+    It has not said so if it was of release 0.6.0 or older, or could not write to /run. With
+    `trusts_journal`, the caller then goes by the configuration. Otherwise the answer is yes, unless
     that daemon has left cleanly and nothing runs here.
     """
     try:
         known = msgspec.msgpack.decode(stored.volatile, type=_Binding)
     except msgspec.MsgspecError:
-        return not is_journal_whole and (stored.was_current or bool(stored.started))
+        return not trusts_journal and (stored.was_current or bool(stored.started))
     return known.is_bound and known.boot_id == boot_id
 
 

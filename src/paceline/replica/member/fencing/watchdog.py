@@ -75,8 +75,11 @@ class OwnWatchdog:
         self._settings = settings
         self._emptiness = emptiness
         self._disk = disk
-        self._is_bound = identity.has_watchdog and may_have_been_bound(
-            stored, identity.boot_id, is_journal_whole=disk.was_journal_whole
+        self._is_bound = identity.has_watchdog and (
+            identity.node in log.state.watchdogs
+            or may_have_been_bound(
+                stored, identity.boot_id, trusts_journal=disk.was_journal_reliable
+            )
         )
         self._is_condemned = False
         self._fencings: set[str] = set()
