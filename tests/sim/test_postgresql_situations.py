@@ -161,6 +161,17 @@ def test_a_winner_does_not_take_over_the_old_guarantee_of_a_node_that_started_al
     assert next_primary(world, 90) == "n1"
 
 
+@pytest.mark.safety("0.7.0")
+def test_a_running_primary_earns_its_guarantee_again_in_a_new_era(start, monkeypatch):
+    world = start(2, Mode.SYNCHRONOUS)
+    story, read = world.kernel.story, ModelLink.read
+    story.clear()
+    monkeypatch.setattr(ModelLink, "read", lambda link: replace(read(link), era=1))
+    world.kernel.sleep(30)
+    copies = [text.split()[3] for _, _, text in story if text.startswith("Guarantee:")]
+    assert copies == ["copies=1", "copies=2"]
+
+
 def test_a_primary_that_started_alone_goes_on_when_the_other_node_shows_its_data(start):
     world = start(2, Mode.ADAPTIVE)
     inject(world, "power-cut", "n1")

@@ -43,7 +43,8 @@ class PrimaryCheck:
         broken = list(broken_premises(node.settings, seen, lowered))
         shown = [] if policy.mode is Mode.ASYNCHRONOUS else broken
         around = self._surroundings()
-        observed = self._observed(is_undermined=bool(broken))
+        # In a new era, the recorded guarantee may be an old one that no longer holds.
+        observed = self._observed(is_undermined=bool(broken or self._cluster.era_change()))
         reports = self._cluster.view.reports.values()
         is_awaited = any(primary.awaits_half_record(each, observed) for each in reports)
         if is_awaited or any(primary.may_skip_segment(each, observed) for each in reports):
