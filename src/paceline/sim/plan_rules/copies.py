@@ -102,7 +102,7 @@ def find_recorded(status: ClusterStatus, nodes: Collection[str]) -> Iterator[Cop
 
 
 def find_failed_nodes(status: ClusterStatus, resource: str) -> list[str]:
-    """Return the nodes where a failure, also one by hand, makes a resource count as active."""
+    """Return the nodes where a resource has failed, also by hand, and so may count as active."""
     return [
         node.name
         for node in status.nodes
