@@ -76,6 +76,24 @@ def test_watchdog_resets_a_cut_off_node_that_has_removed_the_property_by_force(e
         assert machine.boots == 2
 
 
+@pytest.mark.parametrize("seed", range(20, 28))
+def test_cut_off_node_may_be_the_only_one_that_has_the_removal_of_the_property(seed):
+    remove = Line(argv=("crm_attribute", "--name", "stonith-watchdog-timeout", "--delete"))
+    with calm_cluster(seed, is_empty=True, has_watchdogs=True) as cluster:
+        create(cluster, "node1")
+        cluster.change("pcs property set no-quorum-policy=freeze")
+        machine = cluster.machine("node1")
+        cluster.world.engine.lag([2, 3], 2_000_000)
+        cluster.world.operators.type(remove, machine)
+        cluster.wait(0.05 * (seed % 8))
+        cluster.world.engine.cut([frozenset({1})])
+        cluster.wait(0.3)
+        is_killed_and_could_not_write(cluster, machine)
+        cluster.wait(60)
+        assert cluster.violations() == []
+        assert machine.boots == 2
+
+
 def test_promise_of_an_older_release_binds_although_the_journal_has_no_watchdog_fencing():
     with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
         create(cluster, "node1")
@@ -123,12 +141,17 @@ def is_stopped_with_resources_running(cluster, machine):
     machine.start_stack()
 
 
+def loses_corosync(cluster, machine):
+    machine.kill_corosync(is_clean=False, down_us=1_000_000)
+
+
 @pytest.mark.parametrize(
     "ends",
     [
-        is_killed_and_could_not_write,
+        is_killed,
         is_killed_and_was_an_older_release,
         is_stopped_with_resources_running,
+        loses_corosync,
     ],
 )
 def test_whole_journal_without_watchdog_fencing_needs_no_quorum(ends):

@@ -75,7 +75,7 @@ def encode_volatile(
     """
     core = state.core.value
     if core.level < WITH_VOLATILE_STATE:
-        return encode_binding(boot_id) if is_bound else b""
+        return encode_binding(boot_id, is_bound=is_bound)
     return msgspec.msgpack.encode(
         VolatileState(
             boot_id=boot_id,
@@ -102,18 +102,22 @@ def encode_volatile(
     )
 
 
-def encode_binding(boot_id: str) -> bytes:
-    """Return bytes that say only that the watchdog is bound. `restore_volatile` finds no state."""
-    return msgspec.msgpack.encode(_Binding(boot_id=boot_id, is_bound=True))
+def encode_binding(boot_id: str, *, is_bound: bool) -> bytes:
+    """Return bytes that say only if the watchdog is bound. `restore_volatile` finds no state."""
+    return msgspec.msgpack.encode(_Binding(boot_id=boot_id, is_bound=is_bound))
 
 
 def may_have_been_bound(stored: Stored, boot_id: str, *, trusts_journal: bool) -> bool:
     """Return whether the previous daemon of this boot may have left its watchdog bound.
 
-    It has not said so if it was of release 0.6.0 or older, or could not write to /run. With
-    `trusts_journal`, the caller then goes by the configuration. Otherwise the answer is yes, unless
-    that daemon has left cleanly and nothing runs here.
+    If it died as a member and could not write to /run, the answer is yes: the journal may end with
+    a removal of the property that has reached no other node.
+
+    Release 0.6.0 and older do not say. With `trusts_journal`, the caller then goes by the
+    configuration. Otherwise the answer is yes, unless that daemon has left and nothing runs here.
     """
+    if stored.was_current and not stored.volatile:
+        return True
     try:
         known = msgspec.msgpack.decode(stored.volatile, type=_Binding)
     except msgspec.MsgspecError:

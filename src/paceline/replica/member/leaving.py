@@ -383,7 +383,7 @@ class Leaving:
         self.is_over = True
         # The node may stay down for long, or its state may be wrong. So the next daemon must not
         # start from the volatile state. But the others may still rely on an armed watchdog.
-        if not is_clean and self._watchdog.is_bound:
-            kept = encode_binding(self._identity.boot_id)
+        is_bound = not is_clean and self._watchdog.is_bound
+        kept = kept or encode_binding(self._identity.boot_id, is_bound=is_bound)
         self._outlet.emit(KeepVolatile(content=kept))
         self._outlet.emit(Leave(exit_status=exit_status, is_clean=is_clean, why=why))
