@@ -94,6 +94,27 @@ def test_cut_off_node_may_be_the_only_one_that_has_the_removal_of_the_property(s
         assert machine.boots == 2
 
 
+@pytest.mark.parametrize("seed", range(20, 28))
+def test_cut_off_node_with_the_only_removal_is_stopped_and_could_not_write(seed):
+    remove = Line(argv=("crm_attribute", "--name", "stonith-watchdog-timeout", "--delete"))
+    with calm_cluster(seed, is_empty=True, has_watchdogs=True) as cluster:
+        create(cluster, "node1")
+        cluster.change("pcs property set no-quorum-policy=freeze", "pcs resource unmanage R")
+        machine = cluster.machine("node1")
+        cluster.world.engine.lag([2, 3], 2_000_000)
+        cluster.world.operators.type(remove, machine)
+        cluster.wait(0.05 * (seed % 8))
+        cluster.world.engine.cut([frozenset({1})])
+        cluster.wait(0.3)
+        stop(cluster, "node1")
+        machine.disk.volatile = b""
+        machine.start_stack()
+        cluster.wait(60)
+        cluster.run("pcs resource manage R", on="node2")
+        cluster.wait(30)
+        assert cluster.violations() == []
+
+
 def test_promise_of_an_older_release_binds_although_the_journal_has_no_watchdog_fencing():
     with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
         create(cluster, "node1")

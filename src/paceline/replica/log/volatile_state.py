@@ -110,18 +110,19 @@ def encode_binding(boot_id: str, *, is_bound: bool) -> bytes:
 def may_have_been_bound(stored: Stored, boot_id: str, *, trusts_journal: bool) -> bool:
     """Return whether the previous daemon of this boot may have left its watchdog bound.
 
-    If it died as a member and could not write to /run, the answer is yes: the journal may end with
-    a removal of the property that has reached no other node.
+    Its record in /run says so. Without an answer there, it is no if that daemon has left and
+    nothing runs here. Otherwise:
 
-    Release 0.6.0 and older do not say. With `trusts_journal`, the caller then goes by the
-    configuration. Otherwise the answer is yes, unless that daemon has left and nothing runs here.
+    - An empty record means yes. The write has failed, or release 0.6.0 has exited, and the journal
+      may end with a removal of the property that has reached no other node.
+    - Any other record is of a known leave, or from release 0.6.0 or older. With `trusts_journal`,
+      the caller then goes by the configuration. Without it, the answer is yes.
     """
-    if stored.was_current and not stored.volatile:
-        return True
     try:
         known = msgspec.msgpack.decode(stored.volatile, type=_Binding)
     except msgspec.MsgspecError:
-        return not trusts_journal and (stored.was_current or bool(stored.started))
+        may_be_active = stored.was_current or bool(stored.started)
+        return may_be_active and not (trusts_journal and stored.volatile)
     return known.is_bound and known.boot_id == boot_id
 
 
