@@ -482,17 +482,17 @@ class Judge:
                 if size > STATUS_BYTES_MAX * (1 + len(machine.remotes) // 5):
                     self.accuse("L4", machine.name, f"its status has {size} bytes")
 
-    def _is_excused(self, marker: str) -> bool:
+    def _is_excused(self, marker: str, members: list[Machine]) -> bool:
         """Say whether no rule can keep a change.
 
         A bad disk had one of so few copies of it, or it was acknowledged while a node went on that
         a device had called off: then both halves may have gone on. Of the two histories of a
-        rebuilt cluster, one has to lose: what is left of that on a disk must be reported.
+        rebuilt cluster, one has to lose: what is left of that on a member must be reported.
         """
         if marker in self._beside_lies or marker in self._set_aside:
             return True
         shown = self._shown.get(marker, set())
-        if self._wiped and not shown:
+        if self._wiped and shown.isdisjoint(each.name for each in members):
             return True
         left = shown - {self.spoiled}
         return self.spoiled in shown and len(left) * 2 <= self.node_count
@@ -533,7 +533,7 @@ class Judge:
                 if (
                     change.outcome is Outcome.ACKNOWLEDGED
                     and change.marker not in held
-                    and not self._is_excused(change.marker)
+                    and not self._is_excused(change.marker, machines)
                     and change.answered_us > self._given_up_us.get(NodeName(change.node), -1)
                 ):
                     self.accuse("S4", machine.name, f"{change.marker} was acknowledged but is lost")
