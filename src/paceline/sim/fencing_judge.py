@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from paceline.model.identifiers import NodeName
 from paceline.model.operation import FenceOperation
 from paceline.replica.effects import Effect, ExecuteFence, Note
-from paceline.replica.events import Event, LoopStalled, Submitted
+from paceline.replica.events import EngineConnected, Event, LoopStalled, Submitted
 from paceline.replica.requests import FenceNode
 from paceline.sim.cibs import BMC_DELAY_MS
 from paceline.sim.client_network import GATEWAY, ClientNetwork
@@ -25,6 +25,8 @@ REJOINED_MS = 3_000
 """After this time in one ring, the daemons have agreed on a view."""
 COMMAND_MS_MAX = BMC_DELAY_MS + 2_000
 """The longest delay that a run configures, and the time to ask a healthy device a question."""
+RECONNECTED_MS = 10_000
+"""For so long after a node has reached its Corosync, it may still wait for others to rejoin."""
 STALLS_MIN, STALLS_MS = 3, 600_000
 """A node that was really frozen so often within this time may be fenced after its return."""
 BY_HAND_MS = 600_000
@@ -55,6 +57,8 @@ class FencingJudge:
         """When all fencings began, also those that failed without asking a device."""
         self._thawed_us: dict[NodeName, list[int]] = {}
         """When the daemon of each node went on after it was frozen."""
+        self._connected_us: dict[NodeName, int] = {}
+        """When each node's daemon last connected to its Corosync."""
         self._lives_us: dict[NodeName, dict[Daemon, tuple[int, int]]] = {}
         """When each daemon of each node handled its first event, and its latest."""
         devices.on_off = self._check_survivor
@@ -66,6 +70,8 @@ class FencingJudge:
             lives[machine.daemon] = (lives.get(machine.daemon, (now_us,))[0], now_us)
         if isinstance(event, Submitted) and isinstance(event.request, FenceNode):
             self._requested_us[event.request.target] = self._clock.now_us
+        if isinstance(event, EngineConnected):
+            self._connected_us[machine.name] = self._clock.now_us
         if isinstance(event, LoopStalled):
             self._thawed_us.setdefault(machine.name, []).append(self._clock.now_us)
         for effect in effects:
@@ -87,6 +93,7 @@ class FencingJudge:
         is_undisturbed &= not any(
             self._network.was_disconnected(each, began_us) for each in (executor.name, GATEWAY)
         )
+        is_undisturbed &= began_us > self._connected_us.get(executor.name, 0) + RECONNECTED_MS * MS
         waited_ms = (self._clock.now_us - began_us) // MS
         if is_undisturbed and waited_ms > COMMAND_MS_MAX and self._has_only_old_failures(began_us):
             what = f"waited {waited_ms} ms to fence {target.name} with a device that works"
