@@ -70,34 +70,47 @@ def _failover(name: str, minutes: int, *scenarios: str) -> Part:
     return Part(
         name=f"failover-{name}",
         minutes=minutes,
-        commands=(f"{command} --pairs 5",),
+        commands=(f"{command} --pairs 3",),
         trial=f"{command} --pairs 1",
         files=scenarios,
     )
 
 
 PARTS = (
-    _part("web_service", 20, "--pairs 3", "--pairs 1", packages="--alternatives"),
+    _part("web_service", 28, "--pairs 3", "--pairs 1", packages="--alternatives"),
     Part(
         name="web_outages",
-        minutes=8,
+        minutes=5,
         commands=("web_service outages --pairs 3",),
         trial="web_service outages --pairs 1",
         files=("web_outages",),
         packages="--alternatives",
     ),
-    _failover("fenced", 20, "crash-fenced", "crash-fenced-slow", "crash-fenced-tuned"),
-    _failover("unfenced", 7, "crash-default", "crash-default-tuned"),
-    _failover("apache", 11, "crash", "stop", "move", "coldstart"),
-    _failover("small", 5, "stop-vip", "move-vip", "kill"),
+    _failover("fenced", 12, "crash-fenced", "crash-fenced-slow", "crash-fenced-tuned"),
+    _failover("unfenced", 4, "crash-default", "crash-default-tuned"),
+    _failover("apache", 7, "crash", "stop", "move", "coldstart"),
+    _failover("small", 3, "stop-vip", "move-vip", "kill"),
     _part("cli", 14, "--runs 15", "--runs 1"),
     _part("batch", 2, "", "10"),
     _part("ring", 1, "", "--seconds 1"),
     _part("scheduler", 6, "--limit 30", "--quick"),
     _part("remote_nodes", 1, "", "10"),
-    _part("patroni", 25, "--pairs 3", "--pairs 1", packages="--alternatives"),
+    _part(
+        "patroni",
+        65,
+        trial="--pairs 1",
+        packages="--alternatives",
+        commands=(
+            "patroni paceline-witness patroni-witness --pairs 3",
+            "patroni paceline patroni paceline-synchronous patroni-synchronous --pairs 2",
+            (
+                "patroni paceline-witness-bmcs paceline-witness-virtual paceline-witness-tuned"
+                " patroni-witness-tuned --pairs 2"
+            ),
+        ),
+    ),
     _part("resolver", 4, "--pairs 3", "--pairs 1", packages="--alternatives"),
-    _part("keepalived", 16, "--pairs 6", "--pairs 1", packages="--alternatives"),
+    _part("keepalived", 9, "--pairs 4", "--pairs 1", packages="--alternatives"),
     _part("addresses", 30, "--pairs 3", "--pairs 1", packages="--alternatives"),
     _part(
         "scale",

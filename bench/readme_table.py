@@ -65,11 +65,12 @@ def _describe_origin(ours: Sequence[Origin], peers: Mapping[str, Origin]) -> str
     """Say what was measured. It must not claim one run after only some were measured again."""
     runs = {each.sentence for each in (*ours, *peers.values())}
     versions = " and ".join(sorted({each.code.partition("+")[0] for each in ours}))
-    others = " and ".join(_with_version(name, origin) for name, origin in peers.items())
-    return (
-        f"Measured in {'one run' if len(runs) == 1 else 'several runs'}, with Paceline {versions}"
-        f" and {others}."
+    *products, last = (
+        f"Paceline {versions}",
+        *(_with_version(name, origin) for name, origin in peers.items()),
     )
+    when = "one run" if len(runs) == 1 else "several runs"
+    return f"Measured in {when}, with {', '.join(products)} and {last}."
 
 
 def _with_version(product: str, origin: Origin) -> str:

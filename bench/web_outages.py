@@ -119,7 +119,7 @@ class Site:
         _, other = active_and_other(lab)
         ready = (
             f"{GATEWAY} && ! corosync-cfgtool -s | grep disconnected && pcs status wait 60"
-            " && paceline service list | grep 'its successor is' || ! sleep 1"
+            " && paceline service list | grep 'can take it over at once' || ! sleep 1"
         )
         wait_for("a successor", lambda: other.shell(ready).is_ok)
 
