@@ -26,6 +26,8 @@ def lab():
         yield lab
 
 def test_corosync_dies(lab):
+    # The daemon would start Corosync again before the other node has lost it.
+    lab.nodes[1].shell("kill -STOP $(cat /run/paceline/daemon.lock)").check()
     lab.nodes[1].shell("touch /root/spoiled; kill -9 $(pidof corosync)")
     wait_until(lambda: lab.state.held, "the fencing")
 
