@@ -55,7 +55,7 @@ def check_that_worker2_works_at(database: Database, address: str) -> None:
 
 def test_address_changes_with_two_links_and_changes_back_with_one(tmp_path: Path) -> None:
     need_programs(*paf_guide.PROGRAMS)
-    remove, hosts, add = section("nodes", "With two links, while the services run")
+    remove, wait, hosts, add = section("nodes", "With two links, while the services run")
     stop, update = section("nodes", "With one link, or for all nodes at once")
     (tell_database,) = section("nodes", "If you have PostgreSQL")
     with CheckedLab("address", nodes=2, disk_mib=DISK_MIB) as lab:
@@ -66,7 +66,7 @@ def test_address_changes_with_two_links_and_changes_back_with_one(tmp_path: Path
         wait_for_replication(database)
 
         assert OLD in follow(section("nodes", "Change a node's address"))
-        follow([remove])
+        follow([remove, wait])
         change_address(database, OLD, NEW)
         follow([hosts, add, tell_database])
         check_that_worker2_works_at(database, NEW)
