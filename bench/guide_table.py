@@ -36,7 +36,7 @@ def _stateless() -> tuple[str, ...]:
         web["power_cut"],
         web["plug"],
         web["hang_first"],
-        "until the node is fenced; about 8 s without fencing",
+        f"{web['freeze']} with fencing; about 8 s without",
         _figures("resolver", "paceline")["hang"],
         web["move"],
     )
@@ -52,7 +52,7 @@ def _fenced() -> list[tuple[str, ...]]:
         web = _figures("web_service", contender)
         hang = f"{web['hang_second']} or {web['hang_first']}"
         rows.append(
-            (set_up, web["power_cut"], _WAITS, hang, _LIKE_KERNEL, server_hangs, web["move"])
+            (set_up, web["power_cut"], _WAITS, hang, web["freeze"], server_hangs, web["move"])
         )
     return rows
 

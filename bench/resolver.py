@@ -29,8 +29,9 @@ INTRODUCTION = f"""\
 
 Downtime in seconds for a client that sends a DNS query every 10 ms: the **median** and the range.
 Unbound runs on two nodes without a fence device. Both products run the same script every
-{INTERVAL_S} s, with `dig +time=1 +tries=1`, and have their defaults otherwise, so one failure
-counts. Paceline has `service add address --stateless --check-command`.
+{INTERVAL_S} s, with `dig +time=1 +tries=1`, and have their defaults otherwise. So keepalived acts
+on the first failure, and Paceline on the second. Paceline has `service add address --stateless
+--check-command`.
 
 Unbound *hangs* by SIGSTOP, halfway between two checks, which gives the mean of all moments.
 """
