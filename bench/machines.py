@@ -64,8 +64,9 @@ def section() -> str:
     return f"""## On machines
 
 Downtime in seconds, as seen by a client that requests a web page every 100 ms. The nodes are two
-User-Mode Linux machines with the package installed, Corosync's default timers (token 3000 ms) and
-`fence_ipmilan`. Agents take many times longer there than on hardware.
+User-Mode Linux machines with the package installed, `fence_ipmilan` and the timers that `init`
+chooses for virtual machines. The service is `--stateless`, so its address moves without waiting for
+the fencing. Agents take many times longer there than on hardware.
 
 | event | seconds |
 | --- | --- |
