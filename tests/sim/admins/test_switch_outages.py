@@ -185,3 +185,17 @@ def test_three_nodes_that_return_one_by_one_are_not_fenced():
         cluster.world.engine.heal()
         cluster.wait(60)
         assert (cluster.fenced(), len(cluster.nodes_of("R"))) == ([], 1)
+
+
+@pytest.mark.parametrize("seconds", [45, 70])
+def test_nodes_that_ignore_quorum_and_start_during_an_outage_are_not_fenced(seconds):
+    with calm_cluster(nodes=2, is_empty=True) as cluster:
+        set_up(cluster, "local")
+        cluster.change("pcs property set no-quorum-policy=ignore")
+        cluster.do("pcs cluster stop --all")
+        cluster.wait(10)
+        for name in ("node1", "node2"):
+            cluster.machine(name).after(3_000_000, cluster.machine(name).start_stack)
+        outage(cluster, seconds)
+        cluster.wait(60)
+        assert (cluster.fenced(), len(cluster.nodes_of("R")), cluster.violations()) == ([], 1, [])

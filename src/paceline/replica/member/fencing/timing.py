@@ -1,8 +1,8 @@
 """Collect the inputs of `delays` from the cluster's state, and start a run with those delays.
 
-Only a plan's fencing of a lost node goes through the gate, because only such a target may be alive,
-about to rejoin, or fencing this node. Any other run simply waits for its configured delay and,
-unless it is manual, for the backoff.
+A plan's fencing goes through the gate if its target is lost, and so may be about to rejoin. So does
+that of an unseen node which may be fencing this one. Any other run simply waits for its configured
+delay and, unless it is manual, for the backoff.
 """
 
 from paceline.cib.fencing.agents import Levels
@@ -118,7 +118,7 @@ class FenceTiming:
         first = levels[0][0] if levels and levels[0] else None
         usual_ms = max(0, action.fencing_delay_ms)
         usual_ms += self.device_delay_ms(action, first) if first is not None else 0
-        if first is None or is_manual(action) or not self._is_lost(run.target):
+        if first is None or is_manual(action) or not self._needs_gate(run.target):
             return run.begin(levels, delay_ms=usual_ms + waited_ms)
         theirs = self._find_other_levels(run.target)
         race = None if theirs is None else self._race(action, levels, theirs)
@@ -155,6 +155,11 @@ class FenceTiming:
         """Return whether the target has left the ring uncleanly, so it may be alive but cut off."""
         row = self._state.nodes.get(target)
         return row is not None and row.presence is Presence.LOST
+
+    def _needs_gate(self, target: NodeName) -> bool:
+        row = self._state.nodes.get(target)
+        is_unseen = row is not None and row.presence is Presence.UNSEEN
+        return self._is_lost(target) or (is_unseen and self._may_others_fence())
 
     def _may_others_fence(self) -> bool:
         """Return whether a node outside the view may be fencing too.
