@@ -117,3 +117,17 @@ def test_service_that_waited_for_its_fenced_node_is_down_until_it_has_started(mo
                 break
             cluster.wait(1)
         assert "x is DOWN" in cluster.do("pcs monitoring troubles")
+
+
+def test_node_is_not_reset_after_its_fencing_was_reported_as_impossible():
+    """Its last daemon has promised a reset, and the new one has not done so yet."""
+    with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
+        cluster.do("pcs cluster stop node3")
+        cluster.wait(10)
+        cluster.machine("node3").start_stack()
+        replica = cluster.machine("node1").daemon.replica
+        while not all(node.is_online for node in replica.status().nodes):
+            cluster.wait(0.01)
+        assert "has not reported a usable watchdog" in cluster.run("pcs stonith fence node3").err
+        cluster.wait(90)
+        assert (cluster.machine("node3").boots, cluster.violations()) == (1, [])

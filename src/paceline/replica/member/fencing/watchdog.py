@@ -7,7 +7,7 @@ proof allows feeding until T after the `Ping` was sent. So the reset follows wit
 
     free --`stonith-watchdog-timeout` is set and on disk, the watchdog is suitable--> bound
     bound --nothing was promised yet, and those conditions do not hold--> free
-    bound --a fencing of this node is in flight, and this boot has promised--> condemned
+    bound --a fencing of this node is in flight, and this daemon has promised--> condemned
 
 - *Free*: fed as long as the daemon handles events. No other node relies on the reset.
 - *Bound*: fed only on proof, or while the node runs nothing that needs fencing (`emptiness`). The
@@ -153,14 +153,15 @@ class OwnWatchdog:
         return self._identity.has_watchdog and is_fencing and action.node == self._identity.node
 
     def _follow_fencings(self) -> None:
-        """Become condemned if a fencing of this node is in flight, and this boot has promised.
+        """Become condemned if a fencing of this node is in flight, and this daemon has promised.
 
-        Without a promise, the executor does not rely on the watchdog, so a reset would not help.
+        The executor relies on no earlier daemon's promise (`find_watchdog`). It may then report a
+        failure, and the node must stay up.
         """
-        state = self._log.state
+        state, me = self._log.state, self._identity
         self._fencings = {ref for ref in self._fencings if ref in state.flights}
-        promise = state.watchdogs.get(self._identity.node)
-        has_promised = promise is not None and promise.boot_id == self._identity.boot_id
+        promise = state.watchdogs.get(me.node)
+        has_promised = promise and me.is_life(me.node, promise.boot_id, promise.incarnation)
         if self._fencings and has_promised and not self._is_condemned:
             self._is_condemned = True
             # The others must see this node vanish before their wait ends, so stop feeding now.
