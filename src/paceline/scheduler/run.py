@@ -68,6 +68,7 @@ from paceline.scheduler.transition.remote_ordering import order_remote_actions
 from paceline.scheduler.transition.remote_unknown_state import (
     Doubt,
     find_doubts,
+    hold_dependents_of_lost,
     order_after_doubts,
 )
 from paceline.scheduler.transition.retries import make_retries
@@ -198,6 +199,7 @@ def _make_actions(
     settle_migrations(work)
     wait_for_unwanted_flights(work)
     hold_for_probes(work)
+    hold_dependents_of_lost(work)
     make_notifications(work)
     hold_last_stateless(work)
 

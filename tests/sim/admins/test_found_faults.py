@@ -6,6 +6,7 @@ from calm_cluster import calm_cluster
 from paceline.model.identifiers import NodeId
 from paceline.sim.admins.drawing import Line
 from paceline.sim.agents import Trouble
+from paceline.sim.faults import Fault
 
 
 def test_change_is_not_reported_as_refused_when_it_is_sent_again_without_quorum() -> None:
@@ -161,3 +162,22 @@ def test_repairs_wait_for_a_node_that_still_stops_for_an_interrupted_removal() -
             cluster.wait(0.01)
         operators.stop_work()
         assert operators.repair() == "a call of an interrupted command does not end on node4"
+
+
+def test_dependent_does_not_start_on_the_old_state_of_a_lost_remote_node() -> None:
+    with calm_cluster(nodes=2, is_empty=True, remotes=1) as cluster:
+        cluster.push(
+            "pcs resource create base ocf:heartbeat:Dummy",
+            "pcs resource create R ocf:heartbeat:Dummy",
+            "pcs constraint location base prefers remote1",
+            "pcs constraint location R prefers node1=20",
+            "pcs constraint location add no-R R remote1 score=-INFINITY resource-discovery=never",
+            "pcs constraint location remote1 prefers node1=20",
+            "pcs constraint order base then R",
+        )
+        cluster.change()
+        cluster.world.remotes["remote1"].suffer(Fault(0, "remote-crash", (), 20_000), [])
+        cluster.machine("node1").power_off("crash")
+        cluster.wait(120)
+        starts = [each for each in cluster.events("base", "R") if each.startswith("start")]
+        assert [each.split()[1] for each in starts[:4]] == ["base", "R", "base", "R"]

@@ -7,11 +7,15 @@ for a promotion that nobody heard of. Only a running cluster has such doubts (`N
 from typing import NamedTuple
 
 from paceline.model.status import Reach
-from paceline.scheduler.actions import tie
+from paceline.scheduler.actions import is_in_flight, tie
 from paceline.scheduler.state.discovery import is_known_sibling, is_unknown
 from paceline.scheduler.state.remote import is_in_use, is_lost, is_never_reached
 from paceline.scheduler.transition.fencing import can_fence
-from paceline.scheduler.work import Action, Node, Resource, Tie, Work
+from paceline.scheduler.transition.ordering import then_actions
+from paceline.scheduler.transition.propagate_flags import leaves
+from paceline.scheduler.work import Action, Node, Resource, Role, Tie, Work
+
+RISING = ("start", "promote")
 
 
 class Doubt(NamedTuple):
@@ -77,6 +81,26 @@ def order_after_doubts(work: Work, doubts: list[Doubt]) -> None:
     for node in work.nodes:
         if node.is_guest and node.reach not in (None, Reach.DOWN):
             _order_after_guest(work, node)
+
+
+def hold_dependents_of_lost(work: Work) -> None:
+    """Start what needs a resource on a lost node only after the new connection to that node.
+
+    Another partition may have stopped it there. Call this when it is known which actions will run.
+    """
+    for first, first_task, then, then_task in work.orders if any(map(is_lost, work.nodes)) else ():
+        if first_task not in RISING or then_task not in RISING:
+            continue
+        copies = (x for x in first.primitives() if first_task == "start" or x.role is Role.PROMOTED)
+        hosts = [node for rsc in copies for node in rsc.running_on]
+        if not all(map(is_lost, hosts)):
+            continue
+        connections = (node.remote_resource for node in hosts if node.remote_resource is not None)
+        gates = [start for rsc in connections for start in rsc.actions_of("start") if start.will_run]
+        for action in then_actions(then, then_task) if gates else ():
+            for follower in (x for x in leaves(action) if x.will_run and not is_in_flight(x)):
+                for gate in gates:
+                    tie(gate, follower, Tie.ORDER | Tie.IF_NO_LOOP)
 
 
 def _is_left_alone(work: Work, node: Node) -> bool:
