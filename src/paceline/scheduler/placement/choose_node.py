@@ -114,8 +114,8 @@ def choose(work: Work, rsc: Resource, prefer: Node | None) -> Node | None:
     """Return the best node by the scores as they stand, None where no node is possible."""
     roomiest = filter_by_capacity(work, rsc)
     prefer = prefer or roomiest
-    if rsc.is_remote_connection and rsc.partial_target is not None:
-        # It is on its way there already, and all that runs behind it with it.
+    if rsc.partial_target is not None and (rsc.is_remote_connection or work.is_live):
+        # It is halfway there. On any other node it would have to restart.
         prefer = rsc.partial_target
     best = find_best_node(work, rsc)
     if best is None:

@@ -42,7 +42,7 @@ class Migrations:
         if target is None:
             found.role = max(found.role, Role.STARTED)
             return
-        later = [e for e in entries if e.call_id > entry.call_id and e.task != "migrate_to"]
+        later = [e for e in entries if _follows(e, entry) and e.task != "migrate_to"]
         there = self._entries(rsc, target)
         if any(e.task in ("stop", "start", "migrate_from") for e in later):
             is_over = any(e.task != "stop" for e in later) or not there or not _is_there(target)
@@ -157,6 +157,14 @@ def _is_there(node: Node) -> bool:
 def _is_before(one: HistoryEntry, other: HistoryEntry) -> bool:
     """Say whether one is older by the cluster's order: an earlier migration went the same way."""
     return 0 < one.position < other.position
+
+
+def _follows(one: HistoryEntry, departure: HistoryEntry) -> bool:
+    """Say whether a row of the source is newer than its departure.
+
+    A pending start has no call id yet, and has replaced the row of the migration's final stop.
+    """
+    return one.call_id > departure.call_id or (one.task == "start" and _is_before(departure, one))
 
 
 def _is_after(one: HistoryEntry, other: HistoryEntry) -> bool:
