@@ -568,6 +568,20 @@ def test_a_standby_without_the_clients_network_needs_no_login(start, locked_afte
     assert commits_within(world, 5)
 
 
+@pytest.mark.parametrize("is_paused", [True, False])
+def test_a_locked_standby_is_restarted_only_if_a_pause_keeps_commits_waiting(start, is_paused):
+    world = start(3, Mode.SYNCHRONOUS)
+    inject(world, "catalog-lock", "n1", then_s=4)
+    server = world.hosts["n3"].server
+    server.is_paused = is_paused
+    world.kernel.sleep(60)
+    assert world.hosts["n3"].server is server
+    inject(world, "power-cut", "n1")
+    assert next_primary(world, 90) == "n2"
+    assert commits_within(world, 60)
+    assert (world.hosts["n3"].server is not server) == is_paused
+
+
 def test_a_mistake_in_a_blocked_standbys_files_does_not_keep_commits_waiting(start, monkeypatch):
     world = start(2, Mode.SYNCHRONOUS)
 

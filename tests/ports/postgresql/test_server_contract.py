@@ -484,6 +484,24 @@ def test_blocked_standby_confirms_commits_but_follows_no_new_primary(
 
 
 @on_both
+def test_paused_standby_follows_a_new_primary_only_after_a_restart(
+    one: Node, two: Node, three: Node
+) -> None:
+    start_streaming(one, two, three)
+    three.pause_replay()
+    two.wait_for_commit(one.commit())
+    one.instance.kill()
+    two.promote()
+    three.follow(two)
+    three.wait_until(lambda: three.wal.find_state().has_replayed_all, "a seeming end of replay")
+    two.clock.sleep(1)
+    assert two.find_sender(three) is None
+    three.instance.shut_down(WAIT_S)
+    three.start_standby(two)
+    three.wait_for_commit(two.commit())
+
+
+@on_both
 def test_promotion_waits_for_a_query(one: Node, two: Node) -> None:
     start_streaming(one, two)
     two.block_replay(one)

@@ -96,8 +96,10 @@ class StandbyCheck:
             self._cluster.own, phase=Phase.STANDBY, progress="", timeline=end.timeline,
             lsn=end.lsn, faults=(why,),
         )  # fmt: skip
+        is_locked_out = node.ports.instance.has_blocked_sessions() and do_commits_wait(node)
         # In case there is an archive, it gets its time before a rebuild.
-        found = self._judge(Follower(server=server, has_restore_command=True), report)
+        follower = Follower(server=server, is_locked_out=is_locked_out, has_restore_command=True)
+        found = self._judge(follower, report)
         if self._may_act:
             conninfo = node.find_setting("primary_conninfo")
             node.ports.files.enforce(self._with_detour(standby_wiring(node), server, conninfo), {})
