@@ -96,7 +96,7 @@ def hold_dependents_of_lost(work: Work) -> None:
         if not all(map(is_lost, hosts)):
             continue
         connections = (node.remote_resource for node in hosts if node.remote_resource is not None)
-        gates = [start for rsc in connections for start in rsc.actions_of("start") if start.will_run]
+        gates = [x for rsc in connections for x in rsc.actions_of("start") if x.will_run]
         for action in then_actions(then, then_task) if gates else ():
             for follower in (x for x in leaves(action) if x.will_run and not is_in_flight(x)):
                 for gate in gates:
