@@ -70,6 +70,6 @@ def test_cluster_has_to_know_of_every_copy() -> None:
     world = Judged(cib(clone("A"), options="maintenance-mode=true"))
     world.start("A", N1, N2)
     plan = Plan(placements=(Placement(resource=ResourceId("A:0"), node=N1, role="Started"),))
-    assert list(find_unknown(world.services, plan)) == [
+    assert list(find_unknown(world.services, plan, {})) == [
         "A runs on n2, and the cluster does not know it"
     ]

@@ -7,7 +7,7 @@ sets, anti-colocation, unmanaged resources, ...), nothing is demanded of its pla
 the judge still demands that the cluster knows what runs, and has a reason for what does not.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise
 
 from paceline.cib.parse.attributes import score_or
@@ -46,9 +46,14 @@ USUAL_META = {
 """With another value for one of these, nothing is demanded of the resource's family."""
 
 
-def find_unknown(services: Services, plan: Plan) -> Iterator[str]:
-    """Describe each copy that runs although the plan of a cluster at rest places none there."""
-    placed = {(base_name(each.resource), each.node) for each in plan.placements}
+def find_unknown(
+    services: Services, plan: Plan, machines: Mapping[NodeName, NodeName]
+) -> Iterator[str]:
+    """Describe each copy that runs although the plan of a cluster at rest places none there.
+
+    `machines` has the machine that each remote node is connected to.
+    """
+    placed = {(base_name(x.resource), machines.get(x.node, x.node)) for x in plan.placements}
     for copy in services.running():
         is_exempt = copy.excuse or copy.failed_tasks or copy.resource.startswith(FENCE_DEVICE)
         if not is_exempt and (base_name(copy.resource), copy.node) not in placed:

@@ -625,7 +625,8 @@ class Judge:
         expected = Expectations(self.ledger.read(first.configuration), status, nodes)
         wrong = [*expected.find_misplaced(self._services)]
         if not words:  # Only an empty plan's placements are those of the present.
-            wrong += find_unknown(self._services, plan)
+            in_use = {name: remote.in_use.name for name, remote in machines[0].remotes.items()}
+            wrong += find_unknown(self._services, plan, in_use)
         return ("L2", wrong) if wrong else ("", [])
 
 

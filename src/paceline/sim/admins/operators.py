@@ -371,18 +371,23 @@ class Operators:
         ]
         push, *others = restore(sight, self._first)
         forced = replace(push, argv=(*push.argv, "--force"))
-        if forced.argv in done or self._may_force_readdressing():
+        is_refused = self._is_readdressing_refused()
+        if forced.argv in done or (
+            is_refused and not self._judge.has_copy_outside(self.network.hosts)
+        ):
             push = forced
+        elif is_refused:
+            forget.append(Line(argv=("pcs", "property", "set", "maintenance-mode=false")))
         return [line for line in (*forget, push, *others) if line.argv not in done]
 
-    def _may_force_readdressing(self) -> bool:
-        """Say whether the last line was refused for an unreached remote node, and none runs a copy.
+    def _is_readdressing_refused(self) -> bool:
+        """Say whether the last line was refused for an unreached remote node.
 
-        The configuration may keep that node's connection stopped, so waiting does not help.
+        The configuration may keep that node's connection stopped, so waiting does not help. If a
+        copy runs there, maintenance has to end first. Otherwise the change can be forced.
         """
         last = self._repair[-1].end if self._repair else None
-        is_refused = last is not None and "has not been reached since a daemon" in last.err
-        return is_refused and not self._judge.has_copy_outside(self.network.hosts)
+        return last is not None and "has not been reached since a daemon" in last.err
 
 
 def _is_safely_done(job: Job) -> bool:
