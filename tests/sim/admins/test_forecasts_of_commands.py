@@ -129,6 +129,17 @@ def test_cleanup_shows_the_outage_if_the_cause_is_still_there(cluster: CalmClust
     assert "Expected outage: none" not in out
 
 
+@pytest.mark.parametrize("on_fail", ["ignore", "block"])
+def test_cleanup_shows_the_start_of_what_was_found_stopped_and_left_alone(cluster, on_fail):
+    cluster.change(f"pcs resource update b op monitor interval=10s on-fail={on_fail}")
+    cluster.world.services.stop("b", node_of(cluster, "b"), what="died")
+    cluster.wait(30)
+    assert cluster.nodes_of("b") == []
+    out = cluster.do("pcs resource cleanup b --dry-run")
+    cluster.change("pcs resource cleanup b")
+    assert re.search(rf"[Ss]tart +b\b.*{node_of(cluster, 'b')}", out), out
+
+
 def test_disabling_a_ping_clone_stops_what_needs_its_attribute(cluster: CalmCluster) -> None:
     cluster.do("pcs resource create ping ocf:heartbeat:ping clone")
     cluster.do(*(f"attrd_updater -N node{n} -n pingd -U 1" for n in "123"))

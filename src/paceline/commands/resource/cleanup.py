@@ -27,7 +27,7 @@ from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
-from paceline.model.status import NodeStatus
+from paceline.model.status import HistoryEntry, NodeStatus, OperationOutcome
 from paceline.model.values.durations import parse_duration_ms
 
 SETTLE_MS = 60_000
@@ -35,6 +35,7 @@ SETTLE_MS = 60_000
 FAILURE = "_last_failure_0"
 """How the id of a failure's row in the history ends."""
 LIMITS = ("node", "operation", "interval")
+RC_NOT_RUNNING = 7
 
 
 def cleanup(request: Request, ports: Ports) -> Outcome:
@@ -110,13 +111,29 @@ def _foresee(ports: Ports, meant: Failures, places: Sequence[str], *, only_faile
 def _without_failures(node: NodeStatus, meant: Failures) -> NodeStatus:
     """Return the node without the fail counts and failed operations that are meant."""
     attributes = tuple(each for each in node.attributes if not meant.include_attribute(each[0]))
-    history = tuple(
+    cleared = [
         each
         for each in node.history
-        if not each.entry_id.endswith(FAILURE)
-        or not meant.include(each.resource, each.task, each.interval_ms)
-    )
-    return replace(node, attributes=attributes, history=history)
+        if each.entry_id.endswith(FAILURE)
+        and meant.include(each.resource, each.task, each.interval_ms)
+    ]
+    latest = {x.resource: x for x in sorted(node.history, key=lambda x: (x.call_id, x.position))}
+    # The new probe will find stopped what the last monitor did, even if that failure was ignored.
+    probes = {x.resource: _as_probe(x) for x in cleared if _is_found_stopped(latest[x.resource])}
+    kept = (x for x in node.history if x not in cleared and x.resource not in probes)
+    return replace(node, attributes=attributes, history=(*kept, *probes.values()))
+
+
+def _is_found_stopped(row: HistoryEntry) -> bool:
+    return (row.task, row.outcome, row.rc) == ("monitor", OperationOutcome.DONE, RC_NOT_RUNNING)
+
+
+def _as_probe(row: HistoryEntry) -> HistoryEntry:
+    """Return a row of the same resource in which a probe finds it stopped."""
+    return replace(
+        row, entry_id=f"{row.resource}_last_0", task="monitor", interval_ms=0,
+        outcome=OperationOutcome.DONE, rc=RC_NOT_RUNNING, target_rc=RC_NOT_RUNNING,
+    )  # fmt: skip
 
 
 def _read_words(request: Request) -> tuple[list[str], Mapping[str, str]]:
