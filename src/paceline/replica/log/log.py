@@ -212,8 +212,11 @@ class Log:
         """Handle an entry that forms a view. Accept any other only in the view that it names."""
         if isinstance(entry, Hello):
             is_back = self.hellos.is_excluded(sender)
-            if self.hellos.take(sender, entry):
-                self._take_hello(is_back=is_back)
+            is_taken = self.hellos.take(sender, entry)
+            if is_taken and is_back:
+                self._start_over()
+            elif is_taken:
+                self._try_to_establish()
         elif isinstance(entry, Suspect):
             if self.hellos.suspect(sender, entry):
                 self._happened.append(MemberDropped(address=entry.target))
@@ -397,20 +400,16 @@ class Log:
         self._out_of_sync = ()
         self.plans.end_view()
 
-    def _take_hello(self, *, is_back: bool) -> None:
-        """Try to establish a view after a Hello. `is_back` means that its sender was excluded.
+    def _start_over(self) -> None:
+        """Have all members send a new Hello, because one that was excluded is back.
 
-        In that case all members must send a new Hello, because the others have applied entries
-        since their last one. The view is closed first, so that no state changes any more and the
-        new Hellos are accurate.
+        The others have applied entries since their last one. The view is closed first, so that no
+        state changes any more and the new Hellos are accurate.
         """
-        if is_back:
-            self._previous_hellos = ()
-            self._close()
-            self.hellos.begin(self.hellos.members)
-            self._happened.append(HelloWanted())
-            return
-        self._try_to_establish()
+        self._previous_hellos = ()
+        self._close()
+        self.hellos.begin(self.hellos.members)
+        self._happened.append(HelloWanted())
 
     def _try_to_establish(self) -> None:
         """Act on the present Hellos: keep the view, close it, or begin the next one.
@@ -419,6 +418,9 @@ class Log:
         for a state transfer.
         """
         proposal = self.hellos.find_proposal()
+        if proposal is not None and self.hellos.has_readmitted(proposal):
+            self._start_over()
+            return
         if proposal is None or all(m.node_id != self.node_id for m in proposal.members):
             self._close()
             return

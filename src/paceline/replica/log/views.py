@@ -29,7 +29,9 @@ WITH_VIEWS_AT_REMOVAL = 4
 """From this feature level on, removing a node from corosync.conf begins a new view."""
 WITH_MINORITY_VIEWS = 4
 """From this feature level on, a partition without quorum can exclude a silent daemon."""
-
+WITH_READMISSION = 8
+"""From this feature level on, a daemon whose exclusion was cancelled returns like an excluded one.
+"""
 WITH_LOST_ELECTORS = 4
 """From this feature level on, all nodes with votes are awaited if a member of the electorate has a
 damaged journal (`Hellos._find_awaited`)."""
@@ -118,6 +120,8 @@ class Hellos:
         self._is_excluded_by_minority = False
         """A member was excluded by the rule for partitions without quorum. Then `take` cancels all
         exclusions as soon as a Hello reports quorum."""
+        self._readmitted: set[MemberAddress] = set()
+        """The members whose exclusion was cancelled that way. They may have missed a view."""
         self._vouched: tuple[NodeId, ...] = ()
         """The nodes that an administrator has confirmed to be off. Set by `vouch`."""
 
@@ -127,6 +131,7 @@ class Hellos:
         self._latest.clear()
         self._suspicions.clear()
         self._excluded, self._is_excluded_by_minority = (), False
+        self._readmitted.clear()
         self._vouched = ()
 
     def take(self, sender: MemberAddress, hello: Hello) -> bool:
@@ -144,6 +149,7 @@ class Hellos:
         self._suspicions.pop(sender, None)
         if hello.is_quorate and self._is_excluded_by_minority:
             # A view with quorum may exclude a daemon only by the stricter rule of `_may_exclude`.
+            self._readmitted.update(self._excluded)
             self._excluded, self._is_excluded_by_minority = (), False
             self._suspicions.clear()
         return True
@@ -151,6 +157,11 @@ class Hellos:
     def is_excluded(self, member: MemberAddress) -> bool:
         """Return whether the others have excluded this member because it did not respond."""
         return member in self._excluded
+
+    def has_readmitted(self, proposal: Proposal) -> bool:
+        """Return whether a proposal has a member whose exclusion was cancelled."""
+        is_followed = all(hello.level >= WITH_READMISSION for hello in proposal.hellos)
+        return is_followed and not self._readmitted.isdisjoint(proposal.members)
 
     def find_hello(self, member: MemberAddress) -> Hello | None:
         """Return a member's latest Hello, if it has sent one."""
