@@ -164,7 +164,8 @@ def test_repairs_wait_for_a_node_that_still_stops_for_an_interrupted_removal() -
         assert operators.repair() == "a call of an interrupted command does not end on node4"
 
 
-def test_dependent_does_not_start_on_the_old_state_of_a_lost_remote_node() -> None:
+@pytest.mark.parametrize(("kind", "first"), [("Mandatory", "base"), ("Optional", "R")])
+def test_dependent_does_not_start_on_the_old_state_of_a_lost_remote_node(kind, first) -> None:
     with calm_cluster(nodes=2, is_empty=True, remotes=1) as cluster:
         cluster.push(
             "pcs resource create base ocf:heartbeat:Dummy",
@@ -173,11 +174,11 @@ def test_dependent_does_not_start_on_the_old_state_of_a_lost_remote_node() -> No
             "pcs constraint location R prefers node1=20",
             "pcs constraint location add no-R R remote1 score=-INFINITY resource-discovery=never",
             "pcs constraint location remote1 prefers node1=20",
-            "pcs constraint order base then R",
+            f"pcs constraint order base then R kind={kind}",
         )
         cluster.change()
         cluster.world.remotes["remote1"].suffer(Fault(0, "remote-crash", (), 20_000), [])
         cluster.machine("node1").power_off("crash")
         cluster.wait(120)
         starts = [each for each in cluster.events("base", "R") if each.startswith("start")]
-        assert [each.split()[1] for each in starts[:4]] == ["base", "R", "base", "R"]
+        assert [each.split()[1] for each in starts[:3]] == ["base", "R", first]

@@ -42,6 +42,19 @@ def test_source_stops_its_copy_before_it_leaves_although_the_targets_daemon_is_k
         assert (cluster.fenced(), cluster.nodes_of("m")) == ([], ["node3"])
 
 
+def test_source_does_not_wait_for_the_targets_daemon_without_fencing():
+    with calm_cluster(is_empty=True) as cluster:
+        cluster.change("pcs property set stonith-enabled=false --force")
+        cluster.push(MIGRATING, "pcs constraint location m prefers node1=20 node3=10")
+        cluster.change()
+        begin(cluster, "pcs cluster stop node1", "node2")
+        wait_until_busy(cluster, "m", "node1", "migrate_to")
+        cluster.machine("node3").is_stack_wanted = False
+        cluster.machine("node3").kill_daemon()
+        cluster.wait(20)
+        assert cluster.machine("node1").daemon is None
+
+
 def test_migration_is_finished_if_its_target_is_as_good_as_its_source():
     with calm_cluster(nodes=2, is_empty=True) as cluster:
         cluster.change("pcs constraint location power avoids node1 node2")

@@ -244,8 +244,8 @@ def order_shutdown(work: Work, node: Node) -> None:
     connections = [rsc for rsc in work.resources if serves_resources(rsc)]
     if any(each.assigned is node or is_closing(each) for each in connections):
         return  # A change of the remote node's holder brings a new plan.
-    if any(_awaits_silent_node(rsc, node) for rsc in work.primitives()):
-        return  # So does that daemon's return, or the end of its grace time.
+    if work.options.fencing_enabled and any(_awaits_silent(x, node) for x in work.primitives()):
+        return  # It would be fenced for leaving. That daemon's return or fencing brings a new plan.
     action = cluster_action(work, "do_shutdown", node)
     unmanaged = (rsc for rsc in work.primitives() if not (rsc.is_managed or rsc.is_fence_device))
     if hosts := sorted({each.name for rsc in unmanaged for each in rsc.running_on}):
@@ -259,7 +259,7 @@ def order_shutdown(work: Work, node: Node) -> None:
                 tie(each, action, Tie.ORDER | Tie.BLOCKS)
 
 
-def _awaits_silent_node(rsc: Resource, node: Node) -> bool:
+def _awaits_silent(rsc: Resource, node: Node) -> bool:
     """Say whether its stop on a node is put off, because it migrates to one without a daemon."""
     is_here = node in rsc.running_on or node in rsc.dangling_on
     return is_here and any(x.status is not None and x.status.is_silent for x in rsc.running_on)

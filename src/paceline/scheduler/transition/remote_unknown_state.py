@@ -98,6 +98,8 @@ def hold_dependents_of_lost(work: Work) -> None:
         connections = (node.remote_resource for node in hosts if node.remote_resource is not None)
         gates = [x for rsc in connections for x in rsc.actions_of("start") if x.will_run]
         for action in then_actions(then, then_task) if gates else ():
+            if not any(x.resource is first and kind & Tie.MANDATORY for x, kind in action.after):
+                continue
             for follower in (x for x in leaves(action) if x.will_run and not is_in_flight(x)):
                 for gate in gates:
                     tie(gate, follower, Tie.ORDER | Tie.IF_NO_LOOP)
