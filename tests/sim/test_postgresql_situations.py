@@ -568,18 +568,33 @@ def test_a_standby_without_the_clients_network_needs_no_login(start, locked_afte
     assert commits_within(world, 5)
 
 
-@pytest.mark.parametrize("is_paused", [True, False])
-def test_a_locked_standby_is_restarted_only_if_a_pause_keeps_commits_waiting(start, is_paused):
+@pytest.mark.parametrize(("is_paused", "backlog_mib"), [(True, 0), (True, 40), (False, 40)])
+def test_a_locked_standby_is_restarted_when_commits_wait_for_its_pause(
+    start, is_paused, backlog_mib
+):
     world = start(3, Mode.SYNCHRONOUS)
     inject(world, "catalog-lock", "n1", then_s=4)
     server = world.hosts["n3"].server
     server.is_paused = is_paused
+    world.hosts["n1"].server.commit((backlog_mib << 20) + 100)
     world.kernel.sleep(60)
     assert world.hosts["n3"].server is server
     inject(world, "power-cut", "n1")
     assert next_primary(world, 90) == "n2"
-    assert commits_within(world, 60)
+    assert commits_within(world, 90)
     assert (world.hosts["n3"].server is not server) == is_paused
+
+
+def test_a_locked_standby_that_cannot_stream_is_restarted_only_once(start):
+    world = start(3, Mode.SYNCHRONOUS)
+    inject(world, "catalog-lock", "n1", then_s=4)
+    inject(world, "power-cut", "n1")
+    host, servers = world.hosts["n3"], [world.hosts["n3"].server]
+    host.is_receiver_stalled = True
+    for _ in range(300):
+        world.kernel.sleep(1)
+        servers += [host.server] if host.server not in (None, servers[-1]) else []
+    assert len(servers) == 2
 
 
 def test_a_mistake_in_a_blocked_standbys_files_does_not_keep_commits_waiting(start, monkeypatch):

@@ -14,6 +14,7 @@ from paceline.agents.postgresql.checks import check
 from paceline.agents.postgresql.health import Health, try_write
 from paceline.agents.postgresql.node import EXPECTED, Job, Node
 from paceline.agents.postgresql.rebuild import Rebuild
+from paceline.agents.postgresql.replay import note_restart
 from paceline.agents.postgresql.standby_check import standby_wiring
 from paceline.agents.postgresql.voter import is_called, vote
 from paceline.model.postgresql.attributes import REPLACE_DATA, VOTE
@@ -190,6 +191,8 @@ class BringUp:
                 return
         self._ports.log(f"Restarting this standby, because {obstacle.text}")
         self._cluster.set_score(NO_SCORE)
+        with self._node.logging_failure():
+            note_restart(self._node)
         self._instance.shut_down(SHUTDOWN_S_MAX)
         if cure is Cure.REWIND and (primary := self._node.ask_primary()[0]):
             try:

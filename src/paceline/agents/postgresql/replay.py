@@ -38,6 +38,35 @@ def do_commits_wait(node: Node) -> bool:
     )
 
 
+def seems_paused(node: Node) -> bool:
+    """Say whether commits seem to wait for a pause of replay, which a lock hides from the agent.
+
+    Only a restart ends such a pause. If that has not helped, the cause is another one.
+    """
+    instance, jobs = node.ports.instance, node.ports.jobs
+    restarted = jobs.find_note(Topic.RESTARTED_IN)
+    is_tried = restarted is not None and restarted.text == _elected_timeline(node)
+    is_locked = instance.has_blocked_sessions() and not instance.is_replay_blocked()
+    if is_tried or not is_locked or not do_commits_wait(node):
+        jobs.forget(Topic.LOCKED_AT)
+        return False
+    note, name = jobs.find_note(Topic.LOCKED_AT), instance.replayed_file()
+    if note is None or note.text != name:
+        jobs.note(Topic.LOCKED_AT, name)
+        return False
+    return note.age_s >= standby.BEHIND_S
+
+
+def note_restart(node: Node) -> None:
+    """Remember that the agent restarts this standby, which ends any pause."""
+    node.ports.jobs.note(Topic.RESTARTED_IN, _elected_timeline(node))
+
+
+def _elected_timeline(node: Node) -> str:
+    last = node.cluster.last_election()
+    return "" if last is None else str(last.timeline)
+
+
 def _find_waiter(node: Node) -> str:
     """Return what waits for this standby's replay, or "". A mere voter votes with its files."""
     cluster = node.cluster

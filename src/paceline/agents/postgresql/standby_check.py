@@ -9,7 +9,7 @@ from paceline.agents.postgresql.health import Health
 from paceline.agents.postgresql.node import Node
 from paceline.agents.postgresql.premises import outdated_sessions, track_sessions
 from paceline.agents.postgresql.rebuild import Rebuild
-from paceline.agents.postgresql.replay import do_commits_wait
+from paceline.agents.postgresql.replay import do_commits_wait, seems_paused
 from paceline.model.postgresql import standby
 from paceline.model.postgresql.attributes import MAY_REJOIN, REPLACE_DATA
 from paceline.model.postgresql.guarantee import Mode
@@ -96,9 +96,9 @@ class StandbyCheck:
             self._cluster.own, phase=Phase.STANDBY, progress="", timeline=end.timeline,
             lsn=end.lsn, faults=(why,),
         )  # fmt: skip
-        is_locked_out = node.ports.instance.has_blocked_sessions() and do_commits_wait(node)
+        may_be_paused = not server.is_streaming and seems_paused(node)
         # In case there is an archive, it gets its time before a rebuild.
-        follower = Follower(server=server, is_locked_out=is_locked_out, has_restore_command=True)
+        follower = Follower(server=server, seems_paused=may_be_paused, has_restore_command=True)
         found = self._judge(follower, report)
         if self._may_act:
             conninfo = node.find_setting("primary_conninfo")

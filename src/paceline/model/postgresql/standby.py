@@ -31,14 +31,14 @@ class Follower:
     `has_low_limits`: a limit such as `max_connections` is below the primary's, which stops replay.
     `is_pinned`: it was started on its own timeline, and cannot follow a later one.
     `is_blocked`: its replay has not moved since the last check, and waits for queries.
-    `is_locked_out`: commits wait for it, and a lock keeps the agent from seeing or ending a pause.
+    `seems_paused`: a lock keeps the agent out, replay stands still, and commits wait for it.
     """
 
     server: Server
     received_lsn: int = 0
     is_paused: bool = False
     is_blocked: bool = False
-    is_locked_out: bool = False
+    seems_paused: bool = False
     has_low_limits: bool = False
     is_pinned: bool = False
     has_restore_command: bool = False
@@ -97,7 +97,7 @@ def find_obstacle(seen: Follower, primary: Server | None, stuck_s: int) -> Obsta
     is_waiting &= not seen.has_restore_command or stuck_s >= ARCHIVE_WAIT_S
     if primary is not None and is_waiting and own.position.lsn < primary.oldest_lsn:
         return Obstacle(text=f"{primary.node} no longer has the WAL it needs", cure=Cure.COPY)
-    if primary is not None and is_waiting and seen.is_locked_out:
+    if primary is not None and seen.seems_paused and stuck_s >= BEHIND_S:
         return Obstacle(text="it takes no logins, and its replay seems paused", cure=Cure.RESTART)
     if stuck_s >= REPLAY_WAIT_S and not own.has_replayed_all and own.is_streaming:
         return Obstacle(text="it receives WAL and does not replay it", cure=Cure.UNKNOWN)
