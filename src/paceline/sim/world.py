@@ -261,12 +261,7 @@ class World:
             else self.engine.together_us(NodeId(int(one[4:])), NodeId(int(other[4:])))
         )
         self.judge.boots_of = lambda name: (self._outposts.get(name) or self._by_name[name]).boots
-        self.judge.sees = lambda one, other: (
-            one not in self._outposts
-            and other not in self._outposts
-            and (daemon := self._by_name[one].daemon) is not None
-            and NodeId(int(other[4:])) in [member.node_id for member in daemon.members]
-        )
+        self.judge.sees = self._sees
         for machine in self.machines:
             machine.devices = self.devices
         self.clients = Administrators(
@@ -331,6 +326,16 @@ class World:
         remote.agents.set_score = partial(self._set_remote_score, remote)
         remote.on_taken = partial(self.judge.saw_remote_taken, name)
         return remote
+
+    def _sees(self, one: NodeName, other: NodeName) -> bool:
+        """Say whether a member is in a node's group. A remote node goes by its holder's."""
+        remote = self._outposts.get(one)
+        if remote is not None and remote.hold is not None:
+            one = remote.hold.member
+        if one in self._outposts or other in self._outposts:
+            return False
+        daemon = self._by_name[one].daemon
+        return daemon is not None and int(other[4:]) in [each.node_id for each in daemon.members]
 
     def _set_remote_score(self, remote: RemoteMachine, resource: str) -> None:
         """The first remote node is the best place to promote; its agent says so by its holder."""
