@@ -40,10 +40,11 @@ TO_N1 = 'migrate_source="n2" migrate_target="n1"'
 TO_N2 = 'migrate_source="n1" migrate_target="n2"'
 
 
-def planned(left: list[str], right: list[str]) -> str:
-    """Return the plan for two nodes' histories, whose calls are numbered in the cluster's order."""
-    nodes = [NODE.format(id=1, rows="".join(left)), NODE.format(id=2, rows="".join(right))]
-    snapshot = snapshot_of_file(CIB.format(nodes="".join(nodes)).encode(), 1_700_000_100_000)
+def planned(*histories: list[str]) -> str:
+    """Return the plan for the nodes' histories, whose calls are numbered in the cluster's order."""
+    nodes = [NODE.format(id=n, rows="".join(rows)) for n, rows in enumerate(histories, start=1)]
+    cib = CIB.replace("</nodes>", '<node id="3" uname="n3"/></nodes>') if histories[2:] else CIB
+    snapshot = snapshot_of_file(cib.format(nodes="".join(nodes)).encode(), 1_700_000_100_000)
     status = snapshot.status
     in_order = tuple(
         replace(node, history=tuple(replace(e, position=e.call_id) for e in node.history))
@@ -56,6 +57,14 @@ def test_earlier_migration_to_the_same_node_is_not_taken_for_the_arrival() -> No
     left = [row(5, "migrate_from", TO_N1), row(7, "migrate_to", TO_N2)]
     right = [row(2, "migrate_from", TO_N2), row(4, "migrate_to", TO_N1), row(6, "stop")]
     assert "start vm on n1  <- stop vm on n1, stop vm on n2" in planned(left, right)
+
+
+def test_migration_is_over_when_the_resource_has_started_on_a_third_node() -> None:
+    """The target has rebooted, and its probe is numbered by a partition of its own."""
+    probe = row(1, "monitor").replace('rc-code="0"', 'rc-code="7"')
+    left, right = [row(7, "migrate_to", TO_N2), row(9, "stop")], [probe]
+    assert "stop vm on n2" in planned(left, right)
+    assert "stop vm on n2" not in planned(left, right, [row(12, "start")])
 
 
 def test_earlier_arrival_does_not_tell_where_a_failed_migration_left_the_resource() -> None:

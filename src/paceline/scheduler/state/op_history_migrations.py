@@ -46,6 +46,7 @@ class Migrations:
         there = self._entries(rsc, target)
         if any(e.task in ("stop", "start", "migrate_from") for e in later):
             is_over = any(e.task != "stop" for e in later) or not there or not _is_there(target)
+            is_over = is_over or self._was_started_since(rsc, entry)
             has_arrived = any(e.task == "migrate_from" and not _is_before(e, entry) for e in there)
             is_probed = any(_is_before(entry, e) and e.outcome is DONE for e in there)
             if not (is_over or has_arrived or is_probed or _state_after(there, entry, None)):
@@ -87,6 +88,12 @@ class Migrations:
                 found.also_on.append(target)
         elif arrival is not None or any(e.outcome is not OperationOutcome.PENDING for e in there):
             found.partial_target = target
+
+    def _was_started_since(self, rsc: Resource, departure: HistoryEntry) -> bool:
+        """Say whether it has started anywhere since. In a clone, that may be another instance."""
+        rows = (each for node in self._work.nodes for each in self._entries(rsc, node))
+        starts = (each for each in rows if each.task == "start")
+        return rsc.clone is None and any(_is_before(departure, each) for each in starts)
 
     def take_lost_departure(self, rsc: Resource, node: Node, entry: HistoryEntry) -> None:
         """A node was lost while it sent the resource away: where it may have come, it is stopped.
