@@ -182,3 +182,19 @@ def test_dependent_does_not_start_on_the_old_state_of_a_lost_remote_node(kind, f
         cluster.wait(120)
         starts = [each for each in cluster.events("base", "R") if each.startswith("start")]
         assert [each.split()[1] for each in starts[:3]] == ["base", "R", first]
+
+
+def test_dead_instance_whose_failed_demotion_is_ignored_is_started_again():
+    with calm_cluster(nodes=2, is_empty=True) as cluster:
+        cluster.change(
+            "pcs resource create db ocf:heartbeat:Stateful op monitor interval=10s role=Promoted"
+            " on-fail=ignore promotable meta clone-max=1 --no-default-ops"
+        )
+        (node,) = cluster.nodes_of("db")
+        cluster.world.services.stop("db", node, what="died")
+        cluster.wait(15)
+        cluster.do("pcs resource meta db-clone target-role=Unpromoted")
+        cluster.wait(2)
+        cluster.do("pcs resource meta db-clone target-role=")
+        cluster.wait(30)
+        assert len(cluster.nodes_of("db", is_promoted=True)) == 1

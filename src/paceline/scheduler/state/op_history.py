@@ -341,7 +341,9 @@ class HistoryReader:
             # The failure does not count: the operation is taken as done. Not so where there was
             # no agent to ask.
             found.is_failure_ignored = True
-            self._success(found, rsc, node, entry, _expected(entry), [])
+            # A dead instance that counted as demoted would be promoted, and fail, without end.
+            is_dead = task == "demote" and rc == NOT_RUNNING and entry.position > 0
+            self._success(found, rsc, node, entry, rc if is_dead else _expected(entry), [])
             found.is_failed = False
             return
         if is_absent:
