@@ -517,14 +517,14 @@ def _failures_of(node: NodeStatus) -> Iterator[tuple[NodeName, str, str]]:
 def _expired_of(
     node: NodeStatus, rulebook: Rulebook, wall_ms: int
 ) -> Iterator[tuple[NodeName, str]]:
-    """Yield the attributes of the resources whose failures have all expired on this node."""
+    """Yield the attributes and rows of the resources whose failures have all expired on this node."""
     for resource in rulebook.primitives:
         own = tuple(f"{prefix}{resource}{end}" for prefix in FAILURE_PREFIXES for end in "#:")
         values = {name: value for name, value in node.attributes if name.startswith(own)}
         times_s = [number_or(x, 0) for name, x in values.items() if name.startswith("last-")]
         timeout_ms = duration_ms_or(rulebook.rules_of(resource).meta.get("failure-timeout"), 0)
         if times_s and timeout_ms and max(times_s) * 1000 + timeout_ms <= wall_ms:
-            yield from ((node.name, name) for name in values)
+            yield from ((node.name, name) for name in (*values, f"{resource}_last_failure_0"))
 
 
 def _is_idle(daemon: Daemon, members: int) -> bool:
