@@ -98,6 +98,7 @@ def make_plan(work: Work) -> Plan:
         # An instance whose promotion failed can be promoted again once it has restarted.
         or any(rsc.promotion_failed and _is_stopped(rsc) for rsc in work.primitives())
         or any(_is_provisional(each) for each in chosen if each.task == "start")
+        or (work.is_live and any(map(_may_promote_another, work.resources)))
         or any(_frees_promotion_score(each) for each in chosen if each.task == "stop")
         or (work.is_unsettled and any(_changes_layout(each) for each in chosen))
         or any(_reveals_promotion_score(each) for each in chosen if each.task == "monitor")
@@ -154,6 +155,15 @@ def _is_stopped(rsc: Resource) -> bool:
 
 def _reloads_later(rsc: Resource) -> bool:
     return rsc.reload_on is not None and bool(rsc.dangling_on) and _is_stopped(rsc)
+
+
+def _may_promote_another(top: Resource) -> bool:
+    """Say whether an instance starts while the one that was chosen for promotion cannot."""
+    if not top.is_promotable:
+        return False
+    starts = [(rsc, start) for rsc in top.primitives() for start in rsc.actions_of("start")]
+    is_blocked = any(rsc.next_role is Role.PROMOTED and _is_stuck(start) for rsc, start in starts)
+    return is_blocked and any(start.in_graph and not rsc.running_on for rsc, start in starts)
 
 
 def _is_provisional(start: Action) -> bool:
