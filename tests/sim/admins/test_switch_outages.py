@@ -199,3 +199,12 @@ def test_nodes_that_ignore_quorum_and_start_during_an_outage_are_not_fenced(seco
         outage(cluster, seconds)
         cluster.wait(60)
         assert (cluster.fenced(), len(cluster.nodes_of("R")), cluster.violations()) == ([], 1, [])
+
+
+def test_three_nodes_that_ignore_quorum_are_not_fenced_after_a_long_outage():
+    with calm_cluster(is_empty=True) as cluster:
+        set_up(cluster, "default")
+        cluster.change("pcs property set no-quorum-policy=ignore")
+        outage(cluster, 80, "tcp")
+        cluster.wait(60)
+        assert (cluster.fenced(), len(cluster.nodes_of("R")), cluster.violations()) == ([], 1, [])

@@ -106,6 +106,7 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
     - `patience_ms` is how long the last level's failed query is repeated, instead of a backoff.
     - `rejoin_ms` is how long a live node needs to rejoin after an outage.
     - `race` is None unless there are two nodes and the other may be fencing too.
+    - `ignores_quorum`: this node fences also if it is the one that is cut off.
     - `addresses` are the active virtual IPs. The winner of a race should be on their networks.
     """
 
@@ -114,6 +115,7 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
     patience_ms: int = 0
     rejoin_ms: int = REJOIN_MS_MIN
     race: Race | None = None
+    ignores_quorum: bool = False
     addresses: tuple[VirtualAddress, ...] = ()
 
     @property

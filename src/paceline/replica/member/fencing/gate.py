@@ -15,9 +15,9 @@ of the resulting times. The usual path is:
   immediately.
 - No command is sent without an answer while the network test fails.
 
-In a race, the network test covers the carrier and gateway of the clients' networks, and the
-devices' addresses. Otherwise quorum already shows that this node is not cut off, and only the
-devices' addresses are tested.
+In a race, or if quorum is ignored, the network test covers the carrier and gateway of the clients'
+networks, and the devices' addresses. Otherwise quorum already shows that this node is not cut off,
+and only the devices' addresses are tested.
 
 Before "go", the level's devices have received only queries, so the fencing can still be cancelled.
 """
@@ -303,10 +303,10 @@ class Gate:
         return (HoldDeviceChecks(lasts_ms=min(delay_ms, HOLD_MS_MAX)), *effects)
 
     def _test_network(self, *, then: Step) -> Effects:
-        is_race = self._delays.race is not None
-        if not is_race and not _addresses_of(self._level):
+        may_be_cut_off = self._delays.race is not None or self._delays.ignores_quorum
+        if not may_be_cut_off and not _addresses_of(self._level):
             return then()
-        probe = self._probe(self._level, is_for_clients=is_race, then=then)
+        probe = self._probe(self._level, is_for_clients=may_be_cut_off, then=then)
         return HoldDeviceChecks(lasts_ms=HOLD_MS_MIN), probe
 
     def _probe(self, level: Level, *, is_for_clients: bool, then: Step) -> ProbeNetwork:

@@ -135,6 +135,7 @@ class FenceTiming:
             patience_ms=patience_ms,
             rejoin_ms=rejoin_ms(self.token_ms),
             race=race if self._may_others_fence() else None,
+            ignores_quorum=self._settings.read().no_quorum_policy == "ignore",
             addresses=find_active_addresses(self._state),
         )
         return run.begin(levels, delay_ms=waited_ms - patience_ms, gate_delays=delays)
