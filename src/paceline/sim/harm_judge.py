@@ -517,7 +517,7 @@ def _failures_of(node: NodeStatus) -> Iterator[tuple[NodeName, str, str]]:
 def _expired_of(
     node: NodeStatus, rulebook: Rulebook, wall_ms: int
 ) -> Iterator[tuple[NodeName, str]]:
-    """Yield the attributes and rows of the resources whose failures have all expired on this node."""
+    """Yield the attributes and rows of each resource whose failures here have all expired."""
     for resource in rulebook.primitives:
         own = tuple(f"{prefix}{resource}{end}" for prefix in FAILURE_PREFIXES for end in "#:")
         values = {name: value for name, value in node.attributes if name.startswith(own)}

@@ -215,6 +215,15 @@ class Rulebook:
             ignored_failures=ignored,
         )
 
+    def may_be_left_alone(self, resource: str) -> bool:
+        """Say whether the configuration can keep the cluster from recovering a failed resource."""
+        meta, primitive = self.rules_of(resource).meta, self.primitives.get(base_name(resource))
+        return (
+            not parse_flag(meta.get("is-managed"), True)
+            or meta.get("multiple-active") == "block"
+            or (primitive is not None and self._on_fail(primitive, "stop") == "block")
+        )
+
     def _on_fail(self, primitive: Primitive, task: str) -> str:
         operation = next((each for each in primitive.operations if each.name == task), None)
         return self._read_on_fail(primitive, operation)

@@ -11,7 +11,6 @@ from functools import partial
 
 from paceline.model.identifiers import NodeName
 from paceline.model.status import NodeKind
-from paceline.model.values.booleans import parse_flag
 from paceline.sim.admins.abandoned import Searches
 from paceline.sim.admins.daemon_socket import DaemonSocket
 from paceline.sim.admins.drawing import Line, Sight, Site, draw, restore
@@ -322,7 +321,7 @@ class Operators:
         if any(
             row.is_unverified
             or (row.task == "stop" and not may_fence)
-            or not parse_flag(rulebook.rules_of(row.resource).meta.get("is-managed"), True)
+            or rulebook.may_be_left_alone(row.resource)
             for node in nodes
             for row in node.history
             if "_last_failure_" in row.entry_id
