@@ -122,8 +122,11 @@ def _order_after_guest(work: Work, node: Node) -> None:
     if container is None or node.bundle is not None:
         return
     stops = [stop for stop in container.actions_of("stop") if not stop.is_optional]
+    recorded = {each.resource for each in (node.status.activations if node.status else ())}
+    recorded -= {rsc.agent_id for rsc in node.running}
     for rsc in work.primitives() if stops else ():
-        if is_unknown(rsc, node, [rsc]) and not is_known_sibling(rsc, node):
+        is_unprobed = is_unknown(rsc, node, [rsc]) and not is_known_sibling(rsc, node)
+        if is_unprobed or rsc.agent_id in recorded:
             gates = stops
             if container.allow_migrate and node.remote_resource is not None:
                 gates = [*stops, *node.remote_resource.actions_of("start")]
