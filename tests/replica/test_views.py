@@ -206,13 +206,17 @@ def test_persons_word_that_a_node_is_off_counts_for_this_group_only() -> None:
 
 
 @pytest.mark.parametrize(("level", "is_followed"), [(7, False), (8, True)])
-def test_readmission_counts_only_if_an_excluded_daemon_knows_it_too(level, is_followed) -> None:
+def test_readmission_needs_the_members_level_and_leaves_a_silent_daemon_excluded(
+    level, is_followed
+) -> None:
     group = (A, B, C)
-    known = heard(group, (C, hello(C, *group, level=level, is_quorate=False)))
-    known.take(A, hello(A, *group, is_quorate=False))
+    known = heard(group, (A, hello(A, *group, is_quorate=False)))
     for target in (C, B):
         assert known.suspect(A, Suspect(target=target, members=group))
     for member in (A, B):
-        known.take(member, hello(member, *group, number=2))
+        known.take(member, hello(member, *group, number=2, level=level))
     assert [known.suspect(x, Suspect(target=C, members=group)) for x in (A, B)] == [False, True]
     assert known.has_readmitted(known.find_proposal()) == is_followed
+    known.forget()
+    assert known.is_excluded(C)
+    assert known.holding_up(A) == (B,)

@@ -54,24 +54,41 @@ def test_request_that_cannot_be_forced_does_not_name_force(alone: CalmCluster) -
     assert end.status != 0 and "no quorum" in end.err and "force" not in end.err
 
 
+def check_frozen_daemon_catches_up(cluster: CalmCluster) -> None:
+    """Freeze node2's daemon, force a change without quorum, and thaw it after quorum is back."""
+    one, two = cluster.machine("node1"), cluster.machine("node2")
+    engine, frozen = cluster.world.engine, two.daemon
+    frozen.freeze()
+    for machine in cluster.world.machines:
+        engine.veto(machine.node_id, is_vetoed=True)
+    engine.reform(one.node_id)
+    cluster.wait(8)
+    cluster.do("pcs resource create forced ocf:heartbeat:Dummy --force")
+    for machine in cluster.world.machines:
+        engine.veto(machine.node_id, is_vetoed=False)
+    cluster.wait(1)
+    frozen.thaw()
+    cluster.wait(8)
+    assert two.daemon is frozen
+    assert b"forced" in frozen.replica.configuration
+    assert frozen.replica.configuration == one.daemon.replica.configuration
+    cluster.wait(60)
+    assert len(cluster.nodes_of("R")) == len(cluster.nodes_of("forced")) == 1
+
+
 @pytest.mark.safety("0.7.0")
 @pytest.mark.parametrize("nodes", [2, 3])
 def test_daemon_that_was_excluded_without_quorum_gets_the_state_when_quorum_returns_first(nodes):
     with calm_cluster(nodes=nodes, is_empty=True) as cluster:
         cluster.change("pcs resource create R ocf:heartbeat:Dummy")
-        one, two = cluster.machine("node1"), cluster.machine("node2")
-        engine, frozen = cluster.world.engine, two.daemon
-        frozen.freeze()
-        for machine in cluster.world.machines:
-            engine.veto(machine.node_id, is_vetoed=True)
-        engine.reform(one.node_id)
+        check_frozen_daemon_catches_up(cluster)
+
+
+@pytest.mark.safety("0.7.0")
+def test_excluded_daemon_gets_the_state_while_another_hangs_that_has_sent_no_hello():
+    with calm_cluster(nodes=4, is_empty=True) as cluster:
+        cluster.change("pcs resource create R ocf:heartbeat:Dummy")
+        cluster.machine("node4").daemon.freeze()
+        cluster.machine("node3").kill_daemon()  # Its return changes the process group.
         cluster.wait(8)
-        cluster.do("pcs resource create forced ocf:heartbeat:Dummy --force")
-        for machine in cluster.world.machines:
-            engine.veto(machine.node_id, is_vetoed=False)
-        cluster.wait(1)
-        frozen.thaw()
-        cluster.wait(30)
-        assert two.daemon is frozen
-        assert b"forced" in frozen.replica.configuration == one.daemon.replica.configuration
-        assert len(cluster.nodes_of("R")) == len(cluster.nodes_of("forced")) == 1
+        check_frozen_daemon_catches_up(cluster)

@@ -214,6 +214,7 @@ class Log:
             is_back = self.hellos.is_excluded(sender)
             is_taken = self.hellos.take(sender, entry)
             if is_taken and is_back:
+                self.hellos.begin(self.hellos.members)
                 self._start_over()
             elif is_taken:
                 self._try_to_establish()
@@ -408,7 +409,7 @@ class Log:
         """
         self._previous_hellos = ()
         self._close()
-        self.hellos.begin(self.hellos.members)
+        self.hellos.forget()
         self._happened.append(HelloWanted())
 
     def _try_to_establish(self) -> None:

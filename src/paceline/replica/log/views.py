@@ -122,20 +122,25 @@ class Hellos:
         exclusions as soon as a Hello reports quorum."""
         self._readmitted: set[MemberAddress] = set()
         """The members whose exclusion was cancelled that way. They may have missed a view."""
-        self._levels: dict[MemberAddress, int] = {}
-        """Each member's feature level, if it has sent a Hello. Kept when it is excluded."""
         self._vouched: tuple[NodeId, ...] = ()
         """The nodes that an administrator has confirmed to be off. Set by `vouch`."""
 
     def begin(self, members: tuple[MemberAddress, ...]) -> None:
         """Start over with this process group, and forget all earlier entries."""
         self.members = tuple(sorted(members))
-        self._latest.clear()
+        self.forget()
         self._suspicions.clear()
         self._excluded, self._is_excluded_by_minority = (), False
-        self._readmitted.clear()
-        self._levels.clear()
         self._vouched = ()
+
+    def forget(self) -> None:
+        """Drop all Hellos, but keep the exclusions.
+
+        An excluded daemon applies the same entries, and may be of a release that keeps the Hellos
+        here. It still agrees that it is excluded, so everybody starts over when it returns.
+        """
+        self._latest.clear()
+        self._readmitted.clear()
 
     def take(self, sender: MemberAddress, hello: Hello) -> bool:
         """Store a Hello, and return whether that changed anything.
@@ -148,7 +153,7 @@ class Hellos:
             return False
         if hello.members != self.members:
             return self._latest.pop(sender, None) is not None
-        self._latest[sender], self._levels[sender] = hello, hello.level
+        self._latest[sender] = hello
         self._suspicions.pop(sender, None)
         if hello.is_quorate and self._is_excluded_by_minority:
             # A view with quorum may exclude a daemon only by the stricter rule of `_may_exclude`.
@@ -162,11 +167,8 @@ class Hellos:
         return member in self._excluded
 
     def has_readmitted(self, proposal: Proposal) -> bool:
-        """Return whether a proposal has a member whose exclusion was cancelled.
-
-        An excluded daemon applies the same entries, so it must know this rule too.
-        """
-        is_followed = all(self._levels.get(each, 0) >= WITH_READMISSION for each in self.members)
+        """Return whether a proposal has a member whose exclusion was cancelled."""
+        is_followed = all(hello.level >= WITH_READMISSION for hello in proposal.hellos)
         return is_followed and not self._readmitted.isdisjoint(proposal.members)
 
     def find_hello(self, member: MemberAddress) -> Hello | None:
