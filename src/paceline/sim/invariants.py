@@ -46,7 +46,7 @@ from dataclasses import dataclass
 import msgspec
 from msgspec import structs
 
-from paceline.model.identifiers import NodeName
+from paceline.model.identifiers import NodeName, base_name
 from paceline.model.operation import FenceOperation
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.snapshot import Snapshot
@@ -197,6 +197,17 @@ class Judge:
     def has_copy_outside(self, nodes: Container[str]) -> bool:
         """Say whether a service runs on any other machine than `nodes`."""
         return any(each.node not in nodes for each in self._services.running())
+
+    def has_unmanaged_dependent(self, node: NodeName) -> bool:
+        """Say whether a service on `node` may stop only after an unmanaged one that still runs."""
+        rulebook, running = self.ledger.of_node(node), list(self._services.running())
+        names = {base_name(each.resource) for each in running}
+        return any(
+            pair.is_dependency and not pair.first.is_managed and pair.first.name in names
+            for each in running
+            if each.node == node
+            for pair in rulebook.orders_before(each.resource, "stop")
+        )
 
     def _are_in_one_group(self, one: NodeName, other: NodeName) -> bool:
         return self.sees(one, other) and self.sees(other, one)

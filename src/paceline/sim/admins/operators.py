@@ -298,7 +298,7 @@ class Operators:
         if any(job.process.is_alive for job in self._repair):
             return f"{self._repair[-1].line} does not end"
         for call in (each for each in self.network.calls if each.is_alive):
-            self._clean_up_failed_stop(call.machine)
+            self._unblock_shutdown(call.machine)
             return f"a call of an interrupted command does not end on {call.machine.name}"
         able = self._able() or self._able(may_be_blank=True)
         able = [m for m in able if m.daemon and m.daemon.replica.status().is_quorate]
@@ -313,8 +313,8 @@ class Operators:
         self._repair.append(self.type(lines[0], able[0]))
         return f"{lines[0]} does not succeed"
 
-    def _clean_up_failed_stop(self, machine: Machine) -> None:
-        """Clean up what holds up a shutdown: a failure that the cluster may not recover."""
+    def _unblock_shutdown(self, machine: Machine) -> None:
+        """Remove what holds up a shutdown: an unrecoverable failure, or an unmanaged dependent."""
         nodes = self.sight(machine).status.nodes if machine in self._able() else ()
         rulebook = self._judge.ledger.of_node(machine.name)
         may_fence = self._clients.may_fence and rulebook.is_fencing_on
@@ -327,6 +327,9 @@ class Operators:
             if "_last_failure_" in row.entry_id
         ):
             self._repair.append(self.type(Line(argv=("pcs", "resource", "cleanup")), machine))
+        elif nodes and self._judge.has_unmanaged_dependent(machine.name):
+            push, *_ = restore(self.sight(machine), self._first)
+            self._repair.append(self.type(push, machine))
 
     def retire_machines(self) -> bool:
         """Switch off a remote node's former machine, and release its records. Say if that is done.
