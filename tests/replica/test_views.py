@@ -220,3 +220,28 @@ def test_readmission_needs_the_members_level_and_leaves_a_silent_daemon_excluded
     known.forget()
     assert known.is_excluded(C)
     assert known.holding_up(A) == (B,)
+
+
+def readmitted(*members: MemberAddress) -> Hellos:
+    """Let A exclude these members without quorum, and then report quorum."""
+    group = (A, B, C)
+    known = heard(group, (A, hello(A, *group, is_quorate=False)))
+    for target in members:
+        assert known.suspect(A, Suspect(target=target, members=group))
+    known.take(A, hello(A, *group, number=2))
+    return known
+
+
+def test_one_member_of_an_older_release_turns_readmission_off() -> None:
+    """It would establish the view, while the others wait for its next Hello."""
+    group, known = (A, B, C), readmitted(B, C)
+    known.take(B, hello(B, *group, level=7))
+    known.take(C, hello(C, *group))
+    assert not known.has_readmitted(known.find_proposal())
+
+
+def test_nobody_starts_over_for_a_daemon_that_is_excluded_again() -> None:
+    group, known = (A, B, C), readmitted(C)
+    known.take(B, hello(B, *group))
+    assert [known.suspect(x, Suspect(target=C, members=group)) for x in (A, B)] == [False, True]
+    assert not known.has_readmitted(known.find_proposal())

@@ -67,6 +67,24 @@ def test_migration_is_over_when_the_resource_has_started_on_a_third_node() -> No
     assert "stop vm on n2" not in planned(left, right, [row(12, "start")])
 
 
+def test_migration_is_not_over_because_of_a_start_before_it() -> None:
+    probe = row(1, "monitor").replace('rc-code="0"', 'rc-code="7"')
+    left = [row(7, "migrate_to", TO_N2), row(9, "stop")]
+    assert "stop vm on n2" in planned(left, [probe], [row(3, "start")])
+
+
+def test_migration_of_an_instance_is_not_over_because_another_has_started() -> None:
+    scene = Scene(random.Random(0), nodes=3)
+    scene.keeps_all = True
+    clone = scene.collective("clone", "vms", clone_max="2")
+    scene.primitive("vm", parent=clone, meta={"allow-migrate": "true"})
+    scene.absent("vm", "n2")
+    scene.ran("vm", "n1", "migrate_to", migration=("n1", "n2"))
+    scene.ran("vm", "n1", "stop")
+    scene.ran("vm", "n3", "start")
+    assert "stop vm on n2" in waits_of(scene, is_live=True)
+
+
 def test_earlier_arrival_does_not_tell_where_a_failed_migration_left_the_resource() -> None:
     """It timed out, and may have arrived all the same: it is stopped on both nodes first."""
     failed = row(7, "migrate_to", TO_N2).replace('op-status="0"', 'op-status="2"')

@@ -109,6 +109,45 @@ def test_another_plan_follows_when_an_instance_is_recovered_from_a_failed_promot
     assert plan_of(scene).has_more
 
 
+def instances_with_disks(*nodes: str) -> Scene:
+    """Return two stopped instances with equal scores. Only those on `nodes` can start."""
+    scene = Scene(random.Random(0), nodes=2)
+    disks = scene.collective("clone", "disks", interleave="true")
+    scene.primitive("disk", parent=disks, meta={"is-managed": "false"})
+    clone = scene.collective("clone", "dbs", promotable="true", interleave="true")
+    scene.primitive("db", STATEFUL, parent=clone)
+    scene.constraint("order", first="disks", then="dbs")
+    for node in scene.names:
+        scene.ran("disk", node, "start" if node in nodes else "stop")
+        scene.absent("db", node)
+        scene.attribute(node, "master-db", "10")
+    return scene
+
+
+def test_another_plan_follows_when_the_instance_to_be_promoted_cannot_start() -> None:
+    """The other instance wins the tie only once it runs."""
+    scene = instances_with_disks("n2")
+    assert set(waits_of(scene, is_live=True)) == {"start db on n2"}
+    assert plan_of(scene, is_live=True).has_more
+    scene.ran("db", "n2", "start")
+    assert set(waits_of(scene, is_live=True)) == {"promote db on n2"}
+    assert not plan_of(scene, is_live=True).has_more
+
+
+@pytest.mark.parametrize("nodes", [(), ("n1", "n2")], ids=["none starts", "both start"])
+def test_no_plan_follows_when_no_other_instance_starts_in_place_of_the_chosen_one(nodes) -> None:
+    assert not plan_of(instances_with_disks(*nodes), is_live=True).has_more
+
+
+def test_ignored_failure_of_a_monitor_does_not_restart_the_resource() -> None:
+    """Only a demotion that finds nothing running counts as a stop."""
+    scene = Scene(random.Random(0), nodes=1)
+    scene.primitive("db", operations=[{"name": "monitor", "interval": "10s", "on-fail": "ignore"}])
+    scene.settle()
+    scene.monitor_fails("db", "n1", 10_000, NOT_RUNNING)
+    assert "start db on n1" not in waits_of(scene, is_live=True)
+
+
 def test_another_plan_follows_the_probe_that_makes_a_promotion_score_count() -> None:
     scene = Scene(random.Random(0), nodes=2)
     clone = scene.collective("clone", "dbs", promotable="true", clone_max="1")

@@ -5,13 +5,16 @@ from checked import schedule
 from msgspec.structs import replace
 
 from paceline.cib.parse.document import snapshot_of_file
-from paceline.model.plan import Plan
+from paceline.model.activation import Activation
+from paceline.model.plan import Agent, Plan
 from paceline.model.status import Reach
 
 DUMMY = 'class="ocf" provider="heartbeat" type="Dummy"'
 CONNECTION = 'class="ocf" provider="pacemaker" type="remote"'
 REMOTE = f'<primitive id="far" {CONNECTION}/>'
 APP = f'<primitive id="app" {DUMMY}/>'
+PROMOTABLE = """<transient_attributes id="1"><instance_attributes id="t">
+    <nvpair id="t1" name="master-app" value="10"/></instance_attributes></transient_attributes>"""
 NO_PARAMETERS = "f2317cad3d54cec5d7d7aa7d0bf35cf8"
 RESULTS = {
     "sent": ("migrate_to", 0, 0),
@@ -55,8 +58,9 @@ def plan_of(
     fencing: str = "true",
     app: str = APP,
     is_silent: bool = False,
+    recorded: str = "",
 ) -> Plan:
-    """Return the plan; `app` likes the member."""
+    """Return the plan; `app` likes the member. `recorded` has an activation record on `far`."""
     document = f"""<cib have-quorum="1" dc-uuid="1"><configuration><crm_config>
         <cluster_property_set id="c"><nvpair id="f" name="stonith-enabled" value="{fencing}"/>
         </cluster_property_set></crm_config>
@@ -69,8 +73,12 @@ def plan_of(
         <node_state id="far" uname="far" remote_node="true">{far}</node_state></status></cib>"""
     snapshot = snapshot_of_file(document.encode(), 0)
     status = snapshot.status
+    agent = Agent(agent_class="ocf", provider="heartbeat", agent_type="Dummy")
+    records = (Activation(resource=recorded, agent=agent, node="far"),) if recorded else ()
     nodes = tuple(
-        replace(n, reach=reach) if n.name == "far" else replace(n, in_maintenance=is_silent)
+        replace(n, reach=reach, activations=records)
+        if n.name == "far"
+        else replace(n, in_maintenance=is_silent)
         for n in status.nodes
     )
     if reach is None:  # A running cluster that has no status for the node yet.
@@ -146,6 +154,22 @@ def test_nothing_starts_that_a_lost_guest_may_run_while_it_cannot_be_fenced() ->
 def test_what_is_unknown_in_a_guest_that_goes_starts_when_that_is_gone() -> None:
     near = history(vm="runs", far="runs", app="stopped")
     assert "stop vm" in waits(guest(target_role="Stopped"), Reach.HELD, near=near)["start app"]
+
+
+def test_what_has_only_a_record_in_a_guest_that_goes_starts_when_that_is_gone() -> None:
+    """The history calls it stopped, but the interlock would refuse an earlier start."""
+    node = guest(target_role="Stopped")
+    given = {"near": history(vm="runs", far="runs", app="stopped"), "far": history(app="stopped")}
+    assert "stop vm" not in waits(node, Reach.HELD, **given)["start app"]
+    assert "stop vm" in waits(node, Reach.HELD, **given, recorded="app")["start app"]
+
+
+def test_a_promotion_does_not_wait_for_the_end_of_a_guest_whose_instance_is_known() -> None:
+    app = f'<clone id="all">{meta_of("c", promotable="true")}{APP}</clone>'
+    near = history(vm="runs", far="runs", app="runs") + PROMOTABLE
+    given = {"near": near, "far": history(app="runs"), "app": app}
+    plan = waits(guest(target_role="Stopped"), Reach.HELD, **given, recorded="app")
+    assert "stop vm" not in plan["promote app"]
 
 
 def test_a_guest_does_not_count_as_fenced_while_its_machine_cannot_be_stopped() -> None:
