@@ -173,6 +173,9 @@ def test_member_that_is_left_out_has_no_say_until_all_have_said_hello_again():
         ledger.deliver(
             ledger.hello(name, ALL, owned=Owned(history=((name, (history_row("start"),)),))), name
         )
+    assert ledger.log.view is None, "equal Hellos may be older than the view that n3 has missed"
+    (wanted,) = ledger.told(TransferWanted)
+    ledger.deliver(Transfer(view=wanted.view, state=wanted.state))
     assert (ledger.log.view.nodes, ledger.rows("n3")) == (ALL, ["A_last_0"])
 
 

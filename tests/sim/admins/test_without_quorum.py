@@ -5,6 +5,8 @@ from collections.abc import Iterator
 import pytest
 from calm_cluster import CalmCluster, calm_cluster
 
+from paceline.replica.log.entries import Suspect, decode_entry
+
 
 @pytest.fixture(scope="module")
 def alone() -> Iterator[CalmCluster]:
@@ -92,3 +94,37 @@ def test_excluded_daemon_gets_the_state_while_another_hangs_that_has_sent_no_hel
         cluster.machine("node3").kill_daemon()  # Its return changes the process group.
         cluster.wait(8)
         check_frozen_daemon_catches_up(cluster)
+
+
+@pytest.mark.parametrize("seed", [7, 9])
+def test_states_are_equal_after_a_hello_that_was_sent_before_an_exclusion(seed, monkeypatch):
+    with calm_cluster(seed, nodes=2, is_empty=True) as cluster:
+        hung, other = cluster.machine("node1"), cluster.machine("node2")
+        engine, clock = cluster.world.engine, cluster.world.clock
+        send, suspicions = other.send, []
+
+        def veto(*, is_vetoed):
+            for machine in (hung, other):
+                engine.veto(machine.node_id, is_vetoed=is_vetoed)
+
+        def regain_quorum_and_stall_at_the_suspicion(payload):
+            if suspicions or not isinstance(decode_entry(payload), Suspect):
+                return send(payload)
+            suspicions.append(payload)
+            veto(is_vetoed=False)
+            clock.after_ms(0, other.daemon.freeze)
+            clock.after_ms(20, lambda: send(payload))
+            return True
+
+        monkeypatch.setattr(other, "send", regain_quorum_and_stall_at_the_suspicion)
+        hung.daemon.freeze()
+        veto(is_vetoed=True)
+        engine.reform(other.node_id)
+        while not suspicions:
+            assert clock.now_ms < 300_000
+            cluster.wait(0.05)
+        for machine, seconds in ((hung, 0.1), (other, 0.3)):
+            cluster.wait(seconds)
+            machine.daemon.thaw()
+        cluster.wait(3)
+        assert len({each.daemon.replica._log.state.digest() for each in (hung, other)}) == 1

@@ -104,7 +104,14 @@ from paceline.replica.log.tables import (
     encode_photograph,
 )
 from paceline.replica.log.unnotified import drop_unnotified_for_older_members
-from paceline.replica.log.views import Hellos, Proposal, View, configured_nodes, votes_of
+from paceline.replica.log.views import (
+    WITH_READMISSION,
+    Hellos,
+    Proposal,
+    View,
+    configured_nodes,
+    votes_of,
+)
 from paceline.replica.steps import Steps, run_through
 
 DIGEST_EVERY = 1000
@@ -149,6 +156,8 @@ class Log:
         self._previous_hellos: tuple[Hello, ...] = ()
         """The Hellos of the last established view, for `_is_continuing`. Cleared when the process
         group changes or an excluded member returns."""
+        self._has_started_over = False
+        """Set by `_start_over`, and cleared by the next view or change of the process group."""
         self._happened: list[Happening] = []
         """The happenings of the delivery that is being handled."""
 
@@ -158,7 +167,7 @@ class Log:
         """Close the view because the process group has changed, and start collecting Hellos."""
         self._happened = []
         self.hellos.begin(members)
-        self._previous_hellos, self._awaited = (), ()
+        self._previous_hellos, self._awaited, self._has_started_over = (), (), False
         self._close()
         return tuple(self._happened)
 
@@ -405,9 +414,9 @@ class Log:
         """Have all members send a new Hello, because one that was excluded is back.
 
         The others have applied entries since their last one. The view is closed first, so that no
-        state changes any more and the new Hellos are accurate.
+        state changes any more.
         """
-        self._previous_hellos = ()
+        self._previous_hellos, self._has_started_over = (), True
         self._close()
         self.hellos.forget()
         self._happened.append(HelloWanted())
@@ -443,9 +452,7 @@ class Log:
         self._close()
         self._forming = proposal
         base = pick_base(proposal.hellos)
-        self._out_of_sync = (
-            () if self._is_continuing(proposal) else _find_out_of_sync(proposal, base)
-        )
+        self._out_of_sync = self._find_out_of_sync(proposal, base)
         for hello in proposal.hellos:
             if hello.is_damaged:
                 self._happened.append(CopyDamaged(node=hello.node, lineage=hello.lineage))
@@ -455,6 +462,21 @@ class Log:
         descendant = find_descendant(proposal.hellos, base)
         self._adopter = base if descendant is not None else None
         self._await_snapshot(proposal, descendant or base)
+
+    def _find_out_of_sync(self, proposal: Proposal, base: Hello) -> tuple[NodeId, ...]:
+        """Return the members whose lineage, position or digest may differ from the base's.
+
+        After `_start_over`, equal Hellos prove nothing: they may have been sent before the view
+        that the returning member has missed. If any differ, the base's is from after that.
+        """
+        if self._is_continuing(proposal):
+            return ()
+        others = [hello for hello in proposal.hellos if hello.node_id != base.node_id]
+        wanted = (base.lineage, base.position, base.digest)
+        differing = [x for x in others if (x.lineage, x.position, x.digest) != wanted]
+        if self._has_started_over and all(x.level >= WITH_READMISSION for x in proposal.hellos):
+            differing = differing or others
+        return tuple(hello.node_id for hello in differing)
 
     def _await_snapshot(self, forming: Proposal, sender: Hello, descendant: bytes = b"") -> None:
         """Expect the next `Transfer` from `sender`, and send it if that is this member."""
@@ -600,7 +622,7 @@ class Log:
             position=state.core.value.position,
         )
         self._forming, self._snapshot_sender, self._out_of_sync = None, None, ()
-        self._previous_hellos = proposal.hellos
+        self._previous_hellos, self._has_started_over = proposal.hellos, False
         self.durable, self._awaited = {}, ()
         self.plans.begin_view(self.view)
         state.want_plan("a new view")
@@ -624,16 +646,6 @@ class Log:
                 m for m in self.hellos.members if m.node_id == self._snapshot_sender and m != me
             )
         return self.hellos.holding_up(me)
-
-
-def _find_out_of_sync(proposal: Proposal, base: Hello) -> tuple[NodeId, ...]:
-    """Return the members whose lineage, position or digest differs from the base's."""
-    return tuple(
-        hello.node_id
-        for hello in proposal.hellos
-        if (hello.lineage, hello.position, hello.digest)
-        != (base.lineage, base.position, base.digest)
-    )
 
 
 def _describe(lineage: Lineage) -> str:
