@@ -162,6 +162,8 @@ class HarmJudge:
         """The last exit status of each recurring operation."""
         self._lost_ms = -NOTICED_MS
         """When a node was last seen lost."""
+        self._cut_off_ms = -NOTICED_MS
+        """When a daemon was last seen without its Corosync. It has lost all other nodes then."""
         self._plans_at_rest = 0
         self._stop_reason_us = 0
         self._fence_reason_us: dict[NodeName, int] = {}
@@ -270,6 +272,8 @@ class HarmJudge:
             self._nodes = {name: self._nodes.get(name, _Node()) for name in names}
         for machine in self._machines:
             self._follow(machine, self._nodes[machine.name])
+            if machine.daemon is not None and not self._engine.is_up(machine.node_id):
+                self._cut_off_ms = self._clock.now_ms
         self._look_at_witnesses()
         self._look_at_remotes()
         for machine in self._machines:
@@ -342,8 +346,11 @@ class HarmJudge:
                 copy.node == machine.name and not copy.resource.startswith(FENCE_DEVICE)
                 for copy in self._services.running()
             )
-        away_ms = 0 if node.away_since_ms is None else self._clock.now_ms - node.away_since_ms
-        return away_ms >= GRACE_MS
+        if node.away_since_ms is None:
+            return False
+        # A node that some daemon has lost gets no grace time: it stays lost until its own reports.
+        is_still_lost = node.away_since_ms < self._cut_off_ms + NOTICED_MS
+        return is_still_lost or self._clock.now_ms - node.away_since_ms >= GRACE_MS
 
     def _look_at_daemons(self) -> None:
         """Daemons that are away one after the other can keep the rest from having quorum."""
