@@ -203,7 +203,9 @@ class Judge:
         rulebook, running = self.ledger.of_node(node), list(self._services.running())
         names = {base_name(each.resource) for each in running}
         return any(
-            pair.is_dependency and not pair.first.is_managed and pair.first.name in names
+            pair.is_dependency
+            and pair.first.name in names
+            and (not pair.first.is_managed or rulebook.may_be_frozen(pair.first.name))
             for each in running
             if each.node == node
             for pair in rulebook.orders_before(each.resource, "stop")

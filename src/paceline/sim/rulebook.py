@@ -215,6 +215,15 @@ class Rulebook:
             ignored_failures=ignored,
         )
 
+    def may_be_frozen(self, resource: str) -> bool:
+        """Say whether a resource becomes unmanaged without its ticket (`loss-policy=freeze`)."""
+        return any(
+            resource in self.members.get(name, ())
+            for each in self.configuration.constraints
+            if isinstance(each, TicketConstraint) and each.loss_policy == "freeze"
+            for name in (each.resource, *(x for part in each.sets for x in part.resources))
+        )
+
     def may_be_left_alone(self, resource: str) -> bool:
         """Say whether the configuration can keep the cluster from recovering a failed resource."""
         meta, primitive = self.rules_of(resource).meta, self.primitives.get(base_name(resource))
