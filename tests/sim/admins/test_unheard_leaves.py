@@ -145,3 +145,63 @@ def test_known_leave_no_longer_counts_after_the_node_has_rejoined():
         cluster.wait(5)
         cluster.do("pcs resource unmanage R")
         assert not stop(cluster, "node1")
+
+
+def start(cluster, *nodes):
+    for node in nodes:
+        cluster.do("pcs cluster start", on=node)
+    cluster.wait(10)
+
+
+def cut_off(cluster, node):
+    cluster.world.engine.cut([frozenset({cluster.machine(node).node_id})])
+    cluster.wait(5)
+
+
+@pytest.mark.safety("0.7.0")
+def test_custodians_records_count_although_the_view_continues_from_another_nodes_state():
+    with calm_cluster(nodes=4, is_empty=True) as cluster:
+        create(cluster, "node2")
+        cluster.change(USE_SBD, "pcs cluster stop node3")
+        cluster.change("pcs node maintenance node2")
+        cut_off(cluster, "node2")
+        stop(cluster, "node1")
+        cluster.world.engine.heal()
+        cluster.wait(10)
+        stop(cluster, "node4")
+        assert stop(cluster, "node2")
+        start(cluster, "node1", "node3", "node4")
+        cluster.wait(60)
+        assert cluster.fenced() == []
+        assert cluster.events("R") == ["start R node2"]
+
+
+@pytest.mark.safety("0.7.0")
+def test_custodians_records_count_although_another_node_has_seen_their_owner_lost():
+    with calm_cluster(nodes=4, is_empty=True) as cluster:
+        create(cluster, "node2")
+        cluster.change(USE_SBD, "pcs cluster stop node4")
+        cluster.change("pcs node maintenance node2")
+        cluster.do("pcs cluster stop node1 node3 --force", on="node2")
+        start(cluster, "node4")
+        cut_off(cluster, "node2")
+        assert stop(cluster, "node2")
+        start(cluster, "node1", "node3")
+        cluster.wait(60)
+        assert cluster.fenced() == []
+        assert cluster.events("R") == ["start R node2"]
+
+
+@pytest.mark.parametrize("has_sbd", [False, True], ids=["watchdogs", "sbd"])
+def test_outdated_custody_does_not_hold_up_a_recovery_beside_a_node_that_has_stayed(has_sbd):
+    with calm_cluster(is_empty=True, has_watchdogs=not has_sbd) as cluster:
+        create(cluster, "node2")
+        cluster.change(*[USE_SBD][:has_sbd], "pcs resource unmanage R")
+        cluster.change("pcs cluster stop node3")
+        cluster.change("pcs resource manage R")
+        cluster.machine("node2").power_off("it has crashed")
+        cluster.wait(30)
+        start(cluster, "node3")
+        cluster.wait(60)
+        assert {"start R node1", "start R node3"} & {*cluster.events("R")}
+        assert cluster.violations() == []

@@ -8,6 +8,7 @@ protocol and its terms.
     log                            the entry point: applies one entry, and forms views
     views, durability              agreement on a view; epochs and acknowledgements
     ancestry, descendants          which configuration descends from which
+    custody                        what absent nodes have left running, when states merge
     apply_plans, plan_run          plans: which action is released when
     interlock                      the check before each start and promotion
     apply_*                        what the other entries do to the state

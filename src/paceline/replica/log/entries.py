@@ -194,6 +194,10 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     on_remotes: tuple[Activation, ...] = ()
     """The activation records of remote nodes, if the sender has run resources with a configuration
     that may be outdated. The base may not know of those nodes."""
+    left_running: tuple[Activation, ...] = ()
+    """The records of absent nodes that may have disarmed their watchdog or sbd (`custody`)."""
+    has_left: bool = False
+    """The sender has begun a clean leave, and has not been in an opened view since."""
     content: str = ""
     """The version of the sender's configuration. This and the next two are for `descendants`."""
     ancestry: tuple[str, ...] = ()

@@ -32,6 +32,7 @@ from paceline.replica.log.apply_plans import PlanApplier
 from paceline.replica.log.apply_remotes import lose_holders, merge_remote_records
 from paceline.replica.log.apply_requests import apply_request
 from paceline.replica.log.cleared_failures import ClearedFailures
+from paceline.replica.log.custody import merge_custody
 from paceline.replica.log.descendants import find_descendant, follow_view
 from paceline.replica.log.durability import (
     ERA,
@@ -615,6 +616,7 @@ class Log:
             had_activations = core.level >= WITH_ACTIVATIONS
             merge_activations(state, proposal.hellos, had_activations=had_activations)
             merge_remote_records(state, proposal.hellos)
+            merge_custody(state, proposal)
         self.view = View(
             proposal=proposal,
             coordinator=coordinator.node,

@@ -70,7 +70,7 @@ class Disk:
         self._witness_of: tuple[NodeName, ...] = ()
         """The nodes whose custodian this member is after its leave. Set by `prepare_to_leave`."""
         found = recovered.state
-        self._has_left = found is not None and found.has_left
+        self.has_left = found is not None and found.has_left
         """Set by `prepare_to_leave`, cleared by `mark_current`, and stored in the journal."""
         self._left_running = (found.left_running, found.left_on_remotes) if found else ((), ())
         """The activation records that each write includes: those of members, and those of remote
@@ -105,6 +105,19 @@ class Disk:
         """The records on remote nodes that a member with a newer journal may never have seen."""
         return self._left_running[1] if self._may_be_outdated() else ()
 
+    def find_custody(self) -> tuple[Activation, ...]:
+        """Return the records of nodes that have left or are unseen, if nodes fence themselves."""
+        records = tuple(
+            record
+            for left in find_left_running(self._log.state)
+            for record in left.records
+            if not record.is_stranded
+        )
+        return records if records and self._has_self_fencing() else ()
+
+    def _has_self_fencing(self) -> bool:
+        return bool(self._settings.read().watchdog_timeout_ms) or uses_sbd(self._settings)
+
     def _may_be_outdated(self) -> bool:
         """Return whether this node has had quorum with a state that may lose to an absent node's.
 
@@ -134,10 +147,10 @@ class Disk:
             return False
         is_pair = len(state.nodes) == 2 and not len(state.remotes)
         remembers_others = len(state.watchdogs) and (not is_pair or self._promotes_by_changes())
-        has_seen_others = self._has_left or self._left_running[0] or remembers_others
+        has_seen_others = self.has_left or self._left_running[0] or remembers_others
         if self._log.node_id in core.electorate and not has_seen_others:
             return True
-        return not (self._settings.read().watchdog_timeout_ms or uses_sbd(self._settings))
+        return not self._has_self_fencing()
 
     def _promotes_by_changes(self) -> bool:
         """Return whether an agent keeps promotion scores in the configuration, as PostgreSQL's.
@@ -225,7 +238,7 @@ class Disk:
 
     def prepare_to_leave(self, witness_of: tuple[NodeName, ...]) -> None:
         """Write that this node is leaving, with the records of these nodes (`Left.witness_of`)."""
-        self._witness_of, self._has_left = witness_of, True
+        self._witness_of, self.has_left = witness_of, True
         self._left_running = self._find_left_running()
         self._outlet.emit(self.journal.write_state(self._durable_state()))
 
@@ -273,7 +286,7 @@ class Disk:
         durable = durable_state(self._log.state)
         on_members, on_remotes = self._left_running
         return replace(
-            durable, left_running=on_members, left_on_remotes=on_remotes, has_left=self._has_left
+            durable, left_running=on_members, left_on_remotes=on_remotes, has_left=self.has_left
         )
 
     def _follow_format(self) -> None:
@@ -300,8 +313,8 @@ class Disk:
         on_disk = self.journal.on_disk
         promised = on_disk.promised if on_disk is not None else self._standing.promised
         self._store_standing(KeepStanding(is_current=True, promised=promised))
-        if self._has_left:
-            self._has_left = False
+        if self.has_left:
+            self.has_left = False
             self._outlet.emit(self.journal.write_state(self._durable_state()))
 
     def mark_not_current(self) -> None:

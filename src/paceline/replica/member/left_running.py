@@ -59,8 +59,8 @@ def find_unaware(
     # A node of the electorate may still be running in another partition, with a current journal.
     if current := [row.name for row in unaware if row.node_id in state.core.value.electorate]:
         return current
-    # The rest can only start cold, and then have no watchdog promise of this node to rely on. But
-    # `fence_sbd` would seem to succeed, if they could gain quorum to run it.
+    # The rest do not rely on this node's watchdog (`log.custody`). But `fence_sbd` would seem to
+    # succeed, if they could gain quorum to run it.
     is_unsafe = has_sbd and _may_gain_quorum(state, unaware, view)
     return [row.name for row in unaware] if is_unsafe else []
 

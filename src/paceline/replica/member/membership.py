@@ -258,6 +258,8 @@ class Membership:
                 if must_send_attributes
                 else (),
                 on_remotes=self._disk.unshared_remote_records,
+                left_running=self._disk.find_custody(),
+                has_left=self._disk.has_left,
             )
         )
 

@@ -1,0 +1,61 @@
+"""Keep what any member knows of resources that an absent node has left running (ADR 14).
+
+A node disarms its watchdog and sbd if every partition that could gain quorum has a member that
+knows its activation records (`member.left_running`). That member need not be the base of the view,
+so it reports the records in its Hello, and they are merged here.
+
+A report may be outdated, and then holds up a recovery until an administrator confirms that the node
+is off. So it is ignored where that is known to be safe: in a majority with an elector, a member
+that has been in the newest view with quorum and has not left since. No node disarms without the
+answer of every elector, so theirs are the only reports that matter.
+"""
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from paceline.replica.log.apply_activations import load_activation, records_of
+from paceline.replica.log.entries import Hello
+from paceline.replica.log.tables import Presence, State
+from paceline.replica.log.views import Proposal
+
+WITH_MERGED_CUSTODY = 8
+"""From this feature level on, a view keeps every member's records of nodes that have left."""
+_KNOWN = (Presence.PRESENT, Presence.LEFT, Presence.OFF)
+
+
+def merge_custody(state: State, proposal: Proposal) -> None:
+    """Add the reported records of absent nodes, and count those nodes as unseen.
+
+    As after a cold start, neither a watchdog nor sbd then proves that they are off. A majority
+    without an elector relies on no absent node's watchdog at all: that node takes such members for
+    stopped, and does not know that one of them has been told of its promise.
+    """
+    if state.core.value.level < WITH_MERGED_CUSTODY:
+        return
+    electors = _find_electors(proposal.hellos) if proposal.is_majority else []
+    for record in (each for hello in electors or proposal.hellos for each in hello.left_running):
+        row = state.nodes.get(record.node)
+        if row is None or row.presence in _KNOWN:
+            continue
+        boot_id = row.boot_id or record.boot_id
+        state.nodes.put(row.name, replace(row, presence=Presence.UNSEEN, boot_id=boot_id))
+        state.watchdogs.drop(row.name)
+        if all(each.resource != record.resource for each in records_of(state, row.name)):
+            load_activation(state, record)
+    if proposal.is_majority and not electors:
+        for row in state.nodes.values():
+            if row.presence is not Presence.PRESENT:
+                state.watchdogs.drop(row.name)
+
+
+def _find_electors(hellos: Sequence[Hello]) -> list[Hello]:
+    """Return the members that have been in the newest view with quorum, and have not left since."""
+    newest = max(hello.promised for hello in hellos)
+    return [
+        hello
+        for hello in hellos
+        if hello.promised == newest
+        and hello.node_id in hello.electorate
+        and not (hello.has_left or hello.is_damaged)
+    ]

@@ -1,0 +1,66 @@
+"""A view keeps what its members know of resources that an absent node has left running."""
+
+import pytest
+from replica_ledger import IDS, Ledger
+from replica_plans import DUMMY
+
+from paceline.model.activation import Activation
+from paceline.replica.log.apply_activations import records_of
+from paceline.replica.log.entries import Guarded
+from paceline.replica.log.tables import Presence
+
+RECORD = Activation(resource="A", agent=DUMMY, node="n3", boot_id="first")
+ELECTOR = {"electorate": tuple(IDS.values())}
+STOPPED = ELECTOR | {"has_left": True}
+REPORT = {"left_running": (RECORD,)}
+
+
+def after_loss_of_n3(level=8, **said):
+    ledger = Ledger(level=level)
+    ledger.send(Guarded, "n3", node="n3", boot_id="first", incarnation=1, reset_ms=5000)
+    ledger.view(*said, **said)
+    return ledger.state
+
+
+@pytest.mark.safety("0.7.0")
+@pytest.mark.parametrize(
+    "said",
+    [
+        {"n1": STOPPED, "n2": STOPPED | REPORT},
+        {"n1": {}, "n2": STOPPED | REPORT},
+        {"n1": ELECTOR | {"promised": 0}, "n2": STOPPED | REPORT},
+        {"n1": ELECTOR | {"is_damaged": True, "is_quorate": False}, "n2": STOPPED | REPORT},
+        {"n1": ELECTOR, "n2": ELECTOR | REPORT},
+        {"n1": STOPPED | REPORT, "n2": STOPPED | REPORT},
+    ],
+    ids=["all left", "fenced", "outdated", "damaged", "by an elector", "twice"],
+)
+def test_reported_node_counts_as_unseen_with_its_records_and_without_its_watchdog(said):
+    state = after_loss_of_n3(**said)
+    assert state.nodes.get("n3").presence is Presence.UNSEEN
+    assert records_of(state, "n3") == [RECORD]
+    assert state.watchdogs.get("n3") is None
+
+
+@pytest.mark.parametrize(("level", "first"), [(8, ELECTOR), (7, STOPPED)])
+def test_report_is_ignored_beside_an_elector_or_an_older_member(level, first):
+    state = after_loss_of_n3(level, n1=first, n2=STOPPED | REPORT)
+    assert state.nodes.get("n3").presence is Presence.LOST
+    assert records_of(state, "n3") == []
+    assert state.watchdogs.get("n3") is not None
+
+
+@pytest.mark.safety("0.7.0")
+def test_report_counts_beside_an_elector_in_a_minority():
+    five = {"votes": tuple((number, 1) for number in range(1, 6)), "is_quorate": False}
+    state = after_loss_of_n3(n1=ELECTOR | five, n2=STOPPED | REPORT | five)
+    assert records_of(state, "n3") == [RECORD]
+
+
+@pytest.mark.safety("0.7.0")
+def test_majority_that_has_left_since_relies_on_no_watchdog_of_an_absent_node():
+    assert after_loss_of_n3(n1=STOPPED, n2=STOPPED).watchdogs.get("n3") is None
+
+
+def test_minority_keeps_the_watchdog_of_an_absent_node():
+    assert after_loss_of_n3(n1=STOPPED).watchdogs.get("n3") is not None
