@@ -523,3 +523,14 @@ def test_nothing_of_the_old_connection_is_said_after_a_reconnect(missing):
             getattr(word, f"take_{kind}")(event)
     word.settle()
     assert word.find_report() is None
+
+
+@pytest.mark.parametrize(("level", "is_transferred"), [(7, False), (8, True)])
+def test_equal_hellos_after_an_exclusion_need_no_transfer_beside_an_older_member(
+    level, is_transferred
+):
+    ledger = Ledger()
+    assert [suspect(ledger, sender, "n3") for sender in ("n1", "n2")] == [False, True]
+    for name in ("n3", *ALL):
+        ledger.deliver(ledger.hello(name, ALL, level=level if name == "n3" else 8), name)
+    assert bool(ledger.told(TransferWanted)) is is_transferred

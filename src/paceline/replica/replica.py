@@ -387,6 +387,7 @@ class Replica:
                 yield from self._deliver(event.sender, event.payload)
             case GroupChanged():
                 self._membership.group_changed(event)
+                self._leaving.group_changed(event)
                 self._regroup(self._membership.corosync.members)
             case RingChanged():
                 self._membership.ring_or_quorum_changed(event)

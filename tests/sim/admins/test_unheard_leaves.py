@@ -205,3 +205,41 @@ def test_outdated_custody_does_not_hold_up_a_recovery_beside_a_node_that_has_sta
         cluster.wait(60)
         assert {"start R node1", "start R node3"} & {*cluster.events("R")}
         assert cluster.violations() == []
+
+
+@pytest.mark.safety("0.7.0")
+def test_known_leave_no_longer_counts_after_the_node_has_met_another_without_quorum():
+    with calm_cluster(nodes=5, is_empty=True) as cluster:
+        create(cluster, "node2")
+        cluster.change(USE_SBD, "pcs node maintenance node2")
+        assert stop(cluster, "node2")
+        cluster.do("pcs cluster stop node3 node4 node5 --force")
+        start(cluster, "node2")
+        cut_off(cluster, "node2")
+        assert not stop(cluster, "node2")
+
+
+@pytest.mark.safety("0.7.0")
+def test_custodians_records_count_beside_a_node_that_was_confirmed_off_without_quorum():
+    with calm_cluster(is_empty=True) as cluster:
+        create(cluster, "node2")
+        cluster.change(USE_SBD, "pcs property set no-quorum-policy=ignore")
+        cluster.change("pcs node maintenance node2", "pcs cluster stop node3")
+        cluster.unplug("node1")
+        cluster.wait(10)
+        cluster.do("pcs stonith confirm node1 --force", on="node2")
+        assert stop(cluster, "node2")
+        cluster.machine("node1").power_on()
+        start(cluster, "node3")
+        cluster.wait(90)
+        assert cluster.events("R") == ["start R node2"]
+
+
+def test_outdated_custody_is_not_reported_with_a_power_switch():
+    with calm_cluster(is_empty=True) as cluster:
+        create(cluster, "node2")
+        cluster.change("pcs resource unmanage R")
+        cluster.do("pcs cluster stop node3", "pcs cluster stop node1 node2 --force")
+        start(cluster, "node3")
+        disk = cluster.machine("node3").daemon.replica._disk
+        assert disk._left_running[0] and disk.find_custody() == ()

@@ -6,8 +6,8 @@ so it reports the records in its Hello, and they are merged here.
 
 A report may be outdated, and then holds up a recovery until an administrator confirms that the node
 is off. So it is ignored where that is known to be safe: in a majority with an elector, a member
-that has been in the newest view with quorum and has not left since. No node disarms without the
-answer of every elector, so theirs are the only reports that matter.
+that has been in the newest view with quorum, and has neither left nor booted since. No node disarms
+without the answer of every elector, so theirs are the only reports that matter.
 """
 
 from collections.abc import Sequence
@@ -50,12 +50,10 @@ def merge_custody(state: State, proposal: Proposal) -> None:
 
 
 def _find_electors(hellos: Sequence[Hello]) -> list[Hello]:
-    """Return the members that have been in the newest view with quorum, and have not left since."""
+    """Return the members that have been in the newest view with quorum, and have stayed up since."""
     newest = max(hello.promised for hello in hellos)
     return [
         hello
         for hello in hellos
-        if hello.promised == newest
-        and hello.node_id in hello.electorate
-        and not (hello.has_left or hello.is_damaged)
+        if hello.has_stayed and hello.promised == newest and hello.node_id in hello.electorate
     ]

@@ -196,8 +196,8 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     that may be outdated. The base may not know of those nodes."""
     left_running: tuple[Activation, ...] = ()
     """The records of absent nodes that may have disarmed their watchdog or sbd (`custody`)."""
-    has_left: bool = False
-    """The sender has begun a clean leave, and has not been in an opened view since."""
+    has_stayed: bool = False
+    """The sender was in an opened view during its present boot, and has not left since."""
     content: str = ""
     """The version of the sender's configuration. This and the next two are for `descendants`."""
     ancestry: tuple[str, ...] = ()

@@ -70,7 +70,7 @@ class Disk:
         self._witness_of: tuple[NodeName, ...] = ()
         """The nodes whose custodian this member is after its leave. Set by `prepare_to_leave`."""
         found = recovered.state
-        self.has_left = found is not None and found.has_left
+        self._has_left = found is not None and found.has_left
         """Set by `prepare_to_leave`, cleared by `mark_current`, and stored in the journal."""
         self._left_running = (found.left_running, found.left_on_remotes) if found else ((), ())
         """The activation records that each write includes: those of members, and those of remote
@@ -88,6 +88,9 @@ class Disk:
             is_current=stored.was_current and has_journal, promised=stored.promised
         )
         """The standing that is in /run. Set by `mark_current` and `mark_not_current`."""
+        self.has_stayed = self._standing.is_current
+        """Whether this boot is known to have been in an opened view, and has not left since. Unlike
+        the standing, that goes on while the watchdog is fed without quorum."""
         self._retry_timer = Timer(name="journal", owner=self._write_again)
 
     @property
@@ -147,7 +150,7 @@ class Disk:
             return False
         is_pair = len(state.nodes) == 2 and not len(state.remotes)
         remembers_others = len(state.watchdogs) and (not is_pair or self._promotes_by_changes())
-        has_seen_others = self.has_left or self._left_running[0] or remembers_others
+        has_seen_others = self._has_left or self._left_running[0] or remembers_others
         if self._log.node_id in core.electorate and not has_seen_others:
             return True
         return not self._has_self_fencing()
@@ -238,7 +241,7 @@ class Disk:
 
     def prepare_to_leave(self, witness_of: tuple[NodeName, ...]) -> None:
         """Write that this node is leaving, with the records of these nodes (`Left.witness_of`)."""
-        self._witness_of, self.has_left = witness_of, True
+        self._witness_of, self._has_left, self.has_stayed = witness_of, True, False
         self._left_running = self._find_left_running()
         self._outlet.emit(self.journal.write_state(self._durable_state()))
 
@@ -286,7 +289,7 @@ class Disk:
         durable = durable_state(self._log.state)
         on_members, on_remotes = self._left_running
         return replace(
-            durable, left_running=on_members, left_on_remotes=on_remotes, has_left=self.has_left
+            durable, left_running=on_members, left_on_remotes=on_remotes, has_left=self._has_left
         )
 
     def _follow_format(self) -> None:
@@ -313,8 +316,9 @@ class Disk:
         on_disk = self.journal.on_disk
         promised = on_disk.promised if on_disk is not None else self._standing.promised
         self._store_standing(KeepStanding(is_current=True, promised=promised))
-        if self.has_left:
-            self.has_left = False
+        self.has_stayed = True
+        if self._has_left:
+            self._has_left = False
             self._outlet.emit(self.journal.write_state(self._durable_state()))
 
     def mark_not_current(self) -> None:

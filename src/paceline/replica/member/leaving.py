@@ -22,7 +22,7 @@ leave from, or if the log says that this node has been fenced.
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.stateless import may_give_up_fencing, may_leave_unfenced
 from paceline.replica.effects import EXIT_STAYS_DOWN, KeepVolatile, Leave, Reply
-from paceline.replica.events import Submitted
+from paceline.replica.events import GroupChanged, Submitted
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_activations import activations_on
 from paceline.replica.log.apply_nodes import WITH_ANSWERED_LEAVES
@@ -97,7 +97,8 @@ class Leaving:
         self._is_known_to_have_left = kept == encode_known_leave(identity.boot_id)
         """The previous daemon of this boot left with resources running, and the others knew that.
         They still do, so this exit is clean even though absent nodes cannot answer. Cleared by a
-        view with quorum, because the others then no longer count this node as having left."""
+        view with quorum, and by any other daemon, which no longer counts this node as having left.
+        """
         self._is_leaving = False
         """Set by a request, or when a plan reaches this node's shutdown. Never cleared."""
         self._allowed_to_leave: set[NodeName] = set()
@@ -144,6 +145,10 @@ class Leaving:
     def plan_began(self, _: PlanBegan) -> None:
         """Forget which nodes may leave, because the new plan may have more work for them."""
         self._allowed_to_leave.clear()
+
+    def group_changed(self, event: GroupChanged) -> None:
+        """Stop relying on an earlier leave as soon as another daemon can hear from this one."""
+        self._is_known_to_have_left &= len(event.members) <= 1
 
     def view_established(self, happening: ViewEstablished) -> None:
         """Repeat a shutdown in progress in the new view, whose members may not know of it."""

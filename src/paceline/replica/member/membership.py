@@ -259,7 +259,7 @@ class Membership:
                 else (),
                 on_remotes=self._disk.unshared_remote_records,
                 left_running=self._disk.find_custody(),
-                has_left=self._disk.has_left,
+                has_stayed=self._disk.has_stayed,
             )
         )
 
