@@ -2,6 +2,7 @@
 
 import random
 
+import pytest
 from lxml import etree
 from scenes import begin, plan_of, waits_of
 
@@ -106,3 +107,22 @@ def test_dependency_stops_under_a_resource_that_also_runs_on_a_node_in_maintenan
     for name, node in (("db", "n1"), ("app", "n1"), ("app", "n2")):
         scene.ran(name, node, "start")
     assert list(waits_of(scene)) == ["stop db on n1"]
+
+
+@pytest.mark.parametrize("is_any", [False, True])
+def test_group_in_maintenance_stops_nothing_that_is_ordered_after_its_stop(is_any) -> None:
+    scene = Scene(random.Random(0), nodes=2)
+    scene.primitive("backup", parent=scene.collective("group", "jobs"))
+    scene.primitive("app")
+    scene.constraint("location", rsc="app", node="n2", score="10")
+    if is_any:
+        any_then(scene, ["jobs"], "stop", "app", "start")
+    else:
+        scene.constraint(
+            "order", first="jobs", first_action="stop", then="app", then_action="start"
+        )
+    for name, node, other in (("backup", "n1", "n2"), ("app", "n2", "n1")):
+        scene.ran(name, node, "start")
+        scene.absent(name, other)
+    scene.attribute("n1", "maintenance", "true")
+    assert waits_of(scene) == {}

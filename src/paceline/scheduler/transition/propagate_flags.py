@@ -335,6 +335,8 @@ def _is_last_of_clone(action: Action) -> bool:
 
 def _is_harmless(first: Action) -> bool:
     """An optional stop that cannot be done hinders nobody, nor a start of what runs unmanaged."""
+    if first.resource is None and first.min_first:  # Any one of a set will do.
+        return any(map(_is_harmless, first.children))
     if first.task in ("start", "promote") and not first.is_summary:
         rsc = first.resource
         if rsc is None or rsc.is_managed or rsc.blocked or first.node is None:
@@ -345,7 +347,7 @@ def _is_harmless(first: Action) -> bool:
         stop = rsc.find_action("stop", first.node)
         is_fenced = stop is not None and stop.is_pseudo
         return first.node in rsc.running_on and not (is_down or is_fenced)
-    return first.task in ("stop", "demote") and not is_required(first)
+    return first.task in ("stop", "demote", "stopped", "demoted") and not is_required(first)
 
 
 def _is_stuck(first: Action) -> bool:
