@@ -6,12 +6,12 @@ import pytest
 from checked import schedule
 from lxml import etree
 from msgspec.structs import replace
-from scenes import plan_of, waits_of
+from scenes import begin, plan_of, waits_of
 
 from paceline.cib.parse.document import snapshot_of_file
 from paceline.model.snapshot import Snapshot
 from paceline.sim.generators.mixed import NOW_S
-from paceline.sim.generators.scene import ERROR, NOT_RUNNING, STATEFUL, Scene
+from paceline.sim.generators.scene import DUMMY, ERROR, NOT_RUNNING, STATEFUL, Scene
 
 
 def snapshot_of(scene: Scene) -> Snapshot:
@@ -174,3 +174,12 @@ def test_member_of_a_cloned_group_is_probed_beside_a_surplus_instance() -> None:
     waits = waits_of(scene)
     assert "stop disk on n2" in waits
     assert "monitor db (probe) on n2" in waits["start db on n1"]
+
+
+@pytest.mark.parametrize("agent", [STATEFUL, DUMMY])
+def test_another_plan_follows_a_stop_in_flight_of_an_earlier_agent(agent) -> None:
+    """The pending row names the configured agent, and the record names the one that is stopped."""
+    scene = Scene(random.Random(0), nodes=1)
+    scene.primitive("db", agent, meta={"target-role": "Stopped"})
+    begin(scene, "db", "n1", "stop")
+    assert plan_of(scene, records={"db": "n1"}).has_more == (agent != DUMMY)

@@ -365,25 +365,3 @@ def test_start_in_flight_need_not_be_awaited_on_a_node_that_is_being_fenced(
     status = replace(snapshot.status, nodes=(n1, replace(n2, is_unclean=is_being_fenced)))
     violations = check_plan(replace(snapshot, status=status), plan_of("start b n1"))
     assert {each.rule for each in violations} == broken
-
-
-@pytest.mark.parametrize(
-    ("chains", "broken"),
-    [
-        (("start a n1 > start b n1 > start c n1", "stop b n1 > start c n1"), set()),
-        (("start a n1 > start b n1 > start c n1",), {Rule.ORDERED}),
-        (("start a n1", "start b n1 > start c n1", "stop b n1 > start c n1"), {Rule.ORDERED}),
-    ],
-    ids=["held by the stop", "not held", "never ordered"],
-)
-def test_order_through_a_start_in_flight_holds_only_behind_the_stop_of_that_copy(chains, broken):
-    def second_is_starting(scene: Scene) -> None:
-        group = scene.collective("group", "all")
-        for name in "abc":
-            scene.primitive(name, parent=group)
-            scene.absent(name, "n2", "n3")
-        scene.absent("a", "n1")
-        scene.absent("c", "n1")
-        scene.ran("b", "n1", "start", rc=193, status=-1).set("call-id", "-1")
-
-    assert broken_rules(second_is_starting, plan_of(*chains)) == broken

@@ -79,7 +79,7 @@ def make_plan(work: Work) -> Plan:
     edges = {action.number: _inputs(action) for action in chosen}
     cut_loops(work, chosen, edges)
     chosen = [action for action in chosen if action.in_graph]
-    _wait_past_flights(chosen, edges)
+    _wait_past_flights(work, chosen, edges)
     actions = tuple(_planned(work, action, edges[action.number]) for action in chosen)
     successions = tuple(_succession(work, *each) for each in find_successors(work))
     return Plan(
@@ -94,6 +94,7 @@ def make_plan(work: Work) -> Plan:
         or any(each.task == "clear_failcount" and each.reason == RETRIED for each in chosen)
         # A new agent is probed once the history of the old one is gone.
         or any(each.task == "delete" and each.reason == OTHER_AGENT for each in chosen)
+        or any(_hides_other_agent(each) for each in chosen if each.task == "stop")
         or any(_lets_others_go(rsc) or _reloads_later(rsc) for rsc in work.primitives())
         # An instance whose promotion failed can be promoted again once it has restarted.
         or any(rsc.promotion_failed and _is_stopped(rsc) for rsc in work.primitives())
@@ -127,14 +128,18 @@ def _succession(work: Work, top: Resource, holder: Node, successor: Node) -> Suc
     )
 
 
-def _wait_past_flights(chosen: list[Action], edges: Edges) -> None:
+def _wait_past_flights(work: Work, chosen: list[Action], edges: Edges) -> None:
     """Let who waits for an operation in flight also wait for what that would have waited for.
 
     The log takes the operation in flight for the planned one, whatever comes before it in the plan.
     It goes by name, which two anonymous instances on one node share.
     """
-    names = {_log_name(action) for action in chosen if is_in_flight(action)}
-    flights = {action.number for action in chosen if names and _log_name(action) in names}
+    names = {
+        (rsc.agent_id, task, work.node_by_name[node])
+        for rsc in work.primitives()
+        for node, task in rsc.in_flight.items()
+    }
+    flights = {x.number for x in chosen if names and not x.is_pseudo and _log_name(x) in names}
     for number, firsts in edges.items() if flights else ():
         queue = [each for each in firsts if each in flights]
         found = set(firsts)
@@ -151,6 +156,14 @@ def _log_name(action: Action) -> tuple[str, str, Node | None]:
 
 def _is_stopped(rsc: Resource) -> bool:
     return any(stop.in_graph for stop in rsc.actions_of("stop"))
+
+
+def _hides_other_agent(stop: Action) -> bool:
+    """Say whether a stop in flight is of an earlier agent. Only its result will show that."""
+    rsc, node = stop.resource, stop.node
+    if rsc is None or node is None or node.status is None or not is_in_flight(stop):
+        return False
+    return any(x.resource == rsc.agent_id and x.agent != rsc.agent for x in node.status.activations)
 
 
 def _reloads_later(rsc: Resource) -> bool:

@@ -53,12 +53,7 @@ class Graph:
         self.waits: Waits = {
             each.id: () if each.id in in_flight else each.after for each in plan.actions
         }
-        self._as_planned: Waits = {each.id: each.after for each in plan.actions}
         self._ancestors: dict[ActionId, frozenset[ActionId]] = {}
-
-    def is_planned_before(self, first: PlannedAction, then: PlannedAction) -> bool:
-        """Say whether `then` would wait for `first` if no action were in flight."""
-        return first.id in reachable(self._as_planned, then.id)
 
     def is_before(self, first: PlannedAction, then: PlannedAction) -> bool:
         """Say whether `first` has ended, as planned, whenever `then` begins."""

@@ -62,7 +62,7 @@ def _is_bound(facts: Facts, pair: Pair, then: PlannedAction) -> bool:
 
 def _problems(facts: Facts, pair: Pair, then: PlannedAction) -> Iterator[str]:
     for first in _firsts(facts, pair, then):
-        if not facts.graph.is_before(first, then) and not _is_left_to_next_plan(facts, first, then):
+        if not facts.graph.is_before(first, then):
             yield f"does not wait for {describe(first)}"
     copies = [
         each
@@ -81,21 +81,6 @@ def _problems(facts: Facts, pair: Pair, then: PlannedAction) -> Iterator[str]:
         for copy in copies:
             if _is_left_up(facts, pair, copy, then):
                 yield f"may begin although {copy} does not {pair.first_task}"
-
-
-def _is_left_to_next_plan(facts: Facts, first: PlannedAction, then: PlannedAction) -> bool:
-    """Say whether an operation in flight has cut the order, and `then` cannot begin anyway.
-
-    Exemption: a plan can restart a copy whose start or promotion is in flight. That operation
-    stands for the later one in the plan, and waits for nothing. But the log holds the stop of a
-    busy copy, and with it all that waits for that stop.
-    """
-    return facts.graph.is_planned_before(first, then) and any(
-        facts.graph.is_before(stop, then)
-        for resource, stop in facts.to_begin("stop")
-        for copy in facts.copies(resource)
-        if copy.in_flight in RISING and facts.is_about(stop, copy)
-    )
 
 
 def _firsts(facts: Facts, pair: Pair, then: PlannedAction) -> list[PlannedAction]:
