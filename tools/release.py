@@ -10,11 +10,13 @@ import signal
 import subprocess
 import sys
 import time
+import zlib
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from run_tests_progress import Progress, source_digest
 
+from paceline import __version__
 from paceline.lab.upgrade.history import RELEASES
 
 PRODUCT = (
@@ -25,7 +27,7 @@ PRODUCT = (
 RECORDS, LOGS = Path("build/tests/progress/release"), Path("build/release")
 DONE = ("passed", "accepted")
 SEED_MIN, SEED_RANGES, SEEDS_PER_RANGE = 100_000_000, 90_000, 10_000
-"""Seeds are derived from the source: fresh ones after each change, and the same after a pause."""
+"""Seeds are derived from the version: fresh ones for each release, and the same after a fix."""
 DISK_FAULTS = (
     "disk-altered,disk-old,disk-gone,kill-daemon,kill-daemons,crash,power-all,cut,split,add-node,"
     "remove-node,ambush,freeze-daemon,release"
@@ -34,9 +36,9 @@ Steps = Mapping[str, Sequence[str]]
 """The commands of each step."""
 
 
-def make_steps(digest: str) -> Steps:
+def make_steps(version: str) -> Steps:
     """Return the steps, the quick ones first."""
-    first = SEED_MIN + int(digest, 16) % SEED_RANGES * SEEDS_PER_RANGE
+    first = SEED_MIN + zlib.crc32(version.encode()) % SEED_RANGES * SEEDS_PER_RANGE
 
     def seeds(count: int) -> str:
         return f"--seeds {first}..{first + count - 1}"
@@ -79,7 +81,7 @@ def main(words: Sequence[str]) -> int:
     mode("--accept", action="store_true", help="count these steps as done, without running them")
     given = parser.parse_args(words)
     digest = source_digest(*PRODUCT)
-    steps, progress = make_steps(digest), Progress(RECORDS / f"{digest}.tsv")
+    steps, progress = make_steps(__version__), Progress(RECORDS / f"{digest}.tsv")
     if unknown := [name for name in given.only if name not in steps]:
         parser.error(f"there is no step {', '.join(unknown)}; choose from {', '.join(steps)}")
     if given.accept and not given.only:

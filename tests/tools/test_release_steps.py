@@ -79,3 +79,13 @@ def test_checklist_has_every_step_and_the_steps_name_existing_tests() -> None:
     assert re.findall(r"(?m)^\| `(\w+)` \|", page) == list(steps)
     named = re.findall(r"tests/\S+", " ".join(x for each in steps.values() for x in each))
     assert named and all((ROOT / each).exists() for each in named)
+
+
+def test_seeds_change_with_the_version_but_not_with_a_fix(checkout: Path) -> None:
+    def seeds() -> list[str]:
+        return re.findall(r"--seeds \S+", start(checkout, "--list").communicate()[0])
+
+    before = seeds()
+    (checkout / "src/paceline/daemon.py").touch()
+    assert before and seeds() == before
+    assert make_steps("0.7.0")["seeds"] != make_steps("0.7.1")["seeds"]
