@@ -11,6 +11,7 @@ from paceline.replica.log.entries import Guarded, Left
 from paceline.replica.log.tables import Presence
 
 RECORD = Activation(resource="A", agent=DUMMY, node="n3", boot_id="first")
+DOUBTED = replace(RECORD, interrupted="stop")
 STOPPED = {"electorate": tuple(IDS.values())}
 ELECTOR = STOPPED | {"has_stayed": True}
 REPORT = {"left_running": (RECORD,)}
@@ -38,7 +39,7 @@ def after_loss_of_n3(level=8, **said):
 def test_reported_node_counts_as_unseen_with_its_records_and_without_its_watchdog(said):
     state = after_loss_of_n3(**said)
     assert state.nodes.get("n3").presence is Presence.UNSEEN
-    assert records_of(state, "n3") == [RECORD]
+    assert records_of(state, "n3") == [DOUBTED]
     assert state.watchdogs.get("n3") is None
 
 
@@ -54,7 +55,7 @@ def test_report_is_ignored_beside_an_elector_or_an_older_member(level, first):
 def test_report_counts_beside_an_elector_in_a_minority():
     five = {"votes": tuple((number, 1) for number in range(1, 6)), "is_quorate": False}
     state = after_loss_of_n3(n1=ELECTOR | five, n2=STOPPED | REPORT | five)
-    assert records_of(state, "n3") == [RECORD]
+    assert records_of(state, "n3") == [DOUBTED]
 
 
 @pytest.mark.safety("0.7.0")

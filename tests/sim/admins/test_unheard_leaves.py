@@ -173,7 +173,9 @@ def test_custodians_records_count_although_the_view_continues_from_another_nodes
         start(cluster, "node1", "node3", "node4")
         cluster.wait(60)
         assert cluster.fenced() == []
-        assert cluster.events("R") == ["start R node2"]
+        start(cluster, "node2")
+        cluster.change("pcs node unmaintenance node2")
+        assert cluster.events("R") == ["start R node2"], "it is neither moved nor restarted"
 
 
 @pytest.mark.safety("0.7.0")
@@ -243,3 +245,20 @@ def test_outdated_custody_is_not_reported_with_a_power_switch():
         start(cluster, "node3")
         disk = cluster.machine("node3").daemon.replica._disk
         assert disk._left_running[0] and disk.find_custody() == ()
+
+
+def test_dependent_waits_for_a_resource_that_only_a_custodian_has_a_record_of():
+    with calm_cluster(nodes=5, is_empty=True) as cluster:
+        create(cluster, "node2")
+        cluster.change(USE_SBD, "pcs resource unmanage R", "pcs cluster stop node5")
+        cluster.push(
+            "pcs resource create user ocf:heartbeat:Dummy", "pcs constraint order R then user"
+        )
+        cluster.change("pcs resource manage R")
+        cluster.do("pcs cluster stop node1 node2 node3 node4 --force")
+        start(cluster, "node1", "node3", "node5")
+        cluster.wait(60)
+        assert cluster.nodes_of("R") == cluster.nodes_of("user") == []
+        start(cluster, "node2", "node4")
+        assert len(cluster.nodes_of("R")) == len(cluster.nodes_of("user")) == 1
+        assert cluster.violations() == []

@@ -42,7 +42,8 @@ def merge_custody(state: State, proposal: Proposal) -> None:
         state.nodes.put(row.name, replace(row, presence=Presence.UNSEEN, boot_id=boot_id))
         state.watchdogs.drop(row.name)
         if all(each.resource != record.resource for each in records_of(state, row.name)):
-            load_activation(state, record)
+            # It may have been stopped since. The mark keeps its dependents from starting.
+            load_activation(state, replace(record, interrupted="stop"))
     if proposal.is_majority and not electors:
         for row in state.nodes.values():
             if row.presence is not Presence.PRESENT:

@@ -151,6 +151,8 @@ def _assume_active(work: Work, node: Node, record: Activation) -> None:
     rsc.history.setdefault(node.name, [row])
     rsc.known_on[node.name] = node
     settle(work, found, rsc, node)
+    if record.interrupted == "stop":  # It may be down, so nothing may start on top of it.
+        rsc.dead_on.add(node.name)
 
 
 def find_unheard(work: Work) -> list[Resource]:
