@@ -113,6 +113,8 @@ class FencingJudge:
         """
         if self._judge.has_copy_behind_lie(executor.name, target.name):
             return False
+        if self._judge.has_surplus_copy(target.name):
+            return False
         rulebook = self._judge.ledger.of_node(executor.name)
         waits_for_fencing = rulebook.no_quorum_policy != "ignore" and all(
             rulebook.rules_of(name).requires not in ("quorum", "nothing")

@@ -194,21 +194,28 @@ class Judge:
         """Say whether a service still runs on one of `nodes` after a device reported it as off."""
         return any(x.excuse == DEVICE_LIED and x.node in nodes for x in self._services.running())
 
+    def has_surplus_copy(self, node: NodeName) -> bool:
+        """Say whether a service on `node` runs more often than a changed configuration allows."""
+        rulebook, running = self.ledger.of_node(node), list(self._services.running())
+        counts = Counter(base_name(each.resource) for each in running)
+        here = (base_name(each.resource) for each in running if each.node == node)
+        return any(counts[name] > rulebook.rules_of(name).running.total for name in here)
+
     def has_copy_outside(self, nodes: Container[str]) -> bool:
         """Say whether a service runs on any other machine than `nodes`."""
         return any(each.node not in nodes for each in self._services.running())
 
-    def has_unmanaged_dependent(self, node: NodeName) -> bool:
-        """Say whether a service on `node` may stop only after an unmanaged one that still runs."""
+    def may_block_shutdown(self, node: NodeName) -> bool:
+        """Say whether a service on `node` may be frozen, or is needed by an unmanaged one."""
         rulebook, running = self.ledger.of_node(node), list(self._services.running())
         names = {base_name(each.resource) for each in running}
-        return any(
+        here = [base_name(each.resource) for each in running if each.node == node]
+        return any(map(rulebook.may_be_frozen, here)) or any(
             pair.is_dependency
             and pair.first.name in names
             and (not pair.first.is_managed or rulebook.may_be_frozen(pair.first.name))
-            for each in running
-            if each.node == node
-            for pair in rulebook.orders_before(each.resource, "stop")
+            for name in here
+            for pair in rulebook.orders_before(name, "stop")
         )
 
     def _are_in_one_group(self, one: NodeName, other: NodeName) -> bool:

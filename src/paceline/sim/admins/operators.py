@@ -314,7 +314,7 @@ class Operators:
         return f"{lines[0]} does not succeed"
 
     def _unblock_shutdown(self, machine: Machine) -> None:
-        """Remove what holds up a shutdown: an unrecoverable failure, or an unmanaged dependent."""
+        """Remove what holds up a shutdown: an unrecoverable failure, or an unmanaged service."""
         nodes = self.sight(machine).status.nodes if machine in self._able() else ()
         rulebook = self._judge.ledger.of_node(machine.name)
         may_fence = self._clients.may_fence and rulebook.is_fencing_on
@@ -327,9 +327,10 @@ class Operators:
             if "_last_failure_" in row.entry_id
         ):
             self._repair.append(self.type(Line(argv=("pcs", "resource", "cleanup")), machine))
-        elif nodes and self._judge.has_unmanaged_dependent(machine.name):
+        elif nodes and self._judge.may_block_shutdown(machine.name):
             push, *_ = restore(self.sight(machine), self._first)
             self._repair.append(self.type(push, machine))
+            self._clients.set_ticket("grant")
 
     def retire_machines(self) -> bool:
         """Switch off a remote node's former machine, and release its records. Say if that is done.
