@@ -172,3 +172,27 @@ def test_node_that_was_lost_and_recovered_is_replaced_without_a_release(make, fe
     site.disconnect("worker2")
     site.replace_machine("worker2", "new")
     assert (site.where(), commands(site)) == (["new"], [])
+
+
+@pytest.mark.safety("0.7.0")
+@pytest.mark.parametrize(("clone_max", "copies"), [("3", 3), ("4", 4), (None, 5)])
+def test_instance_on_a_replaced_machine_counts_against_a_configured_clone_max(
+    make, clone_max, copies
+):
+    def clone(**options):
+        options |= {"clone-max": clone_max} if clone_max else {}
+        pairs = "".join(
+            f'<nvpair id="all-{k}" name="{k}" value="{v}"/>' for k, v in options.items()
+        )
+        return (
+            f'<clone id="all"><meta_attributes id="all-meta">{pairs}</meta_attributes>{R}</clone>'
+        )
+
+    site, on_far = make(), prefers("all", "far")
+    for name in ("one", "two"):
+        site.add_remote(name)
+    site.configure(far("one") + clone(), on_far)
+    site.configure(far("two") + clone(**{"is-managed": "false"}), on_far)
+    site.configure(far("two") + clone(), on_far)
+    assert "one" in site.where()
+    assert len(site.where()) == copies

@@ -191,7 +191,9 @@ def _make_actions(
     spread_with_migrations(work)
     leftovers = find_leftovers(work)
     while (
-        block_unfenced_starts(work) or block_surplus(families) or block_successors(work, leftovers)
+        block_unfenced_starts(work)
+        or block_surplus(work, families)
+        or block_successors(work, leftovers)
     ):
         spread_with_migrations(work)
     order_successors(work, leftovers)

@@ -243,16 +243,15 @@ class ResourceAsConfigured:
 
     __slots__ = (
         "agent", "agent_id", "allow_migrate", "bundle", "children", "clone_max", "clone_min",
-        "clone_node_max", "configured", "container", "critical", "discovery",
-        "exclusive_discovery", "extra_meta", "failure_timeout_ms", "fillers", "id",
-        "in_maintenance", "instance_number", "is_fence_device", "is_interleaved", "is_managed",
-        "is_notified", "is_ordered", "is_promotable", "is_remote_connection", "is_stateless",
-        "is_unique", "kind", "known_this_with", "known_with_this", "location_list", "meta",
-        "migration_threshold",
+        "clone_node_max", "configured", "container", "critical", "discovery", "exclusive_discovery",
+        "extra_meta", "failure_timeout_ms", "fillers", "has_clone_max", "id", "in_maintenance",
+        "instance_number", "is_fence_device", "is_interleaved", "is_managed", "is_notified",
+        "is_ordered", "is_promotable", "is_remote_connection", "is_stateless", "is_unique", "kind",
+        "known_this_with", "known_with_this", "location_list", "meta", "migration_threshold",
         "multiple_active", "operations", "parameter_sets", "parent", "priority", "promoted_max",
-        "promoted_node_max", "provides_unfencing", "remote_node", "replica", "replicas",
-        "requires", "stages", "stateless_address", "stickiness", "target_role_word", "this_with",
-        "tickets", "utilization", "with_this",
+        "promoted_node_max", "provides_unfencing", "remote_node", "replica", "replicas", "requires",
+        "stages", "stateless_address", "stickiness", "target_role_word", "this_with", "tickets",
+        "utilization", "with_this",
     )  # fmt: skip
 
     def __init__(self, id: ResourceId, kind: Kind) -> None:
@@ -291,6 +290,8 @@ class ResourceAsConfigured:
         self.is_ordered = False
         self.is_interleaved = False
         self.clone_max = 0
+        self.has_clone_max = False
+        """`clone-max` is configured, and is not just the number of nodes."""
         self.clone_node_max = 1
         self.clone_min = 0
         self.promoted_max = 0

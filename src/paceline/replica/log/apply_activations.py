@@ -40,6 +40,8 @@ WITH_NEIGHBOURS = 6
 """From this feature level on, a record names the similar resources that have run beside it."""
 WITH_UNFINISHED_DEMOTIONS = 8
 """From this feature level on, a demotion in flight on a lost member marks its record."""
+WITH_COUNTED_STRANDED = 8
+"""From this feature level on, the interlock counts stranded records against `clone-max`."""
 
 
 def has_activations(state: State) -> bool:

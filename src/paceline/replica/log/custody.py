@@ -51,7 +51,7 @@ def merge_custody(state: State, proposal: Proposal) -> None:
 
 
 def _find_electors(hellos: Sequence[Hello]) -> list[Hello]:
-    """Return the members that have been in the newest view with quorum, and have stayed up since."""
+    """Return the members that were in the newest view with quorum, and have stayed up since."""
     newest = max(hello.promised for hello in hellos)
     return [
         hello

@@ -149,7 +149,8 @@ def allows_takeover(
 
 
 def _is_same_place(record: Activation, wanted: Activation) -> bool:
-    return (record.node, record.resource) == (wanted.node, wanted.resource)
+    is_same = (record.node, record.resource) == (wanted.node, wanted.resource)
+    return is_same and not record.is_stranded
 
 
 def _is_other_definition(record: Activation, wanted: Activation) -> bool:

@@ -184,6 +184,7 @@ def read_clone_options(work: Work, rsc: Resource, configured: Clone) -> None:
 
     rsc.is_promotable = configured.is_master_element or parse_flag(word("promotable"), False)
     rsc.clone_max = min(INSTANCES_MAX, count(max(1, _count_known_nodes(work)), "clone-max"))
+    rsc.has_clone_max = word("clone-max") is not None
     rsc.clone_node_max = count(1, "clone-node-max")
     rsc.is_unique = parse_flag(word("globally-unique"), rsc.clone_node_max > 1)
     if rsc.is_unique and not _knows_instances(configured):

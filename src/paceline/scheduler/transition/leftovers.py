@@ -140,7 +140,7 @@ def order_successors(work: Work, leftovers: list[Leftover]) -> None:
         name = base_name(rsc.agent_id)
         for trait in _awaiting_traits(work, rsc, action.node):
             gates.hold((trait, True), action, name)
-            if _needs_fencing(work, rsc):
+            if needs_fencing(work, rsc):
                 gates.hold((trait, False), action, name)
         if name not in recorded:
             gates.hold("deleted", action, name)
@@ -215,7 +215,7 @@ def _is_reachable(node: Node) -> bool:
     return node.is_online and not node.is_unclean
 
 
-def _needs_fencing(work: Work, rsc: Resource) -> bool:
+def needs_fencing(work: Work, rsc: Resource) -> bool:
     """With fencing off, `requires` says nothing, and the records of lost nodes are left out."""
     return rsc.requires not in ("nothing", "quorum") or not work.options.fencing_enabled
 
@@ -225,7 +225,7 @@ def _is_in_the_way(
 ) -> bool:
     """Say whether the action has to wait; without one, whether a start on any node has to."""
     record, clone = leftover.record, rsc.clone
-    if not _needs_fencing(work, rsc) and (record.is_stranded or not _is_reachable(leftover.node)):
+    if not needs_fencing(work, rsc) and (record.is_stranded or not _is_reachable(leftover.node)):
         return False
     is_promotion = action is not None and action.task == "promote"
     if base_name(record.resource) == base_name(rsc.agent_id):

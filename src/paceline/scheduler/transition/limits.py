@@ -3,10 +3,14 @@
 Placement counts where things will be. It assumes that whatever must stop does stop. Here, after
 `spread` has found out which stops and demotions cannot run, the copies that stay are counted
 against one (a primitive, a unique instance), `clone-max` and `promoted-max`, and on each node
-against `clone-node-max` and `promoted-node-max`.
+against `clone-node-max` and `promoted-node-max`. A configured `clone-max` also counts the copies on
+machines that were replaced.
 """
 
+from collections.abc import Sequence
+
 from paceline.model.identifiers import base_name
+from paceline.scheduler.transition.leftovers import needs_fencing
 from paceline.scheduler.transition.propagate_flags import describe
 from paceline.scheduler.work import Action, Node, Resource, Role, Work
 
@@ -16,29 +20,48 @@ Copy = tuple[Resource, Node]
 
 
 def find_families(work: Work) -> list[Family]:
-    """Return the families that run anywhere; the others cannot exceed a limit."""
+    """Return the families that may run anywhere; the others cannot exceed a limit."""
     families: dict[str, Family] = {}
     for rsc in work.primitives():
         families.setdefault(base_name(rsc.id), []).append(rsc)
-    return [each for each in families.values() if any(rsc.running_on for rsc in each)]
+    stranded = {name for name, _ in _find_stranded(work)}
+    return [
+        each
+        for name, each in families.items()
+        if name in stranded or any(rsc.running_on for rsc in each)
+    ]
 
 
-def block_surplus(families: list[Family]) -> bool:
+def _find_stranded(work: Work) -> list[tuple[str, Node]]:
+    """Return the resource and the node of each record of a machine that was replaced."""
+    return [
+        (base_name(record.resource), node)
+        for node in work.nodes
+        for record in (node.status.stranded if node.status is not None else ())
+    ]
+
+
+def block_surplus(work: Work, families: list[Family]) -> bool:
     """Block the starts and promotions for which there is no room; say whether there were any."""
-    results = []
+    results, stranded = [], _find_stranded(work)
     for family in families:
         clone = next((rsc.clone for rsc in family if rsc.clone is not None), None)
         if clone is None:
             results.append(_limit(family, "start", 1))
             continue
-        results.append(_limit(family, "start", clone.clone_max, clone.clone_node_max))
+        first = family[0]
+        is_counted = clone.has_clone_max and needs_fencing(work, first)
+        away = [(first, x) for name, x in stranded if is_counted and name == base_name(first.id)]
+        results.append(_limit(family, "start", clone.clone_max, clone.clone_node_max, away))
         results.extend(_limit([rsc], "start", 1) for rsc in family if rsc.is_unique)
         if clone.is_promotable:
             results.append(_limit(family, "promote", clone.promoted_max, clone.promoted_node_max))
     return any(results)
 
 
-def _limit(family: Family, task: str, total_max: int, node_max: int = 1) -> bool:
+def _limit(
+    family: Family, task: str, total_max: int, node_max: int = 1, stranded: Sequence[Copy] = ()
+) -> bool:
     """Block the actions that would exceed a limit; say whether there were any."""
     wanted = [
         each for each in family_actions(family, task) if each.will_run and not each.is_repeated
@@ -59,7 +82,7 @@ def _limit(family: Family, task: str, total_max: int, node_max: int = 1) -> bool
     for node in dict.fromkeys(node for _, node in staying if node in shared):
         here = [each for each in staying if each[1] is node]
         _block_beyond(node_max, here, [each for each in wanted if each.node is node])
-    _block_beyond(total_max, staying, [each for each in wanted if each.is_runnable])
+    _block_beyond(total_max, [*staying, *stranded], [each for each in wanted if each.is_runnable])
     return not all(each.is_runnable for each in wanted)
 
 
