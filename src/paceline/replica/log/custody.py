@@ -14,7 +14,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from paceline.replica.log.apply_activations import load_activation, records_of
+from paceline.replica.log.apply_activations import find_activation, load_activation
 from paceline.replica.log.entries import Hello
 from paceline.replica.log.tables import Presence, State
 from paceline.replica.log.views import Proposal
@@ -41,7 +41,7 @@ def merge_custody(state: State, proposal: Proposal) -> None:
         boot_id = row.boot_id or record.boot_id
         state.nodes.put(row.name, replace(row, presence=Presence.UNSEEN, boot_id=boot_id))
         state.watchdogs.drop(row.name)
-        if all(each.resource != record.resource for each in records_of(state, row.name)):
+        if find_activation(state, row.name, record.resource) is None:
             # It may have been stopped since. The mark keeps its dependents from starting.
             load_activation(state, replace(record, interrupted="stop"))
     if proposal.is_majority and not electors:
