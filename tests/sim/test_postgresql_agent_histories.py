@@ -45,6 +45,7 @@ def test_a_history_violates_no_invariant(seed):
         pytest.param(403331165, id="a forced node has 16 minutes of WAL to replay"),
         pytest.param(357730168, id="a winner kept the guarantee of an outdated configuration"),
         pytest.param(700021411, id="a lock kept the agent from ending a pause of replay"),
+        pytest.param(648191589, id="the mode became synchronous as the primary's disk filled"),
     ],
 )
 def test_a_history_that_once_failed_violates_no_invariant(seed):

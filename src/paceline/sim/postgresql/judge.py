@@ -110,7 +110,9 @@ class Judge:
             return
         if self._membership.find_working() is self._membership.partitions[node]:
             self._monitored_s = began_s
-            self.mode = mode if mode is self._wanted else self.mode
+            # A stronger mode needs a new setting, which a full data disk does not take.
+            if mode is self._wanted and self._network.hosts[node].full is not Full.DATA:
+                self.mode = mode
 
     def before_action(self, node: str, action: str) -> None:
         """Remember the server of a candidate that is a healthy standby."""
