@@ -196,3 +196,22 @@ def test_instance_on_a_replaced_machine_counts_against_a_configured_clone_max(
     site.configure(far("two") + clone(), on_far)
     assert "one" in site.where()
     assert len(site.where()) == copies
+
+
+@pytest.mark.safety("0.7.0")
+@pytest.mark.parametrize(("clone_max", "copies"), [(3, 1), (4, 1), (5, 5)])
+def test_renamed_clone_waits_if_an_old_instance_could_exceed_its_clone_max(make, clone_max, copies):
+    def clone(name, *pairs):
+        pairs = (("clone-max", clone_max), *pairs)
+        values = "".join(f'<nvpair id="{name}-{k}" name="{k}" value="{v}"/>' for k, v in pairs)
+        options = f'<meta_attributes id="{name}-meta">{values}</meta_attributes>'
+        return f'<clone id="{name}s">{options}{service(name, key="x")}</clone>'
+
+    site = make()
+    for name in ("one", "two"):
+        site.add_remote(name)
+    site.configure(far("one") + clone("R"), prefers("Rs", "far"))
+    site.configure(far("two") + clone("R", ("is-managed", "false")), prefers("Rs", "far"))
+    site.configure(far("two") + clone("S"), prefers("Ss", "far"))
+    assert "one" in site.where()
+    assert len(site.where()) == copies

@@ -228,13 +228,19 @@ def _is_in_the_way(
     if not needs_fencing(work, rsc) and (record.is_stranded or not _is_reachable(leftover.node)):
         return False
     is_promotion = action is not None and action.task == "promote"
-    if base_name(record.resource) == base_name(rsc.agent_id):
+    is_own = base_name(record.resource) == base_name(rsc.agent_id)
+    if is_own:
         if not record.is_stranded:
             return False  # The other phases count a resource's own copies.
     elif not record.may_be(rsc.agent_id, service, is_promotion=is_promotion):
         return False
     if is_promotion:
         return record.role is ActiveRole.PROMOTED
+    if clone is not None and clone.has_clone_max and not is_own:
+        # `limits` counts only a clone's own copies, so every machine must fit into `clone-max`.
+        machines = sum(node.bundle is None for node in work.nodes) + record.is_stranded
+        if clone.clone_max < machines:
+            return True
     members = sum(not node.is_remote for node in work.nodes)
     is_everywhere = clone is not None and not clone.is_unique and clone.clone_max >= max(2, members)
     is_here = action is not None and action.node is leftover.node and not record.is_stranded
