@@ -237,10 +237,3 @@ def test_a_refusal_reaches_status_alerts_history_and_a_file_for_the_report(tmp_p
 )
 def test_takeover_needs_the_silent_holder_to_have_the_only_record(records, stateless, is_allowed):
     assert allows_takeover(on("a"), "b", records, Limits(stateless=stateless)) is is_allowed
-
-
-@pytest.mark.safety("0.7.0")
-def test_stranded_record_counts_also_under_the_name_of_the_wanted_node():
-    wanted, records = on("a"), [on("a", is_stranded=True), on("b")]
-    assert find_refusal("start", wanted, records, Allowance(copies=2), unfenced=[]) is not None
-    assert find_refusal("start", wanted, records, Allowance(copies=3), unfenced=[]) is None

@@ -202,10 +202,7 @@ def test_instance_on_a_replaced_machine_counts_against_a_configured_clone_max(
 @pytest.mark.parametrize(("clone_max", "copies"), [(3, 1), (4, 1), (5, 5)])
 def test_renamed_clone_waits_if_an_old_instance_could_exceed_its_clone_max(make, clone_max, copies):
     def clone(name, *pairs):
-        pairs = (("clone-max", clone_max), *pairs)
-        values = "".join(f'<nvpair id="{name}-{k}" name="{k}" value="{v}"/>' for k, v in pairs)
-        options = f'<meta_attributes id="{name}-meta">{values}</meta_attributes>'
-        return f'<clone id="{name}s">{options}{service(name, key="x")}</clone>'
+        return clone_of(name, ("clone-max", clone_max), *pairs)
 
     site = make()
     for name in ("one", "two"):
@@ -215,3 +212,50 @@ def test_renamed_clone_waits_if_an_old_instance_could_exceed_its_clone_max(make,
     site.configure(far("two") + clone("S"), prefers("Ss", "far"))
     assert "one" in site.where()
     assert len(site.where()) == copies
+
+
+def clone_of(name, *pairs):
+    values = "".join(f'<nvpair id="{name}-{k}" name="{k}" value="{v}"/>' for k, v in pairs)
+    options = f'<meta_attributes id="{name}-meta">{values}</meta_attributes>'
+    return f'<clone id="{name}s">{options}{service(name, key="x")}</clone>'
+
+
+def replace_worker2_in_maintenance(site, resources, constraints=""):
+    site.configure(resources, constraints, maintenance_mode="true")
+    site.stop("worker2")
+    site.switch_off(site.bus["worker2"].machine_id)
+    site.replace_machine("worker2", "new")
+    site.configure(resources, constraints)
+    site.wait(10)
+
+
+@pytest.mark.parametrize("has_remote", [False, True])
+def test_replaced_standby_does_not_take_the_place_of_the_primary(make, has_remote):
+    site = make(names=("worker1", "worker2"))
+    site.add_remote("one")
+    resources = far("one") * has_remote + clone_of("R", ("promotable", "true"), ("clone-max", 2))
+    ban = prefers("Rs", "far", "-INFINITY") * has_remote
+    site.configure(resources, ban)
+    site.score("R", worker1=100)
+    replace_worker2_in_maintenance(site, resources, ban)
+    site.configure(resources, ban, attributes={"worker1": {"standby": "true"}})
+    site.configure(resources, ban)
+    site.wait(10)
+    assert site.services == {("worker1", "x"): "promoted", ("new", "x"): "started"}
+
+
+def test_renamed_clone_with_room_on_every_node_does_not_wait_for_a_replaced_machine(make):
+    site = make()
+    site.configure(clone_of("R", ("clone-max", 3)))
+    replace_worker2_in_maintenance(site, clone_of("R", ("clone-max", 3)))
+    site.configure(clone_of("S", ("clone-max", 3)))
+    assert site.where() == ["new", "worker1", "worker3"]
+
+
+def test_remote_node_that_a_renamed_clone_may_not_use_does_not_make_it_wait(make):
+    site = make(fencing=False)
+    site.add_remote("one")
+    site.configure(far("one") + clone_of("R", ("clone-max", 3)), prefers("Rs", "far", "-INFINITY"))
+    site.failing["stop", "worker3"] = 1
+    site.configure(far("one") + clone_of("S", ("clone-max", 3)), prefers("Ss", "far", "-INFINITY"))
+    assert site.where() == ["worker1", "worker2", "worker3"]

@@ -112,7 +112,9 @@ def test_dependency_stops_under_a_resource_that_also_runs_on_a_node_in_maintenan
 @pytest.mark.parametrize("is_any", [False, True])
 def test_group_in_maintenance_stops_nothing_that_is_ordered_after_its_stop(is_any) -> None:
     scene = Scene(random.Random(0), nodes=2)
-    scene.primitive("backup", parent=scene.collective("group", "jobs"))
+    jobs = scene.collective("group", "jobs")
+    scene.primitive("backup", parent=jobs)
+    scene.primitive("report", parent=jobs)
     scene.primitive("app")
     scene.constraint("location", rsc="app", node="n2", score="10")
     if is_any:
@@ -121,7 +123,7 @@ def test_group_in_maintenance_stops_nothing_that_is_ordered_after_its_stop(is_an
         scene.constraint(
             "order", first="jobs", first_action="stop", then="app", then_action="start"
         )
-    for name, node, other in (("backup", "n1", "n2"), ("app", "n2", "n1")):
+    for name, node, other in (("backup", "n1", "n2"), ("report", "n1", "n2"), ("app", "n2", "n1")):
         scene.ran(name, node, "start")
         scene.absent(name, other)
     scene.attribute("n1", "maintenance", "true")

@@ -385,8 +385,6 @@ class PlanApplier:
             for each in (*records, *leftovers)
             if each.node in run.fence_targets or not activations.is_reachable(state, each.node)
         ]
-        if allowance.needs_fencing and state.core.value.level >= activations.WITH_COUNTED_STRANDED:
-            records += [each for each in leftovers if each.is_stranded and each in own]
         refusal = find_refusal(action.task, wanted, records, allowance, unfenced=unfenced)
         if refusal is None and leftovers:
             return find_predecessor(action.task, wanted, leftovers, allowance, unfenced=unfenced)

@@ -149,8 +149,7 @@ def allows_takeover(
 
 
 def _is_same_place(record: Activation, wanted: Activation) -> bool:
-    is_same = (record.node, record.resource) == (wanted.node, wanted.resource)
-    return is_same and not record.is_stranded
+    return (record.node, record.resource) == (wanted.node, wanted.resource)
 
 
 def _is_other_definition(record: Activation, wanted: Activation) -> bool:

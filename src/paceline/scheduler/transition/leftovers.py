@@ -15,6 +15,7 @@ from paceline.model.errors import InvariantError
 from paceline.model.identifiers import base_name
 from paceline.model.service_identity import Service, fingerprint_of, is_redefined
 from paceline.model.stateless import ADDRESS_AGENT
+from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.actions import pseudo, tie
 from paceline.scheduler.state.parameters import resource_parameters
 from paceline.scheduler.state.resources import wanted_role
@@ -220,6 +221,22 @@ def needs_fencing(work: Work, rsc: Resource) -> bool:
     return rsc.requires not in ("nothing", "quorum") or not work.options.fencing_enabled
 
 
+def counts_leftovers(work: Work, clone: Resource) -> bool:
+    """Say whether a clone has a configured `clone-max`, and may use a remote node.
+
+    For any other, a limit of at least the number of members means "once on each member". A leftover
+    must not take the place of such an instance, which may be the only one that can be promoted.
+    """
+    banned = {
+        name
+        for location in clone.location_list
+        for name, score in location.scores.items()
+        if location.role is Role.UNKNOWN and score <= MINUS_INFINITY
+    }
+    remotes = {node.name for node in work.nodes if node.is_remote and node.bundle is None}
+    return clone.has_clone_max and not remotes <= banned
+
+
 def _is_in_the_way(
     work: Work, leftover: Leftover, rsc: Resource, service: Service, action: Action | None = None
 ) -> bool:
@@ -236,7 +253,7 @@ def _is_in_the_way(
         return False
     if is_promotion:
         return record.role is ActiveRole.PROMOTED
-    if clone is not None and clone.has_clone_max and not is_own:
+    if clone is not None and not is_own and counts_leftovers(work, clone):
         # `limits` counts only a clone's own copies, so every machine must fit into `clone-max`.
         machines = sum(node.bundle is None for node in work.nodes) + record.is_stranded
         if clone.clone_max < machines:

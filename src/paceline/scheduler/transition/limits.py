@@ -3,14 +3,14 @@
 Placement counts where things will be. It assumes that whatever must stop does stop. Here, after
 `spread` has found out which stops and demotions cannot run, the copies that stay are counted
 against one (a primitive, a unique instance), `clone-max` and `promoted-max`, and on each node
-against `clone-node-max` and `promoted-node-max`. A configured `clone-max` also counts the copies on
-machines that were replaced.
+against `clone-node-max` and `promoted-node-max`. If a clone may use remote nodes, a configured
+`clone-max` also counts the copies on machines that were replaced.
 """
 
 from collections.abc import Sequence
 
 from paceline.model.identifiers import base_name
-from paceline.scheduler.transition.leftovers import needs_fencing
+from paceline.scheduler.transition.leftovers import counts_leftovers, needs_fencing
 from paceline.scheduler.transition.propagate_flags import describe
 from paceline.scheduler.work import Action, Node, Resource, Role, Work
 
@@ -50,8 +50,9 @@ def block_surplus(work: Work, families: list[Family]) -> bool:
             results.append(_limit(family, "start", 1))
             continue
         first = family[0]
-        is_counted = clone.has_clone_max and needs_fencing(work, first)
-        away = [(first, x) for name, x in stranded if is_counted and name == base_name(first.id)]
+        away = [(first, node) for name, node in stranded if name == base_name(first.id)]
+        if away and not (counts_leftovers(work, clone) and needs_fencing(work, first)):
+            away = []
         results.append(_limit(family, "start", clone.clone_max, clone.clone_node_max, away))
         results.extend(_limit([rsc], "start", 1) for rsc in family if rsc.is_unique)
         if clone.is_promotable:
