@@ -262,3 +262,92 @@ def test_dependent_waits_for_a_resource_that_only_a_custodian_has_a_record_of():
         start(cluster, "node2", "node4")
         assert len(cluster.nodes_of("R")) == len(cluster.nodes_of("user")) == 1
         assert cluster.violations() == []
+
+
+def test_outdated_custody_ends_when_the_node_returns_in_the_same_boot():
+    with calm_cluster(is_empty=True) as cluster:
+        create(cluster, "node2")
+        cluster.change(USE_SBD, "pcs resource unmanage R", "pcs cluster stop node3")
+        cluster.change("pcs resource manage R")
+        cluster.change("pcs constraint location R prefers node1=500")
+        cluster.change("pcs node maintenance node2")
+        cluster.do("pcs cluster stop node1 node2 --force")
+        for node in ("node3", "node1", "node2"):
+            cluster.do("pcs cluster start", on=node)
+            cluster.wait(0.5)
+        cluster.wait(60)
+        assert cluster.nodes_of("R") == ["node1"]
+
+
+@pytest.mark.safety("0.7.0")
+def test_promotion_counts_although_another_custodian_has_an_older_record():
+    promote_on = "pcs constraint location P-clone rule role=Promoted score={} #uname eq {}".format
+    with calm_cluster(nodes=4, is_empty=True) as cluster:
+        cluster.change("pcs resource create P ocf:heartbeat:Stateful promotable")
+        cluster.change(promote_on(1000, "node1"), USE_SBD, "pcs node standby node3")
+        cluster.change("pcs resource unmanage P-clone")
+        cluster.change("pcs cluster stop node3")
+        cluster.change("pcs resource manage P-clone")
+        cluster.change(promote_on(5000, "node2"))
+        cluster.change("pcs node maintenance node2")
+        cut_off(cluster, "node2")
+        stop(cluster, "node1")
+        cluster.world.engine.heal()
+        cluster.wait(10)
+        stop(cluster, "node4")
+        assert stop(cluster, "node2")
+        start(cluster, "node1", "node3", "node4")
+        cluster.wait(60)
+        assert cluster.nodes_of("P", is_promoted=True) == ["node2"]
+
+
+def test_dependent_does_not_start_on_a_crashed_node_that_a_custodian_reports():
+    with calm_cluster(nodes=5, is_empty=True) as cluster:
+        create(cluster, "node2")
+        cluster.push(
+            "pcs resource create user ocf:heartbeat:Dummy",
+            "pcs constraint location user prefers node1=50",
+            "pcs constraint order R then user",
+        )
+        cluster.change(USE_SBD, "pcs resource unmanage R", "pcs cluster stop node5")
+        cluster.change("pcs resource manage R")
+        for node in ("node2", "node3", "node4"):
+            cluster.machine(node).power_off("it has crashed")
+        cluster.wait(30)
+        start(cluster, "node5")
+        cluster.machine("node3").power_on()
+        cluster.wait(120)
+        assert cluster.nodes_of("R") or not cluster.nodes_of("user")
+        cluster.do("pcs stonith confirm node2 --force")
+        cluster.wait(60)
+        assert len(cluster.nodes_of("R")) == len(cluster.nodes_of("user")) == 1
+
+
+@pytest.mark.safety("0.7.0")
+@pytest.mark.parametrize(
+    ("change", "is_clean"),
+    [
+        ("pcs resource enable S", False),
+        ("pcs resource meta P-clone promoted-max=1", False),
+        ("pcs resource meta S priority=1", True),
+    ],
+    ids=["start", "promotion", "nothing new"],
+)
+def test_custodian_counts_only_until_the_node_activates_something_else(change, is_clean):
+    with calm_cluster(is_empty=True) as cluster:
+        create(cluster, "node2")
+        cluster.push(
+            "pcs resource create S ocf:heartbeat:Dummy key=s --disabled",
+            "pcs constraint location S prefers node2=50",
+            "pcs resource create P ocf:heartbeat:Stateful promotable promoted-max=0",
+            "pcs constraint location P-clone rule role=Promoted score=1000 #uname eq node2",
+            "pcs constraint location P-clone avoids node1 node3",
+        )
+        cluster.change(USE_SBD, "pcs property set no-quorum-policy=ignore")
+        cluster.change("pcs resource unmanage R")
+        cluster.change("pcs cluster stop node3")
+        cluster.change("pcs resource manage R", change)
+        cluster.do("pcs cluster stop node1 --force", on="node2")
+        cluster.wait(10)
+        cluster.do("pcs node maintenance node2", on="node2")
+        assert stop(cluster, "node2") is is_clean

@@ -40,8 +40,8 @@ WITH_NEIGHBOURS = 6
 """From this feature level on, a record names the similar resources that have run beside it."""
 WITH_UNFINISHED_DEMOTIONS = 8
 """From this feature level on, a demotion in flight on a lost member marks its record."""
-WITH_COUNTED_STRANDED = 8
-"""From this feature level on, the interlock counts stranded records against `clone-max`."""
+WITH_DISMISSED_CUSTODIANS = 8
+"""From this feature level on, a node's custodians count only until it activates something else."""
 
 
 def has_activations(state: State) -> bool:
@@ -112,7 +112,18 @@ def put_activation(state: State, record: Activation) -> None:
         is_same = old is not None and old.service == record.service
         kept.append(replace(record, beside=old.beside if old and is_same else ()))
         state.locks.drop(record.resource)
+        was_promoted = old is not None and old.role is ActiveRole.PROMOTED
+        if not is_same or (record.role is ActiveRole.PROMOTED and not was_promoted):
+            _dismiss_custodians(state, record.node)
     _store(state, name, kept)
+
+
+def _dismiss_custodians(state: State, node: NodeName) -> None:
+    """Stop counting on the members that left with a node's records: theirs are now incomplete."""
+    if state.core.value.level >= WITH_DISMISSED_CUSTODIANS:
+        for custodian, nodes in state.witnesses.items():
+            if custodian != node and node in nodes:
+                state.witnesses.put(custodian, tuple(each for each in nodes if each != node))
 
 
 def apply_proof(state: State, proof: Activation) -> None:
@@ -352,7 +363,7 @@ def merge_activations(state: State, hellos: Sequence[Hello], *, had_activations:
             state.nodes.put(hello.node, replace(row, machine=machine))
         enter_boot(state, hello.node, hello.boot_id, machine)
         if hello.owned is not None:  # Otherwise it reports no records.
-            _unmark_demotions(state, hello.node)
+            _unmark_guesses(state, hello.node)
         for record in hello.activations:
             known = find_activation(state, hello.node, record.resource)
             is_promoted_here = known is not None and known.role is ActiveRole.PROMOTED
@@ -367,14 +378,14 @@ def merge_activations(state: State, hellos: Sequence[Hello], *, had_activations:
                 record_history(state, node)
 
 
-def _unmark_demotions(state: State, node: NodeName) -> None:
-    """Take back the guess that a lost member's demotions were interrupted. Its Hello knows.
+def _unmark_guesses(state: State, node: NodeName) -> None:
+    """Take back the guess that a member's demotions or stops were interrupted. Its Hello knows.
 
     It may have finished them and stopped the resources. No probe could then end a marked record.
     """
     if state.core.value.level >= WITH_UNFINISHED_DEMOTIONS:
         for record in activations_on(state, node):
-            if record.interrupted == "demote":
+            if record.interrupted in ("demote", "stop"):
                 _replace_record(state, record, replace(record, interrupted=""))
 
 

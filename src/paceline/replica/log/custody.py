@@ -14,7 +14,15 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from paceline.replica.log.apply_activations import find_activation, load_activation
+from paceline.model.activation import Activation, ActiveRole
+from paceline.model.identifiers import NodeName
+from paceline.replica.log.apply_activations import (
+    activations_on,
+    drop_activation,
+    find_activation,
+    load_activation,
+    note_interruption,
+)
 from paceline.replica.log.entries import Hello
 from paceline.replica.log.tables import Presence, State
 from paceline.replica.log.views import Proposal
@@ -38,16 +46,34 @@ def merge_custody(state: State, proposal: Proposal) -> None:
         row = state.nodes.get(record.node)
         if row is None or row.presence in _KNOWN:
             continue
+        if row.presence is not Presence.UNSEEN:
+            _doubt_resources(state, row.name)
         boot_id = row.boot_id or record.boot_id
         state.nodes.put(row.name, replace(row, presence=Presence.UNSEEN, boot_id=boot_id))
         state.watchdogs.drop(row.name)
-        if find_activation(state, row.name, record.resource) is None:
-            # It may have been stopped since. The mark keeps its dependents from starting.
-            load_activation(state, replace(record, interrupted="stop"))
+        _add_record(state, record)
     if proposal.is_majority and not electors:
         for row in state.nodes.values():
             if row.presence is not Presence.PRESENT:
                 state.watchdogs.drop(row.name)
+
+
+def _doubt_resources(state: State, node: NodeName) -> None:
+    """Keep dependents from starting on what a lost node ran: it may have crashed."""
+    state.history_of(node).clear()
+    for record in activations_on(state, node):
+        note_interruption(state, node, record.resource, "stop")
+
+
+def _add_record(state: State, reported: Activation) -> None:
+    """Add a reported record. Of two for the same copy, a promoted one counts."""
+    known = find_activation(state, reported.node, reported.resource)
+    if known is not None:
+        if known.role is ActiveRole.PROMOTED or reported.role is not ActiveRole.PROMOTED:
+            return
+        drop_activation(state, known)
+    # It may have been stopped since. The mark keeps its dependents from starting.
+    load_activation(state, replace(reported, interrupted="stop"))
 
 
 def _find_electors(hellos: Sequence[Hello]) -> list[Hello]:
