@@ -351,3 +351,15 @@ def test_custodian_counts_only_until_the_node_activates_something_else(change, i
         cluster.wait(10)
         cluster.do("pcs node maintenance node2", on="node2")
         assert stop(cluster, "node2") is is_clean
+
+
+def test_node_has_stayed_across_a_restart_of_its_daemon_but_not_once_it_leaves():
+    with calm_cluster(is_empty=True) as cluster:
+        machine = cluster.machine("node3")
+        machine.kill_daemon()
+        machine.start_daemon()
+        disk = machine.daemon.replica._disk
+        assert disk.has_stayed
+        cluster.wait(10)
+        stop(cluster, "node3")
+        assert not disk.has_stayed
