@@ -37,6 +37,12 @@ def test_secret_is_masked_however_it_is_escaped(spelling: str) -> None:
     assert Secrets([AWKWARD]).mask(text) == f"before x{MASK}y after"
 
 
+@pytest.mark.parametrize("spelling", SPELLINGS)
+def test_secret_is_masked_with_any_control_character(spelling: str) -> None:
+    secret = f"CANARY1{''.join(map(chr, range(32)))}x"
+    assert Secrets([secret]).mask(f"({SPELLINGS[spelling](secret)})") == f"({MASK})"
+
+
 @given(st.text(max_size=30), st.sampled_from(["plain", "xml", "html", "json", "url", "form"]))
 def test_any_long_secret_is_masked(middle: str, spelling: str) -> None:
     secret = f"CANARY1{middle}x"

@@ -59,7 +59,8 @@ _BARE_LOGIN = re.compile(r"(?<=\w:)(?<!systemd:)(?<!service:)(?!//)\S{1,256}(?=@
 _LETTERS_AND_DIGITS = re.compile("[A-Za-z0-9]+")
 _ESCAPES = {
     "&": ("&amp;",), "<": ("&lt;",), ">": ("&gt;",), '"': ("&quot;",), " ": (r"\+",),
-    "'": ("&apos;", r"'\\''", "'\"'\"'"), "\n": (r"\\n", r" \| "), "\t": (r"\\t",), "\r": (r"\\r",),
+    "'": ("&apos;", r"'\\''", "'\"'\"'"), "\n": (r"\\{1,2}n", r" \| "),
+    "\t": (r"\\{1,2}t",), "\r": (r"\\{1,2}r",), "\b": (r"\\{1,2}b",), "\f": (r"\\{1,2}f",),
 }  # fmt: skip
 RecordT = TypeVar("RecordT")
 
