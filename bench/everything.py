@@ -126,7 +126,7 @@ PARTS = (
     _part("history", 1, "", "4"),
     _part("idle_commands", 3, "--pairs 1", "--pairs 1", packages="--alternatives"),
     _part("idle_services", 8, "", "2 --seconds 1", packages="--tests"),
-    _part("file_sync", 6, "", "100 --runs 1", packages="--tests"),
+    _part("file_sync", 6, "", "100 --runs 1", packages="--tests --alternatives"),
     _part("monitoring", 1, "", "--seconds 1"),
     _part("small_files", 3, "", "--every 100", files=("small-files",), needs_kits=True),
     _part("agreement", 3, needs_kits=True),

@@ -210,6 +210,7 @@ missing_alternatives() {
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || say postgresql - "the database that fails over"
     [ -d $alternatives ] || say alternatives - "keepalived, Patroni and etcd, unpacked in $alternatives"
     [ ! -d $alternatives ] || [ -d $alternatives-dns ] || say alternatives - "Unbound and dig, unpacked in $alternatives-dns"
+    have rsync || say rsync - "what the sync of files is compared with"
     missing_bmcs
     missing_witness
 }
