@@ -12,6 +12,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import msgspec
+import peer
 from numbers_given import positive
 from origin import RESULTS, Origin, origin_now
 
@@ -159,6 +160,7 @@ def main(words: list[str]) -> int:
     parser.add_argument("--runs", type=positive, default=3)
     parser.add_argument("--no-record", action="store_true", help="write no results")
     given = parser.parse_args(words)
+    peer.install("--tests --alternatives")
     rows: dict[int, Row] = {}
     with open_site(SERVERS["nginx"]) as site:
         site.run(TARGET, RSYNC_DAEMON)

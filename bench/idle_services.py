@@ -11,6 +11,7 @@ import time
 from pathlib import Path
 
 import msgspec
+import peer
 from numbers_given import positive
 from origin import RESULTS, Origin, origin_now
 
@@ -86,6 +87,7 @@ def main(words: list[str]) -> int:
     given = parser.parse_args(words)
     if max(given.counts) > SERVICES_MAX:
         parser.error(f"at most {SERVICES_MAX} services")
+    peer.install("--tests")
     rows: dict[int, list[float]] = {}
     with open_site(SERVERS["nginx"]) as site:
         for name in NAMES:
