@@ -43,6 +43,17 @@ def test_secret_is_masked_with_any_control_character(spelling: str) -> None:
     assert Secrets([secret]).mask(f"({SPELLINGS[spelling](secret)})") == f"({MASK})"
 
 
+@pytest.mark.parametrize("spelling", SPELLINGS)
+@pytest.mark.parametrize("character", "\n\t\x01\"' $&é😀")
+def test_secret_with_many_backslashes_is_found_or_given_up_without_trying_all_splits(
+    character: str, spelling: str
+) -> None:
+    secret = "CANARY1" + f"a\\{character}" * 60 + "end"
+    text = f"({SPELLINGS[spelling](secret)})"
+    assert Secrets([secret]).mask(text) == f"({MASK})"
+    assert Secrets([secret]).mask(text.replace("end", "enough")).endswith("enough)")
+
+
 @given(st.text(max_size=30), st.sampled_from(["plain", "xml", "html", "json", "url", "form"]))
 def test_any_long_secret_is_masked(middle: str, spelling: str) -> None:
     secret = f"CANARY1{middle}x"

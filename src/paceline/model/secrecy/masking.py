@@ -10,6 +10,7 @@ the gaps would give the password away. So how a value is looked for depends on w
 
 import re
 from collections.abc import Iterable, Iterator
+from itertools import pairwise
 from typing import TypeVar, cast
 
 from msgspec import Struct
@@ -59,9 +60,9 @@ _BARE_LOGIN = re.compile(r"(?<=\w:)(?<!systemd:)(?<!service:)(?!//)\S{1,256}(?=@
 _LETTERS_AND_DIGITS = re.compile("[A-Za-z0-9]+")
 _ESCAPES = {
     "&": ("&amp;",), "<": ("&lt;",), ">": ("&gt;",), '"': ("&quot;",), " ": (r"\+",),
-    "'": ("&apos;", r"'\\''", "'\"'\"'"), "\n": (r"\\{1,2}n", r" \| "),
-    "\t": (r"\\{1,2}t",), "\r": (r"\\{1,2}r",), "\b": (r"\\{1,2}b",), "\f": (r"\\{1,2}f",),
+    "'": ("&apos;", r"'\\''", "'\"'\"'"), "\n": (r" \| ",),
 }  # fmt: skip
+_JSON_LETTERS = {"\n": "n", "\t": "t", "\r": "r", "\b": "b", "\f": "f"}
 RecordT = TypeVar("RecordT")
 
 
@@ -197,22 +198,29 @@ def _longest_run(value: str) -> str:
 
 def _any_spelling(value: str) -> str:
     """Return a pattern for the value in which each character may be escaped in its own way."""
-    # A run of backslashes is matched as one, or the ways to split it would grow exponentially.
-    return "".join(map(_spellings, re.sub(r"\\+", r"\\", value)))
+    # A run of backslashes is matched as one, with those that escape the next character. Otherwise
+    # the ways to split them would grow exponentially.
+    characters = re.sub(r"\\+", r"\\", value)
+    return "".join(
+        _spellings(each, follows_backslash=before == "\\")
+        for before, each in pairwise(f" {characters}")
+    )
 
 
-def _spellings(character: str) -> str:
+def _spellings(character: str, *, follows_backslash: bool) -> str:
     if character.isascii() and character.isalnum():
         return character
     if character == "\\":
-        return r"(?:\\|%5[cC]){1,64}"
+        return r"(?:\\|%5[cC]){1,67}"
+    escape, quotes = (r"\\", "") if follows_backslash else (r"\\{1,2}", r"\\{0,3}")
     code = ord(character)
     in_url = "".join(f"%{byte:02x}" for byte in character.encode(errors="surrogatepass"))
     units = character.encode("utf-16-be", errors="surrogatepass").hex(" ", 2).split()
-    in_json = "".join(rf"\\{{1,2}}u{unit}" for unit in units)
+    in_json = escape + r"\\{1,2}".join(f"u{unit}" for unit in units)
     numbered = rf"(?i:{in_url}|{in_json}|\\x{code:02x}|&#0*{code};|&#x0*{code:x};)"
-    plain = rf"\\{{0,3}}{re.escape(character)}"
-    return f"(?:{'|'.join((*_ESCAPES.get(character, ()), numbered, plain))})"
+    lettered = [escape + letter for letter in _JSON_LETTERS.get(character, "")]
+    plain = quotes + re.escape(character)
+    return f"(?:{'|'.join((*lettered, *_ESCAPES.get(character, ()), numbered, plain))})"
 
 
 def _masked(text: str, spans: Iterable[Span]) -> str:
