@@ -220,26 +220,38 @@ def clone_of(name, *pairs):
     return f'<clone id="{name}s">{options}{service(name, key="x")}</clone>'
 
 
-def replace_worker2_in_maintenance(site, resources, constraints=""):
-    site.configure(resources, constraints, maintenance_mode="true")
+def replace_worker2_in_maintenance(site, resources, constraints="", **options):
+    site.configure(resources, constraints, maintenance_mode="true", **options)
     site.stop("worker2")
     site.switch_off(site.bus["worker2"].machine_id)
     site.replace_machine("worker2", "new")
-    site.configure(resources, constraints)
+    site.configure(resources, constraints, **options)
     site.wait(10)
 
 
-@pytest.mark.parametrize("has_remote", [False, True])
-def test_replaced_standby_does_not_take_the_place_of_the_primary(make, has_remote):
-    site = make(names=("worker1", "worker2"))
+def confine(clone, how, members):
+    """Return the constraints and the options that keep a clone off the remote node `far`."""
+
+    def allow(resource, discovery=""):
+        return "".join(prefers(resource, node, 0, discovery) for node in members)
+
+    if how == "opt-in":
+        return allow(clone) + allow("far") + allow("power"), {"symmetric_cluster": "false"}
+    return allow(clone, how) if how == "exclusive" else prefers(clone, "far", "-INFINITY"), {}
+
+
+@pytest.mark.parametrize("how", ["no remote node", "ban", "opt-in", "exclusive"])
+def test_replaced_standby_does_not_take_the_place_of_the_primary(make, how):
+    members, has_remote = ("worker1", "worker2"), how != "no remote node"
+    site = make(names=members)
     site.add_remote("one")
     resources = far("one") * has_remote + clone_of("R", ("promotable", "true"), ("clone-max", 2))
-    ban = prefers("Rs", "far", "-INFINITY") * has_remote
-    site.configure(resources, ban)
+    constraints, options = confine("Rs", how, members) if has_remote else ("", {})
+    site.configure(resources, constraints, **options)
     site.score("R", worker1=100)
-    replace_worker2_in_maintenance(site, resources, ban)
-    site.configure(resources, ban, attributes={"worker1": {"standby": "true"}})
-    site.configure(resources, ban)
+    replace_worker2_in_maintenance(site, resources, constraints, **options)
+    site.configure(resources, constraints, attributes={"worker1": {"standby": "true"}}, **options)
+    site.configure(resources, constraints, **options)
     site.wait(10)
     assert site.services == {("worker1", "x"): "promoted", ("new", "x"): "started"}
 
@@ -259,3 +271,32 @@ def test_remote_node_that_a_renamed_clone_may_not_use_does_not_make_it_wait(make
     site.failing["stop", "worker3"] = 1
     site.configure(far("one") + clone_of("S", ("clone-max", 3)), prefers("Ss", "far", "-INFINITY"))
     assert site.where() == ["worker1", "worker2", "worker3"]
+
+
+DISLIKE = '<rsc_location id="d" rsc="Rs" node="far" score="-5"/>'
+PROMOTED_BAN = '<rsc_location id="b" rsc="Rs" node="far" role="Promoted" score="-INFINITY"/>'
+MEMBERS = ("worker1", "worker2", "worker3")
+
+
+@pytest.mark.safety("0.7.0")
+@pytest.mark.parametrize(
+    "how", ["negative score", "promoted ban", "other is banned", "opt-in", "exclusive"]
+)
+def test_instance_on_a_replaced_machine_counts_while_any_remote_node_may_run_the_clone(make, how):
+    other, (constraints, options) = "", confine("Rs", how, (*MEMBERS, "far"))
+    if how == "negative score":
+        constraints = prefers("Rs", "far", 10) + DISLIKE
+    elif how == "promoted ban":
+        constraints = PROMOTED_BAN
+    elif how == "other is banned":
+        other = service("other", agent="remote", server="three")
+        constraints = prefers("Rs", "other", "-INFINITY")
+    site, clone = make(), clone_of("R", ("clone-max", 4))
+    for name in ("one", "two", "three"):
+        site.add_remote(name)
+    site.configure(far("one") + other + clone, constraints, **options)
+    assert site.where() == ["one", *MEMBERS]
+    unmanaged = clone_of("R", ("clone-max", 4), ("is-managed", "false"))
+    for each in (unmanaged, clone):
+        site.configure(far("two") + other + each, constraints, **options)
+    assert site.where() == ["one", *MEMBERS]

@@ -227,14 +227,18 @@ def counts_leftovers(work: Work, clone: Resource) -> bool:
     For any other, a limit of at least the number of members means "once on each member". A leftover
     must not take the place of such an instance, which may be the only one that can be promoted.
     """
-    banned = {
+    remotes = {node.name for node in work.nodes if node.is_remote and node.bundle is None}
+    if not work.options.is_symmetric:
+        remotes &= {name for rsc in clone.walk() for x in rsc.location_list for name in x.scores}
+    if clone.exclusive_discovery:
+        remotes &= {name for name, mode in clone.discovery.items() if mode == "exclusive"}
+    remotes -= {
         name
         for location in clone.location_list
         for name, score in location.scores.items()
         if location.role is Role.UNKNOWN and score <= MINUS_INFINITY
     }
-    remotes = {node.name for node in work.nodes if node.is_remote and node.bundle is None}
-    return clone.has_clone_max and not remotes <= banned
+    return clone.has_clone_max and bool(remotes)
 
 
 def _is_in_the_way(
