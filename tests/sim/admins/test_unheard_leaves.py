@@ -363,3 +363,42 @@ def test_node_has_stayed_across_a_restart_of_its_daemon_but_not_once_it_leaves()
         cluster.wait(10)
         stop(cluster, "node3")
         assert not disk.has_stayed
+
+
+@pytest.mark.safety("0.7.0")
+@pytest.mark.parametrize(
+    ("change", "is_clean"),
+    [
+        ("pcs resource enable S", False),
+        ("pcs resource meta P-clone promoted-max=1", False),
+        ("pcs resource disable T", True),
+    ],
+    ids=["start", "promotion", "stop"],
+)
+def test_custodian_does_not_count_for_what_is_activated_while_it_leaves(change, is_clean):
+    with calm_cluster(is_empty=True) as cluster:
+        create(cluster, "node2")
+        cluster.push(
+            "pcs resource create S ocf:heartbeat:Dummy key=s --disabled",
+            "pcs resource create T ocf:heartbeat:Dummy key=t",
+            "pcs resource create P ocf:heartbeat:Stateful promotable promoted-max=0",
+            "pcs constraint location P-clone rule role=Promoted score=1000 #uname eq node2",
+            *(f"pcs constraint location {x} avoids node1 node3" for x in ("S", "T", "P-clone")),
+        )
+        cluster.change(USE_SBD, "pcs property set no-quorum-policy=ignore")
+        cluster.change("pcs resource unmanage R")
+        custodian = cluster.machine("node3")
+        custodian.disk.slow_us = 500_000
+        cluster.world.operators.type(Line(argv=("pcs", "cluster", "stop", "--force")), custodian)
+        while not custodian.daemon.replica._disk._has_left:
+            cluster.wait(0.01)
+        cluster.world.operators.type(Line(argv=tuple(change.split())), cluster.machine("node2"))
+        while custodian.leave is None:
+            cluster.wait(0.01)
+        custodian.power_off("its last write is lost")
+        cluster.wait(10)
+        cluster.change("pcs resource manage R")
+        cluster.do("pcs cluster stop node1 --force", on="node2")
+        cluster.wait(10)
+        cluster.do("pcs node maintenance node2", on="node2")
+        assert stop(cluster, "node2") is is_clean

@@ -27,7 +27,7 @@ from paceline.model.plan import Agent, PlannedAction
 from paceline.model.service_identity import fingerprint_of, may_be_same
 from paceline.model.status import HistoryEntry, Reach
 from paceline.replica.activations import activated_by, is_recorded, record_of
-from paceline.replica.log.entries import Hello
+from paceline.replica.log.entries import Hello, Left
 from paceline.replica.log.history_rows import is_promoted, is_stopped, rows_by_resource
 from paceline.replica.log.interlock import Limits
 from paceline.replica.log.tables import Presence, ShutdownLock, State
@@ -112,10 +112,34 @@ def put_activation(state: State, record: Activation) -> None:
         is_same = old is not None and old.service == record.service
         kept.append(replace(record, beside=old.beside if old and is_same else ()))
         state.locks.drop(record.resource)
-        was_promoted = old is not None and old.role is ActiveRole.PROMOTED
-        if not is_same or (record.role is ActiveRole.PROMOTED and not was_promoted):
+        if _activates_more(record, old):
             _dismiss_custodians(state, record.node)
     _store(state, name, kept)
+
+
+def _activates_more(record: Activation, old: Activation | None) -> bool:
+    """Return whether a record has another service or a higher role than an older one."""
+    if old is None or old.service != record.service:
+        return True
+    return record.role is ActiveRole.PROMOTED and old.role is not ActiveRole.PROMOTED
+
+
+def put_custodian(state: State, entry: Left) -> None:
+    """Store whose custodian a member is, without those that activated more while it left."""
+    nodes = entry.witness_of
+    if entry.journaled is not None and state.core.value.level >= WITH_DISMISSED_CUSTODIANS:
+        known = {(x.node, x.resource): x for x in entry.journaled if not x.is_stranded}
+        nodes = tuple(
+            node
+            for node in nodes
+            if node == entry.node
+            or node in state.remotes
+            or not any(
+                _activates_more(record, known.get((node, record.resource)))
+                for record in activations_on(state, node)
+            )
+        )
+    state.witnesses.put(entry.node, nodes)
 
 
 def _dismiss_custodians(state: State, node: NodeName) -> None:

@@ -22,6 +22,7 @@ from paceline.replica.log.apply_activations import (
     forget_inactive,
     has_activations,
     note_interruption,
+    put_custodian,
 )
 from paceline.replica.log.apply_remotes import forget_arrivals, lose_holders
 from paceline.replica.log.entries import GraceOver, Guarded, Hello, Left
@@ -210,7 +211,7 @@ def apply_departure(
             return "not-yours"
         mark_node_down(state, entry.node, Presence.LEFT, is_fenced=False)
         if state.core.value.level >= WITH_ANSWERED_LEAVES:
-            state.witnesses.put(entry.node, entry.witness_of)
+            put_custodian(state, entry)
         happened.append(
             NodeChanged(node=entry.node, before=row.presence.value, after=Presence.LEFT.value)
         )

@@ -512,6 +512,9 @@ class Left(Struct, frozen=True, gc=False, kw_only=True, tag="Left"):
     """The members and remote nodes whose custodian the sender is: its journal keeps their records,
     because they may leave resources running after it has gone. The sender is listed too if its
     journal records its own leave."""
+    journaled: tuple[Activation, ...] | None = None
+    """The members' records in the sender's journal. A member may have gained another before this
+    entry is delivered. None if the sender's release does not report them."""
 
 
 class GraceOver(Struct, frozen=True, gc=False, kw_only=True, tag="GraceOver"):

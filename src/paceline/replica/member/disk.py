@@ -108,6 +108,11 @@ class Disk:
         """The records on remote nodes that a member with a newer journal may never have seen."""
         return self._left_running[1] if self._may_be_outdated() else ()
 
+    @property
+    def member_records(self) -> tuple[Activation, ...]:
+        """The records of members that the last write of the journal includes."""
+        return tuple(record for left in self._left_running[0] for record in left.records)
+
     def find_custody(self) -> tuple[Activation, ...]:
         """Return the records of nodes that have left or are unseen, if nodes fence themselves."""
         records = tuple(

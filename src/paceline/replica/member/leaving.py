@@ -195,6 +195,7 @@ class Leaving:
                 boot_id=me.boot_id,
                 incarnation=me.incarnation,
                 witness_of=() if is_writing else (me.node, *self._witness_of),
+                journaled=self._disk.member_records,
             )
         )
 
