@@ -402,3 +402,47 @@ def test_custodian_does_not_count_for_what_is_activated_while_it_leaves(change, 
         cluster.wait(10)
         cluster.do("pcs node maintenance node2", on="node2")
         assert stop(cluster, "node2") is is_clean
+
+
+@pytest.mark.safety("0.7.0")
+@pytest.mark.parametrize("has_watchdogs", [False, True], ids=["sbd", "watchdogs"])
+def test_outdated_record_of_a_custodian_does_not_vouch_for_other_resources(has_watchdogs):
+    with calm_cluster(is_empty=True, has_watchdogs=has_watchdogs) as cluster:
+        create(cluster, "node2")
+        cluster.push(
+            "pcs resource create S ocf:heartbeat:Dummy key=s --disabled",
+            "pcs constraint location S prefers node2=50",
+            "pcs property set no-quorum-policy=freeze",
+        )
+        cluster.change(*[USE_SBD] * (not has_watchdogs), "pcs resource unmanage R")
+        cluster.change("pcs cluster stop node3")
+        cluster.change("pcs resource enable S")
+        cluster.world.engine.cut([frozenset({2})])
+        cluster.machine("node1").power_off("it has crashed")
+        cluster.wait(1)
+        cluster.machine("node1").power_on()
+        cluster.do("pcs cluster start", on="node3")
+        cluster.wait(90)
+        assert cluster.violations() == []
+        cluster.machine("node2").power_off("as the overview asks")
+        cluster.do("pcs stonith confirm node2 --force")
+        cluster.wait(10)
+        assert cluster.nodes_of("S") in (["node1"], ["node3"])
+
+
+@pytest.mark.parametrize("has_watchdogs", [False, True], ids=["sbd", "watchdogs"])
+def test_node_that_left_resources_running_may_start_late_after_a_full_stop(has_watchdogs):
+    with calm_cluster(is_empty=True, has_watchdogs=has_watchdogs) as cluster:
+        create(cluster, "node2")
+        cluster.change("pcs resource create S ocf:heartbeat:Dummy key=s")
+        cluster.change(*[USE_SBD] * (not has_watchdogs), "pcs resource unmanage R")
+        cluster.do("pcs cluster stop --all")
+        cluster.wait(5)
+        start(cluster, "node1", "node3")
+        cluster.wait(120)
+        assert "stonith confirm node2" in cluster.run("paceline overview").out
+        start(cluster, "node2")
+        cluster.wait(60)
+        assert cluster.events("R") == ["start R node2"]
+        assert len(cluster.nodes_of("S")) == 1
+        assert (cluster.fenced(), cluster.violations()) == ([], [])

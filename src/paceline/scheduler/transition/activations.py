@@ -36,9 +36,6 @@ def read_with_records(work: Work, node: Node, read_history: Callable[[Node], Non
         if read_history is not None:
             read_history(node)
         return
-    if node.is_unseen and _is_fenced_by_itself(work, node):
-        # By the journal it left cleanly, so start-up fencing would succeed and stop nothing.
-        node.is_unclean = False
     is_kept = is_awaited(work, node) and not node.in_maintenance
     # While it counts as in maintenance, what is active there does not make the node unclean.
     node.in_maintenance |= is_kept
