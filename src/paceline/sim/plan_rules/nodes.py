@@ -2,7 +2,6 @@
 
 from collections.abc import Collection
 
-from paceline.model.configuration import Primitive
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import NodeKind, NodeStatus
 from paceline.model.values.booleans import parse_flag
@@ -44,19 +43,8 @@ class Members:
             if not options.has_fencing:
                 if state.is_pending:
                     self.down.add(name)
-            elif not state.is_seen and state.activations and _fence_themselves(snapshot):
-                # Exemption: it left cleanly, so no sbd or watchdog runs. Its copies still count.
-                continue
             elif _is_unclean(state, options, is_leaving=is_leaving):
                 self.unclean.add(name)
-
-
-def _fence_themselves(snapshot: Snapshot) -> bool:
-    """Say whether fencing relies on a watchdog or on sbd."""
-    return snapshot.status.has_watchdog_fencing or any(
-        isinstance(each, Primitive) and each.agent.agent_type == "fence_sbd"
-        for each in snapshot.configuration.resources
-    )
 
 
 def _is_unclean(state: NodeStatus, options: Options, *, is_leaving: bool) -> bool:
