@@ -32,7 +32,7 @@ from paceline.replica.remote.messages import Hold
 MAGIC = b"PCLN"
 FORMAT = 1
 """The wire format that this release writes. It grows when older releases cannot read an entry."""
-FEATURE_LEVEL = 8
+FEATURE_LEVEL = 9
 """The rules that this release can apply. The cluster works at the lowest level of its members.
 
     2: a fencing lists the members that can carry it out; attribute changes can delay the next plan.
@@ -46,6 +46,7 @@ FEATURE_LEVEL = 8
     7: no new entries; all members know the kinds and options of services that came after 0.5.0.
     8: no new entries; a node that was fenced without quorum is still awaited for its journal, and a
        demotion counts as interrupted as soon as its daemon is gone.
+    9: no view forms with a node that was counted as off while it ran resources.
 """
 COMPRESSED = 1
 """The flag of a frame whose body is compressed with zlib."""
