@@ -63,3 +63,52 @@ class Clock:
             act, moment.act = moment.act, None
             act()
         self.now_us = max(self.now_us, end_us)
+
+
+class PausableClock(Clock):
+    """The time of one machine or device, which stands still while it is paused."""
+
+    def __init__(self, world: Clock) -> None:
+        """Begin in step with the world. Unlike a `Clock`, it needs nobody to run it."""
+        self._world = world
+        self._lost_us = 0
+        self._paused_at_us: int | None = None
+        self._held: list[Act] = []
+
+    @property
+    def now_us(self) -> int:  # type: ignore[override]  # Only the world's time can be set.
+        """Return the world's time, less all pauses."""
+        paused_at_us = self._paused_at_us
+        return (self._world.now_us if paused_at_us is None else paused_at_us) - self._lost_us
+
+    def pause(self) -> None:
+        """Stand still."""
+        if self._paused_at_us is None:
+            self._paused_at_us = self._world.now_us
+
+    def resume(self) -> None:
+        """Go on from where it stood."""
+        if self._paused_at_us is not None:
+            self._lost_us += self._world.now_us - self._paused_at_us
+            self._paused_at_us = None
+            held, self._held = self._held, []
+            for act in held:
+                self._world.after_us(0, act)
+
+    def at_us(self, at_us: int, act: Act) -> Moment:
+        """Let `act` happen at a moment of this clock."""
+        moment = Moment(act)
+
+        def act_if_due() -> None:
+            if moment.act is None:
+                return
+            if self._paused_at_us is not None:
+                self._held.append(act_if_due)
+            elif self.now_us < at_us:
+                self._world.at_us(at_us + self._lost_us, act_if_due)
+            else:
+                moment.act = None
+                act()
+
+        self._world.at_us(at_us + self._lost_us, act_if_due)
+        return moment

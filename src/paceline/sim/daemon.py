@@ -216,7 +216,7 @@ class Daemon:
         self._pid = pid
         self._wiring = wiring
         self.release = release
-        self._frozen_at_us = 0
+        self._frozen_at_ms = 0
         self._engine_life = 0
         self._is_connected = False
         self._turn: Moment | None = None
@@ -268,13 +268,13 @@ class Daemon:
         """Stop its loop; what comes meanwhile waits."""
         if not self.is_frozen:
             self.is_frozen = True
-            self._frozen_at_us = self._trace.now_us
+            self._frozen_at_ms = self._around.boot_ms()
 
     def thaw(self) -> None:
         """Let its loop go on: it notices the stall before anything that waited."""
         if self.is_frozen and self.is_alive:
             self.is_frozen = False
-            stalled_ms = (self._trace.now_us - self._frozen_at_us) // MS
+            stalled_ms = self._around.boot_ms() - self._frozen_at_ms
             if stalled_ms >= FROZEN_LONG_MS:
                 self._fresh_at_us = self._trace.now_us + NOTICED_MS * MS
             if stalled_ms >= STALL_MS_MIN and self._wiring.tells_stalls:

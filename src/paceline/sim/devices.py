@@ -108,6 +108,8 @@ class FenceDevices:
         """Called when a command has cut the power of its target."""
         self.runs_sbd: Callable[[NodeName], bool] | None = None
         """Set where the device is sbd: whether a node would read a message."""
+        self.reads_later: Callable[[LedgerEntry], bool] = lambda command: False
+        """Where the device is sbd: leave the message for a paused node, and say that it is one."""
 
     def execute(
         self,
@@ -237,7 +239,9 @@ class FenceDevices:
         machine = self._machines.get(entry.target)
         if machine is None:
             return
-        if self.runs_sbd is not None and not self.runs_sbd(entry.target):
+        if self.runs_sbd is not None and (
+            not self.runs_sbd(entry.target) or self.reads_later(entry)
+        ):
             entry.acted_us = self._clock.now_us
             return
         if entry.task in ("off", "reboot"):

@@ -65,6 +65,10 @@ COMMAND_KINDS: dict[str, int] = {"rebuild": 8, "stale-start": 8}
 """So are these, which also need administrators who use real commands."""
 NETWORK_KINDS: dict[str, int] = {"cable": 25, "client-cable": 10, "gateway": 10}
 """So are these. They concern the clients' network, and `cable` Corosync's links too."""
+PAUSE_KINDS: dict[str, int] = {"pause": 25}
+"""So is this: a freeze that includes the watchdog. A swarm run turns some freezes into pauses."""
+CLOCKS = ("jumps", "stands")
+"""What a machine's clock does about a pause."""
 REMOTE_KINDS: dict[str, int] = {
     "remote-crash": 15,
     "remote-cut": 15,
@@ -130,6 +134,7 @@ def read_kinds(text: str) -> tuple[str, ...]:
     """
     named = [kind for kind in text.split(",") if kind]
     known = KINDS | REMOTE_KINDS | QDEVICE_KINDS | SWARM_KINDS | COMMAND_KINDS | NETWORK_KINDS
+    known |= PAUSE_KINDS
     unknown = [kind for kind in named if kind not in known and kind != "classic"]
     if unknown:
         raise ValueError(f"no such fault: {', '.join(unknown)} (valid faults: {', '.join(known)})")
@@ -157,7 +162,7 @@ def draw_faults(
     """
     known = KINDS | (REMOTE_KINDS if remotes else {}) | (QDEVICE_KINDS if has_quorum_device else {})
     if kinds:
-        known |= SWARM_KINDS | COMMAND_KINDS | NETWORK_KINDS
+        known |= SWARM_KINDS | COMMAND_KINDS | NETWORK_KINDS | PAUSE_KINDS
     weights = [(kind, weight) for kind, weight in known.items() if not kinds or kind in kinds]
     stretch = 1
     if is_swarm:
@@ -186,6 +191,20 @@ def with_long_absence(faults: tuple[Fault, ...], node: int) -> tuple[Fault, ...]
     )
 
 
+def with_pauses(faults: tuple[Fault, ...], chance: Chance) -> tuple[Fault, ...]:
+    """Return the faults with about half of the freezes as pauses."""
+    return tuple(
+        _as_pause(fault, chance) if fault.kind == "freeze" and chance.percent(50) else fault
+        for fault in faults
+    )
+
+
+def _as_pause(fault: Fault, chance: Chance) -> Fault:
+    """Half of the pauses outlast any wait for a watchdog."""
+    lasts_ms = fault.lasts_ms + chance.pick([0, ABSENCE_MS])
+    return replace(fault, kind="pause", lasts_ms=lasts_ms, detail=chance.pick(list(CLOCKS)))
+
+
 def _may_follow(first: Fault, then: Fault) -> bool:
     are_alike = (first.kind in REMOTE_KINDS) == (then.kind in REMOTE_KINDS)
     is_close = then.at_ms - first.at_ms <= CLOSE_MS
@@ -202,6 +221,8 @@ def _draw(chance: Chance, kind: str, at_ms: int, nodes: int) -> Fault:
             return Fault(at_ms, kind, tuple(side) or one, fault_ms)
         case "split":
             return Fault(at_ms, kind, (), fault_ms, _draw_partition(chance, nodes))
+        case "pause":
+            return _as_pause(Fault(at_ms, kind, one, fault_ms), chance)
         case "try-again-long":
             return Fault(at_ms, kind, one, chance.between(60_000, 180_000))
         case "power-all" | "kill-daemons" | "slow-plan" | "stagger":

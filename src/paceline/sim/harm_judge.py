@@ -51,7 +51,7 @@ CLEAN = frozenset({"shutdown", "cold-start", "slow-stop", "commands"})
 """After nothing but these, no node may be reset in the middle of a stop."""
 OF_ONE_NODE = frozenset({
     "kill-corosync", "stop-corosync", "freeze", "freeze-daemon", "try-again", "try-again-long",
-    "disk-altered", "disk-old", "disk-gone",
+    "disk-altered", "disk-old", "disk-gone", "pause",
 })  # fmt: skip
 """These are a reason to fence their own node. Any other fault, such as a partition, is for all."""
 

@@ -35,6 +35,8 @@ A4  in the end, the clients have learned the holder of each address (all four: `
 A5  the clients of a pair's stateless service are served whenever one node could serve them
 A6  when the two nodes meet, one holder remains
 A7  nothing that serves them is stopped without a reason (all three: `pair.basic.judge`)
+P1  a node that was counted as off during a pause runs no agent when it meets the others again
+P2  its copies do not outlast its watchdog's time beside their replacements (both: `pause_judge`)
 raised  the product's program broke
 """
 
@@ -75,6 +77,7 @@ from paceline.sim.devices import FenceDevices
 from paceline.sim.expectations import Expectations, find_unknown
 from paceline.sim.machine import Machine
 from paceline.sim.order_judge import OrderJudge
+from paceline.sim.pause_judge import PAUSED
 from paceline.sim.plan_rules import check_plan
 from paceline.sim.planner import Planner
 from paceline.sim.remotes import node_of
@@ -143,6 +146,7 @@ class Judge:
         self.boots_of: Callable[[NodeName], int] = lambda name: 0
         self.sees: Callable[[NodeName, NodeName], bool] = lambda one, other: False
         self.on_start: Callable[[Copy], None] = lambda copy: None
+        self.on_counted_off: Callable[[NodeName, NodeName], None] = lambda node, by: None
         self._fenced_boots: dict[str, int] = {}
         self._reset_us: dict[NodeName, int] = {}
         """When a node was last counted as off without a device: by its watchdog or by a person."""
@@ -456,10 +460,12 @@ class Judge:
         if entry.device != WATCHDOG:
             return
         self._reset_us[entry.target] = self._clock.now_us
+        self.on_counted_off(entry.target, machine.name)
         left = [
             copy.resource
             for copy in self._services.running()
             if copy.node == entry.target and copy.life.rpartition("/")[0] == entry.boot_id
+            if copy.excuse != PAUSED
         ]
         if len(machine.node_list.nodes) == 2:
             rulebook = self.ledger.of_node(entry.target)

@@ -3,6 +3,7 @@
 off --power_on--> booting --booted--> up --power_off--> off
 up: Corosync down --start--> up --kill--> down;  daemon likewise, restarted by its supervisor
 any --freeze--> nothing moves --thaw--> all that was due happens at once
+any --pause--> frozen with its watchdog --thaw--> likewise, or its clock goes on where it stood
 """
 
 from collections.abc import Callable
@@ -26,7 +27,7 @@ from paceline.replica.requests import SetAttributes
 from paceline.sim.agents import LATE_REASON, OCF_ERROR, OCF_OK, AgentHost
 from paceline.sim.chance import Chance
 from paceline.sim.client_network import ClientNetwork
-from paceline.sim.clock import MS, Act, Clock
+from paceline.sim.clock import MS, Act, Clock, PausableClock
 from paceline.sim.daemon import TOKEN_MS, Daemon, ReplicaMaker
 from paceline.sim.devices import FenceDevices
 from paceline.sim.disk import Disk
@@ -46,6 +47,8 @@ FAST_BOOT_US = 400_000
 """A small virtual machine is up again before the others miss it."""
 DEVICE_RESTART_MS = 300
 """How long a restarted client of the quorum device is disconnected."""
+SBD_LOOK_MS = 1_000
+"""How often sbd reads its slot."""
 SCORE_STEP = 1_000
 """Promotion scores lie so far apart that no preference of another resource outweighs them."""
 
@@ -95,6 +98,10 @@ class Machine:
         self.is_on = False
         self.is_frozen = False
         self.thawed_us = -1
+        self.is_paused = False
+        """It is frozen, and so is its watchdog."""
+        self.resumed_us: int | None = None
+        """When the last pause of this boot has ended."""
         self.network = network
         network.hosts[name] = self
         self.is_stack_wanted = False
@@ -127,6 +134,7 @@ class Machine:
         """It has the next release: its daemons are of it from the next start on."""
         self.node_list = node_list
         self._clock = clock
+        self._own_clock, self._watchdog_clock = PausableClock(clock), PausableClock(clock)
         self._chance = chances(f"machine-{node_id}")
         self._engine = engine
         self.services = services
@@ -146,7 +154,7 @@ class Machine:
         self._thaw_queue: list[Act] = []
         self._scores = 0
         self._watchdog = Watchdog(
-            clock,
+            self._watchdog_clock,
             watchdog_times(TOKEN_MS, has_quorum_device=engine.device is not None),
             now_ms=self.boot_ms,
             after=self.after,
@@ -166,7 +174,7 @@ class Machine:
         self._incarnation = 0
         slow = self._chance.percent(15)
         boot_us = self._chance.between(2_000, 40_000 if slow else 9_000) * MS
-        self._booted_at_us = self._clock.now_us
+        self._booted_at_us = self._own_clock.now_us
         self.tell(f"power on (boot {self.boots})")
         self.is_stack_wanted = True
         self.after(self.boot_us or boot_us, self.start_stack)
@@ -177,6 +185,8 @@ class Machine:
             return
         self.tell(f"POWER OFF: {why}")
         self.is_on, self.is_frozen, self.runs_sbd = False, False, False
+        self._end_pause()
+        self.resumed_us = None
         self._watchdog.disarm()
         self._thaw_queue.clear()
         self.services.lose_power(self.name)
@@ -191,7 +201,7 @@ class Machine:
         self.on_power_loss(why)
 
     def freeze(self) -> None:
-        """Stop everything on it, as a hypervisor does."""
+        """Stop everything on it but its watchdog, as when its kernel hangs."""
         if self.is_on and not self.is_frozen:
             self.tell("machine frozen")
             self.is_frozen = True
@@ -199,11 +209,27 @@ class Machine:
             if self.daemon is not None:
                 self.daemon.freeze()
 
+    def pause(self, *, does_clock_jump: bool) -> None:
+        """Stop everything on it, as a hypervisor does. Its watchdog never makes up for that."""
+        if self.is_on and not self.is_frozen:
+            self.freeze()
+            self.is_paused = True
+            self._watchdog_clock.pause()
+            if not does_clock_jump:
+                self._own_clock.pause()
+
+    def _end_pause(self) -> None:
+        if self.is_paused:
+            self.is_paused, self.resumed_us = False, self._clock.now_us
+            self._own_clock.resume()
+            self._watchdog_clock.resume()
+
     def thaw(self) -> None:
         """Go on; all that was due meanwhile happens now, in its order."""
         if self.is_on and self.is_frozen:
             self.tell("machine thawed")
             self.is_frozen, self.thawed_us = False, self._clock.now_us
+            self._end_pause()
             self._engine.thaw(self.node_id)
             due, self._thaw_queue = self._thaw_queue, []
             for act in due:
@@ -223,7 +249,7 @@ class Machine:
             else:
                 act()
 
-        self._clock.after_us(delay_us, act_if_on)
+        self._own_clock.after_us(delay_us, act_if_on)
 
     # Corosync and the daemon.
 
@@ -323,7 +349,7 @@ class Machine:
 
     def boot_ms(self) -> int:
         """Return the boot-time clock."""
-        return BOOT_CLOCK_BASE_MS + (self._clock.now_us - self._booted_at_us) // MS
+        return BOOT_CLOCK_BASE_MS + (self._own_clock.now_us - self._booted_at_us) // MS
 
     def wall_ms(self) -> int:
         """Return the wall clock, with this machine's error."""
@@ -398,6 +424,10 @@ class Machine:
     def watchdog_ms(self) -> int:
         """How long its watchdog waits, if it has one."""
         return self._watchdog.times.reset_ms
+
+    def read_sbd_message(self) -> None:
+        """Be reset by sbd as soon as it runs."""
+        self.after(self._chance.between(0, SBD_LOOK_MS) * MS, self._be_reset)
 
     def _be_reset(self) -> None:
         self.on_reset("reset by its watchdog")

@@ -36,7 +36,7 @@ from paceline.sim.client_network import GATEWAY, ClientNetwork
 from paceline.sim.clients import Administrators, Change
 from paceline.sim.clock import MS, Clock
 from paceline.sim.daemon import TOKEN_MS, Daemon, ReplicaMaker
-from paceline.sim.devices import FenceDevices, Power
+from paceline.sim.devices import FenceDevices, LedgerEntry, Power
 from paceline.sim.engine import SimulatedEngine
 from paceline.sim.faults import (
     QDEVICE_KINDS,
@@ -45,6 +45,7 @@ from paceline.sim.faults import (
     Fault,
     draw_faults,
     with_long_absence,
+    with_pauses,
 )
 from paceline.sim.fencing_judge import FencingJudge
 from paceline.sim.generated import aim_faults, generate
@@ -52,6 +53,7 @@ from paceline.sim.harm_judge import HarmJudge
 from paceline.sim.invariants import OFF_TASKS, Judge, Violation
 from paceline.sim.machine import FAST_BOOT_US, SCORE_REQUEST, SCORE_STEP, WALL_BASE_MS, Machine
 from paceline.sim.options import FAULTS, RunOptions
+from paceline.sim.pause_judge import PauseJudge
 from paceline.sim.planner import Planner
 from paceline.sim.quorum_device import make_device
 from paceline.sim.remotes import GuestMachine, RemoteMachine, RemotePower, successor_of
@@ -180,6 +182,8 @@ class World:
         absence = Chance(seed, "absence")
         if options.is_swarm and faults is None and absence.percent(50):
             self.faults = with_long_absence(self.faults, absence.between(1, count))
+        if options.is_swarm and faults is None:
+            self.faults = with_pauses(self.faults, Chance(seed, "pauses"))
         if generated and faults is None:
             self.faults = aim_faults(self.faults, generated, Chance(seed, "aim"))
         ids = tuple(NodeId(n) for n in range(1, count + 1))
@@ -251,6 +255,11 @@ class World:
             self.judge,
             self._by_name,
         )
+        self._pause_judge = PauseJudge(
+            self.clock, self.services, self.judge.ledger, self._by_name, self.judge.accuse
+        )
+        self.judge.on_counted_off = self._pause_judge.saw_counted_off
+        self.devices.reads_later = self._leave_sbd_message
         self.judge.node_count = count
         self.judge.has_watchdogs = options.has_watchdogs
         self.devices.on_lie = self.services.lie_about
@@ -309,8 +318,17 @@ class World:
         self.judge.saw_event(machine, event, effects)
         self.harm.saw_event(machine, event, effects)
         self._fencing_judge.saw_event(machine, event, effects)
+        self._pause_judge.saw_event(machine, effects)
         if STATELESS in self._cib_options.shapes:
             self._stateless_judge.saw_event(machine, event, effects)
+
+    def _leave_sbd_message(self, command: LedgerEntry) -> bool:
+        """Say whether the target is paused, so that it reads the message only when it resumes."""
+        machine = self._by_name[command.target]
+        if machine.is_paused:
+            machine.read_sbd_message()
+            self._pause_judge.saw_counted_off(command.target, command.executor)
+        return machine.is_paused
 
     def _equip(self, agents: AgentHost) -> None:
         agents.locate = self._locate
@@ -631,6 +649,9 @@ class World:
                 for machine in machines:
                     machine.freeze()
                     self._later(fault, machine.thaw)
+            case "pause":
+                machines[0].pause(does_clock_jump=fault.detail == "jumps")
+                self._later(fault, machines[0].thaw)
             case "freeze-daemon":
                 self._freeze_daemons(fault, machines)
             case "shutdown":
