@@ -39,6 +39,7 @@ from paceline.replica.effects import (
     ProbeAddress,
     ProbeNetwork,
     RaiseAlert,
+    ReadDeviceConnection,
     ReconnectQuorumDevice,
     Reply,
     Say,
@@ -92,6 +93,7 @@ EXPECTED: tuple[tuple[Effect, str, tuple[object, ...]], ...] = (
     (KeepVolatile(content=b"state"), "on_volatile", (b"state",)),
     (INPUT, "on_plan_input", (INPUT,)),
     (ReconnectQuorumDevice(), "on_reconnect", ()),
+    (ReadDeviceConnection(number=1), "on_read_connection", (ReadDeviceConnection(number=1),)),
     (FeedWatchdog(until_ms=9), "on_feed", (9,)),
     (Execute(operation=OPERATION, at_once=2), "execute", (OPERATION, 2)),
     (CancelRecurring(resource=ResourceId("R"), task="monitor", interval_ms=5),
@@ -138,6 +140,7 @@ def driven(*effects: Effect) -> SimpleNamespace:
     )  # fmt: skip
     driver.on_line, driver.on_address = hands.on_line, hands.on_address
     driver.on_reconnect = hands.on_reconnect
+    driver.on_read_connection = hands.on_read_connection
     driver.attach(engine=hands, executor=hands, journal=hands, planner=hands)  # type: ignore[arg-type]  # one for four
     return SimpleNamespace(driver=driver, hands=hands, loop=loop, clock=clock, replica=replica)
 

@@ -33,6 +33,7 @@ from paceline.replica.effects import (
     ProbeAddress,
     ProbeNetwork,
     RaiseAlert,
+    ReadDeviceConnection,
     Reply,
     Send,
     SetTimer,
@@ -44,6 +45,7 @@ from paceline.replica.events import (
     AddressProbed,
     Delivered,
     Departure,
+    DeviceConnectionRead,
     EngineConnected,
     EngineLost,
     Event,
@@ -141,6 +143,7 @@ class Node:
         """The boot that took part in an opened view last; 0 where that is over."""
         self.promised = 0
         """The epoch that its disk had promised by then."""
+        self.connection = ""
         self.volatile = b""
 
     @property
@@ -171,6 +174,7 @@ class Node:
                 was_damaged=self.is_damaged,
                 was_current=self.standing == self.boot,
                 promised=self.promised if self.standing == self.boot else 0,
+                connection=self.connection if self.standing == self.boot else "",
                 started=self.started,
                 cib=self.cib,
                 volatile=self.volatile,
@@ -242,6 +246,7 @@ class Bus:
     def configured(self, observer: str = "") -> NodesConfigured:
         return NodesConfigured(
             cluster_name="demo_cluster",
+            device_timeout_ms=int(self.device_votes > 0),
             nodes=tuple(
                 (node.node_id, node.name if self.has_names or node.name == observer else "")
                 for node in self.nodes.values()
@@ -341,7 +346,9 @@ class Bus:
                 node.cibs.append(effect)
             case KeepStanding():
                 node.standing = node.boot if effect.is_current else 0
-                node.promised = effect.promised
+                node.promised, node.connection = effect.promised, effect.connection
+            case ReadDeviceConnection():
+                node.inbox.append(DeviceConnectionRead(number=effect.number, connection="first"))
             case KeepVolatile():
                 node.volatile = effect.content
             case KeepPlanInput():

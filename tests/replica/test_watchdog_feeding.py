@@ -336,6 +336,7 @@ def test_time_beside_a_device_does_not_count_once_a_member_may_have_seen_the_nod
 def test_time_beside_a_device_does_not_count_across_a_loss_of_quorum():
     bus = Guard("worker1", "worker2", timeout="0", bus={"fence_agent": lambda _: None})
     bus.device_votes = 1
+    bus.give("worker1", bus.configured())
     bus.split(["worker1", "worker2"])
     properties = options(stonith_watchdog_timeout="10s")
     bus.request(configure(bus, "worker1", resources=device(), properties=properties))

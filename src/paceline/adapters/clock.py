@@ -86,6 +86,7 @@ class DaemonLife:
         self._write("incarnation", str(self.incarnation))
         promised = self._read_number("standing")
         self.was_current, self.promised = promised is not None, promised or 0
+        self.connection = " ".join(self._read("device-connection"))
 
     def find_node(self) -> tuple[NodeId, NodeName] | None:
         """Return who this node was for a daemon of this boot that did not leave cleanly.
@@ -108,12 +109,17 @@ class DaemonLife:
         with contextlib.suppress(OSError):
             self._files.remove("node")
 
-    def keep_standing(self, is_current: bool, promised: int) -> None:
+    def keep_standing(self, is_current: bool, promised: int, connection: str = "") -> None:
         """Keep, until this boot ends, whether its daemon took part in an opened view.
 
         `promised` is the epoch that its disk had promised by then. Where it cannot be kept,
-        the next daemon of this boot waits for the others' copies.
+        the next daemon of this boot waits for the others' copies. It also does with an older
+        `connection` to the quorum device.
         """
+        if connection != self.connection:
+            with contextlib.suppress(OSError):
+                self._write("device-connection", connection)
+                self.connection = connection
         if is_current:
             with contextlib.suppress(OSError):
                 self._write("standing", str(promised))

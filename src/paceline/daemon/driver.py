@@ -53,6 +53,7 @@ from paceline.replica.effects import (
     ProbeAddress,
     ProbeNetwork,
     RaiseAlert,
+    ReadDeviceConnection,
     ReconnectQuorumDevice,
     Reply,
     Say,
@@ -84,7 +85,9 @@ SLICE_MS = 1
 """How long events are handled before the loop turns: a step may come on top of that."""
 REQUESTS_MAX = 1000
 """Requests that may wait for their answer."""
-NO_NEWS = frozenset({"Ping", "Pong", "Digest", "LineHeard", "InboxEmpty", "TimerFired"})
+NO_NEWS = frozenset(
+    {"Ping", "Pong", "Digest", "LineHeard", "InboxEmpty", "TimerFired", "DeviceConnectionRead"}
+)
 """Events and entries that come also while nothing happens, and change no status by themselves."""
 _OVER = object()
 
@@ -134,6 +137,8 @@ class Driver:
         """Carries out what concerns virtual IPs and the clients' network."""
         self.on_reconnect: Callable[[], None] = lambda: None
         """Restarts this node's client of the quorum device."""
+        self.on_read_connection: Callable[[ReadDeviceConnection], None] = lambda effect: None
+        """Asks that client for its connection."""
         self._after_event = after_event
         self._inbox: deque[Event] = deque()
         self._outbox: deque[bytes] = deque()
@@ -262,6 +267,8 @@ class Driver:
                 self._on_feed(effect.until_ms)
             case ReconnectQuorumDevice():
                 self.on_reconnect()
+            case ReadDeviceConnection():
+                self.on_read_connection(effect)
             case Execute():
                 self._executor.execute(effect.operation, at_once=effect.at_once)
                 self._on_note(began_note(effect.operation))

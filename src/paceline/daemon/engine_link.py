@@ -4,13 +4,15 @@ import asyncio
 import os
 from collections.abc import Callable
 
+from paceline.adapters.corosync.device_status import read_connection
 from paceline.adapters.corosync.engine import CorosyncEngine
 from paceline.daemon.engine_restart import EngineRestarter
 from paceline.daemon.notes import NoteLog
 from paceline.model.errors import InvariantError, UnreachableError
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.ports.clock import Clock
-from paceline.replica.events import EngineConnected, Event, RingChanged
+from paceline.replica.effects import ReadDeviceConnection
+from paceline.replica.events import DeviceConnectionRead, EngineConnected, Event, RingChanged
 
 LOOK_MS = 20
 """How often a starting daemon asks whether Corosync lets it in."""
@@ -37,6 +39,8 @@ class EngineLink:
         self._inlet, self._notes = inlet, notes
         self._on_ring, self._on_timers = on_ring, on_timers
         self._node_id: NodeId | None = None
+        self._readings: set[asyncio.Task[None]] = set()
+        self._reading_problem = ""
         self.engine = CorosyncEngine(self.hear, on_blocked=self._on_blocked, on_reloaded=on_timers)
         self.restarter = EngineRestarter(os.environ, clock, notes.say)
         self.is_blocked = False
@@ -85,6 +89,23 @@ class EngineLink:
         self._inlet(event)
         if isinstance(event, EngineConnected):
             self._on_timers()
+
+    def read_device_connection(self, effect: ReadDeviceConnection) -> None:
+        """Ask corosync-qdevice for its connection in the background, and pass the answer on."""
+        task = asyncio.create_task(self._read_device_connection(effect.number))
+        self._readings.add(task)
+        task.add_done_callback(self._readings.discard)
+
+    async def _read_device_connection(self, number: int) -> None:
+        connection = problem = ""
+        try:
+            connection = await read_connection()
+        except OSError as error:
+            problem = f"cannot ask corosync-qdevice for its status: {error.strerror or 'timed out'}"
+        if problem and problem != self._reading_problem:
+            self._notes.say("info", "device-status-unknown", problem)
+        self._reading_problem = problem
+        self._inlet(DeviceConnectionRead(number=number, connection=connection))
 
     def _on_blocked(self, is_blocked: bool) -> None:
         self.is_blocked = is_blocked

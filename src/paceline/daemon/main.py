@@ -219,6 +219,7 @@ class Daemon:
                 stored,
                 was_current=self._life.was_current,
                 promised=self._life.promised,
+                connection=self._life.connection,
                 volatile=self._volatile.found,
             )
             self._note_stored(stored)
@@ -441,7 +442,7 @@ class Daemon:
             on_gone=on_gone,
             on_plan_input=on_plan_input,
             after_event=recorder.look,
-            on_standing=lambda said: self._life.keep_standing(said.is_current, said.promised),
+            on_standing=lambda x: self._life.keep_standing(x.is_current, x.promised, x.connection),
             on_volatile=self._volatile.write,
             on_feed=self._feeder.feed if self._feeder is not None else lambda until_ms: None,
         )
@@ -536,6 +537,7 @@ class Daemon:
         )
         driver.on_address = stateless.carry_out
         driver.on_reconnect = link.restarter.reconnect_device
+        driver.on_read_connection = link.read_device_connection
         if self._start_state == "standby":
             driver.feed(StartsHeld(is_held=True))
         inlet.open(driver)

@@ -57,11 +57,15 @@ class KeepStanding(Struct, frozen=True, gc=False, kw_only=True):
 
     No acknowledged change can have bypassed a current journal (`member.disk`). `promised` is the
     epoch that the journal had promised by then. Both must be stored before any later effect. The
-    next daemon of this boot gets them as `Stored.was_current` and `Stored.promised`.
+    next daemon of this boot gets them as `Stored.was_current` and `Stored.promised`, and
+    `connection` as `Stored.connection`.
     """
 
     is_current: bool
     promised: int = 0
+    connection: str = ""
+    """The last connection to the quorum device that is known to have begun before this node last
+    heard from the others (`member.device_connection`)."""
 
 
 class KeepVolatile(Struct, frozen=True, gc=False, kw_only=True):
@@ -85,6 +89,15 @@ class FeedWatchdog(Struct, frozen=True, gc=False, kw_only=True):
 
 class ReconnectQuorumDevice(Struct, frozen=True, gc=False, kw_only=True):
     """Restart this node's client of the quorum device. The node loses the device's vote by that."""
+
+
+class ReadDeviceConnection(Struct, frozen=True, gc=False, kw_only=True):
+    """Find out which connection to the quorum device this node has now.
+
+    `DeviceConnectionRead` with the same number always follows.
+    """
+
+    number: int
 
 
 class Execute(Struct, frozen=True, gc=False, kw_only=True):
@@ -281,7 +294,7 @@ class Leave(Struct, frozen=True, gc=False, kw_only=True):
 
     `is_clean` says that nothing runs here without the others knowing it, so the watchdog and sbd
     may be stopped. If `self_fencing` is `reboot` or `off`, the driver first does that to the
-    machine. If that fails, the next daemon stops the resources.
+    machine. If that fails, the daemon exits as usual.
     """
 
     exit_status: int = 0
@@ -302,6 +315,7 @@ Effect = (
     | KeepVolatile
     | FeedWatchdog
     | ReconnectQuorumDevice
+    | ReadDeviceConnection
     | Execute
     | CancelRecurring
     | Dial

@@ -219,6 +219,17 @@ class WatchdogArmed(Struct, frozen=True, gc=False, kw_only=True):
     ring_ms: int = 0
 
 
+class DeviceConnectionRead(Struct, frozen=True, gc=False, kw_only=True):
+    """The answer to `ReadDeviceConnection`.
+
+    `connection` differs for each connection to the quorum device. It is empty if there is none, or
+    if that is not known.
+    """
+
+    number: int
+    connection: str
+
+
 class InboxEmpty(Struct, frozen=True, gc=False, kw_only=True):
     """The driver has no more events queued, so the replica's knowledge is as fresh as it can be.
 
@@ -256,6 +267,7 @@ Event = (
     | JournalFailed
     | TimerFired
     | WatchdogArmed
+    | DeviceConnectionRead
     | InboxEmpty
     | StartsHeld
     | LoopStalled

@@ -51,7 +51,7 @@ class Stored(Struct, frozen=True, gc=False, kw_only=True):
 
     From the current boot only:
 
-    - `was_current` and `promised` are the values of the last `KeepStanding`.
+    - `was_current`, `promised` and `connection` are the values of the last `KeepStanding`.
     - `started` has the activation records of what was started here and not stopped.
     - `volatile` is the content of the last `KeepVolatile`.
     """
@@ -61,6 +61,7 @@ class Stored(Struct, frozen=True, gc=False, kw_only=True):
     was_damaged: bool = False
     was_current: bool = False
     promised: int = 0
+    connection: str = ""
     started: tuple[Started, ...] = ()
     detail: str = ""
     cib: CibCopy | None = None

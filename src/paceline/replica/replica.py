@@ -27,6 +27,7 @@ from paceline.replica.effects import Effect, Leave
 from paceline.replica.events import (
     AddressProbed,
     Delivered,
+    DeviceConnectionRead,
     EngineConnected,
     EngineLost,
     Event,
@@ -137,6 +138,9 @@ class Replica:
         self._successor = Successor(identity, log, outlet, self._execution)
         self._lifetimes = Lifetimes(identity.node, log, outlet, settings, own)
         self._restarts = PlannedRestarts(identity, log, outlet)
+        self._self_fencing = self_fencing = SelfFencing(
+            identity, self._state, outlet, settings, own_activations=own.all, end=self._end
+        )
         self._membership = Membership(
             identity,
             log,
@@ -145,6 +149,7 @@ class Replica:
             disk,
             self._execution.activations.all,
             self._execution.lone,
+            self_fencing,
         )
         self._fencing = FenceOrders(identity, log, outlet, settings)
         self._answering = Answering(identity, log, outlet, settings, disk)
@@ -152,7 +157,7 @@ class Replica:
         self._coordinator = Coordinator(identity, log, outlet, settings, waits, self.status)
         emptiness = Emptiness(identity.node, log, settings, self._execution)
         self._watchdog = watchdog = OwnWatchdog(
-            identity, log, outlet, settings, disk, emptiness, stored=stored
+            identity, log, outlet, settings, disk, emptiness, self_fencing, stored=stored
         )
         self._unused_vote = UnusedVote(
             log,
@@ -173,9 +178,9 @@ class Replica:
             disk,
             waits,
             watchdog,
+            self_fencing,
             kept=stored.volatile,
         )
-        self._self_fencing = SelfFencing(identity, self._state, outlet, settings, self._end)
         self._has_begun = False
         self._receivers: dict[type[object], tuple[Callable[..., None], ...]] = {}
         self._subscribe_to_happenings()
@@ -358,7 +363,8 @@ class Replica:
             self._has_begun = True
             self._disk.begin()
             self._watchdog.begin()
-        for _ in self._process(event):
+        self._watchdog.reset_if_overdue()
+        for _ in () if self._leaving.is_over else self._process(event):
             yield self._outlet.take()
         yield self._outlet.take()
 
@@ -405,6 +411,7 @@ class Replica:
                 self._regroup(self._membership.engine_lost())
             case NodesConfigured():
                 self._membership.nodes_configured(event)
+                self._membership.device.nodes_configured(event)
                 self._fencing.nodes_configured(event)
                 self._successor.token_ms = self._answering.withdrawals.token_ms = event.token_ms
                 self._answering.has_device = event.device_timeout_ms > 0
@@ -436,6 +443,8 @@ class Replica:
                 self._outlet.fire(event.name)
             case WatchdogArmed():
                 self._watchdog.armed(event)
+            case DeviceConnectionRead():
+                self._membership.device.read(event)
             case InboxEmpty():
                 yield from self._release()
             case StartsHeld():
@@ -509,6 +518,7 @@ class Replica:
             answering.copies_awaited,
             vote.copies_awaited,
         )
+        subscribe(happened.FoundStale, self._self_fencing.found_stale)
         subscribe(happened.CopyDamaged, notes.copy_damaged)
         subscribe(happened.TransferWanted, membership.transfer_wanted)
         subscribe(
@@ -521,6 +531,7 @@ class Replica:
             execution.view_established,
             fencing.view_established,
             membership.view_established,
+            membership.device.view_established,
             watchdog.view_established,
             waits.view_established,
             self._restarts.view_established,
@@ -585,7 +596,11 @@ class Replica:
         # Heartbeats and digests
         subscribe(happened.PingHeard, membership.ping_heard, watchdog.ping_heard)
         subscribe(
-            happened.PongHeard, membership.pong_heard, watchdog.pong_heard, leaving.pong_heard
+            happened.PongHeard,
+            membership.pong_heard,
+            membership.device.pong_heard,
+            watchdog.pong_heard,
+            leaving.pong_heard,
         )
         subscribe(happened.DigestDue, membership.digest_due)
         subscribe(happened.DigestHeard, self._digest_heard)

@@ -42,6 +42,7 @@ from paceline.replica.effects import (
     ProbeAddress,
     ProbeNetwork,
     RaiseAlert,
+    ReadDeviceConnection,
     ReconnectQuorumDevice,
     Reply,
     Say,
@@ -54,6 +55,7 @@ from paceline.replica.effects import (
 )
 from paceline.replica.events import (
     Delivered,
+    DeviceConnectionRead,
     EngineConnected,
     EngineEvent,
     EngineLost,
@@ -151,6 +153,10 @@ class Surroundings(Protocol):
 
     def reconnect_device(self) -> None:
         """Restart the client of the quorum device."""
+        ...
+
+    def device_connection(self) -> str:
+        """Return the name of that client's connection; empty if it has none."""
         ...
 
     def hears(self, other: NodeId) -> bool:
@@ -491,6 +497,9 @@ class Daemon:
                     self._post_local(armed)
             case ReconnectQuorumDevice():
                 self._around.reconnect_device()
+            case ReadDeviceConnection():
+                connection = self._around.device_connection()
+                self._post_local(DeviceConnectionRead(number=effect.number, connection=connection))
             case Execute():
                 operation = effect.operation
                 self._around.agents.execute(operation, self.life, self._report_operation)

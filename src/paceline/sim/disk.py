@@ -78,6 +78,7 @@ class Disk:
             was_damaged=bool(detail) and not self.is_hushed,
             was_current=self.standing.is_current,
             promised=self.standing.promised,
+            connection=self.standing.connection,
             volatile=self.volatile,
             detail="" if self.is_hushed else detail,
         )

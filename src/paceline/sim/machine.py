@@ -380,6 +380,11 @@ class Machine:
         self._engine.disconnect_device(self.node_id)
         self.after(DEVICE_RESTART_MS * MS, lambda: self._engine.connect_device(self.node_id))
 
+    def device_connection(self) -> str:
+        """Return the name of its connection to the quorum device; empty if it has none."""
+        device = self._engine.device
+        return device.name_connection(self.node_id) if device is not None else ""
+
     def hears(self, other: NodeId) -> bool:
         """Say whether packets of another node's Corosync arrive."""
         return self._engine.reaches(other, self.node_id)

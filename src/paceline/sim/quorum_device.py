@@ -17,6 +17,7 @@ If a node's packets are lost without notice, the two ends find that out at diffe
 Source: corosync-qdevice(8), corosync-qnetd(8), and their sources in release 3.0.
 """
 
+from collections import Counter
 from collections.abc import Callable
 from functools import partial
 
@@ -59,6 +60,8 @@ class QuorumDevice:
         self._undropped: dict[NodeId, Moment] = {}
         self._unaware: dict[NodeId, Moment] = {}
         """The nodes that take their lost connection for working, until that moment."""
+        self._endings: Counter[NodeId] = Counter()
+        """How many connections of each node have ended."""
 
     @property
     def votes(self) -> int:
@@ -72,6 +75,11 @@ class QuorumDevice:
     def is_connected(self, node: NodeId) -> bool:
         """Say whether a node takes its connection for working."""
         return node not in self._unreachable or node in self._unaware
+
+    def name_connection(self, node: NodeId) -> str:
+        """Return a name for the connection that a node takes for working; empty without one."""
+        is_up = node in self._rings and node not in self.stopped and self.is_connected(node)
+        return f"connection-{self._endings[node]}" if is_up else ""
 
     def report(self, members: Members, answered: Act) -> None:
         """Take the report of a new ring; `answered` is called when Corosync may go on."""
@@ -105,6 +113,7 @@ class QuorumDevice:
     def stop_client(self, node: NodeId) -> None:
         """Disconnect a node whose votes are suspended."""
         self.stopped.add(node)
+        self._endings[node] += 1
         self._give(self.holders - {node})
         self._decide_soon()
 
@@ -132,6 +141,7 @@ class QuorumDevice:
     def cut_off(self, nodes: Members) -> None:
         """Close the connections of these nodes and refuse new ones; let all others connect."""
         self._unreachable = set(nodes)
+        self._endings.update(nodes)
         self._give(self.holders - nodes)
         self._decide_soon()
 
@@ -158,6 +168,7 @@ class QuorumDevice:
 
     def _notice(self, node: NodeId) -> None:
         del self._unaware[node]
+        self._endings[node] += 1
         self._give(self.holders - {node})
         self._decide_soon()
         self._connect_soon(node)
@@ -173,6 +184,7 @@ class QuorumDevice:
     def _drop(self, node: NodeId) -> None:
         self.hear(node)
         self._rings.pop(node, None)
+        self._endings[node] += 1
         self._give(self.holders - {node})
         self._decide_soon()
 

@@ -163,7 +163,8 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     """The nodes that had votes when the sender's newest opened view was opened."""
     is_current: bool = False
     """The sender was in an opened view during its present boot. Since then it has neither left
-    cleanly nor fed its watchdog without quorum. So no other node can have counted it as off."""
+    cleanly nor fed its watchdog without quorum, nor can it have missed a view during a pause
+    (`member.device_connection`). So no other node can have counted it as off."""
     may_start_alone: bool = False
     """The sender has a quorum device's vote, and may run resources although a node is awaited."""
     may_waive_quorum: bool = False
@@ -199,6 +200,11 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     """The records of absent nodes that may have disarmed their watchdog or sbd (`custody`)."""
     has_stayed: bool = False
     """The sender was in an opened view during its present boot, and has not left since."""
+    counted_off: tuple[tuple[NodeId, str], ...] = ()
+    """The nodes that are off in the sender's state, with their boot ids (`stale_nodes`)."""
+    needs_fencing: bool = False
+    """The sender has stayed, and may run a resource that others recover only after its fencing. It
+    is reported only together with `owned`."""
     content: str = ""
     """The version of the sender's configuration. This and the next two are for `descendants`."""
     ancestry: tuple[str, ...] = ()
@@ -573,7 +579,7 @@ class Ping(Struct, frozen=True, gc=False, kw_only=True, tag="Ping"):
 class Pong(Struct, frozen=True, gc=False, kw_only=True, tag="Pong"):
     """The answer to a `Ping`, from the other member with the lowest node id.
 
-    With the nonce 0, it is any member's confirmation that it has received a `Left`.
+    With the nonce 0, it is any member's confirmation that its journal has the records of a `Left`.
     """
 
     view: str

@@ -66,6 +66,13 @@ class CopiesAwaited(Struct, frozen=True, gc=False, kw_only=True):
     nodes: tuple[NodeName, ...]
 
 
+class FoundStale(Struct, frozen=True, gc=False, kw_only=True):
+    """A member still runs resources, although the member `by` has counted it as off."""
+
+    node: NodeName
+    by: NodeName
+
+
 class StateTaken(Struct, frozen=True, gc=False, kw_only=True):
     """The configuration or a ticket has changed, so the journal must be written."""
 
@@ -265,6 +272,7 @@ Happening = (
     | ViewEstablished
     | ViewOpened
     | CopiesAwaited
+    | FoundStale
     | StateTaken
     | RecordReleased
     | InterlockRefused

@@ -83,6 +83,7 @@ from paceline.replica.log.happenings import (
     DigestHeard,
     DurabilityMoved,
     EpochRaised,
+    FoundStale,
     Garbled,
     Happening,
     HelloWanted,
@@ -428,6 +429,7 @@ class Log:
         The next view is established at once if all members have the same state. Otherwise it waits
         for a state transfer.
         """
+        self._happened += [FoundStale(node=x, by=by) for x, by in self.hellos.find_stale().items()]
         proposal = self.hellos.find_proposal()
         if proposal is not None and self.hellos.has_readmitted(proposal):
             self._start_over()

@@ -22,6 +22,7 @@ from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.events import MemberAddress, RingId
 from paceline.replica.log.durability import pick_base
 from paceline.replica.log.entries import Hello, Suspect, Vouched
+from paceline.replica.log.stale_nodes import find_stale
 
 VIEW_ID_LENGTH = 16
 """Hexadecimal digits of a view's id. With 64 bits, two views do not collide in practice."""
@@ -228,24 +229,31 @@ class Hellos:
     def holding_up(self, me: MemberAddress) -> tuple[MemberAddress, ...]:
         """Return the members that block the view: their Hello is missing, or names another ring.
 
-        The caller suspects them if this lasts too long.
+        So does a stale member. The caller suspects them if this lasts too long.
         """
-        mine = self._latest.get(me)
+        mine, stale = self._latest.get(me), self.find_stale()
         found: list[MemberAddress] = []
         for member in self.members:
             hello = self._latest.get(member)
             if member == me or member in self._excluded:
                 continue
-            if hello is None or (mine is not None and hello.ring_id != mine.ring_id):
+            if hello is None or hello.node in stale or (mine and hello.ring_id != mine.ring_id):
                 found.append(member)
         return tuple(found)
 
+    def find_stale(self) -> dict[NodeName, NodeName]:
+        """Return the members that must reset themselves, by the Hellos so far (`stale_nodes`)."""
+        return find_stale([hello for _, hello in sorted(self._latest.items())])
+
     def find_proposal(self) -> Proposal | None:
-        """Return the next view, or None until all members that are not excluded name one ring."""
+        """Return the next view, or None until all members that are not excluded name one ring.
+
+        There is none with a stale member. Its reset ends that within seconds.
+        """
         considered = tuple(m for m in self.members if m not in self._excluded)
         hellos = [self._latest.get(member) for member in considered]
         known = [hello for hello in hellos if hello is not None]
-        if not known or len(known) != len(considered):
+        if not known or len(known) != len(considered) or self.find_stale():
             return None
         first = known[0]
         if any(
@@ -267,7 +275,7 @@ class Hellos:
             is_vouched=any(n in self._vouched for n in awaited),
         )
         # A node that is alone may give up its quorum instead of waiting for an absent journal. It
-        # can then run the stateless services of a pair (`member.stateless.pair`).
+        # can then run the stateless services of a pair, or stop what may be stale.
         if len(self.members) == 1 and first.may_waive_quorum and not proposal.may_be_established:
             return replace(proposal, is_quorate=False)
         return proposal

@@ -5,7 +5,7 @@ knows: its clock, its journal, its agents and its clients. They read the replica
 change it. To change it they send an entry, and wait for its delivery like every other member. They
 do no I/O; they add effects to the `outlet`. docs/internals/protocol.md defines the terms.
 
-    views       membership, local_word, liveness, adoption, node_waits
+    views       membership, local_word, liveness, adoption, node_waits, device_connection
     storage     disk, journal, recovery, volatile_keeper, inherited_failures
     planning    coordinator, coordination, copy_limits, side_by_side
     operations  execution, batches, results, own_activations, failure_streaks, announcer

@@ -18,6 +18,7 @@ This module decides when to write. `journal` turns the state into records.
 
 from msgspec.structs import replace
 
+from paceline.cib.fencing.devices import unfencing_level
 from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeName
 from paceline.replica.effects import KeepCib, KeepStanding, WriteCib
@@ -85,7 +86,9 @@ class Disk:
         if recovered.is_journal_stale:
             self.journal.force_checkpoint()
         self._standing = KeepStanding(
-            is_current=stored.was_current and has_journal, promised=stored.promised
+            is_current=stored.was_current and has_journal,
+            promised=stored.promised,
+            connection=stored.connection,
         )
         """The standing that is in /run. Set by `mark_current` and `mark_not_current`."""
         self.has_stayed = self._standing.is_current
@@ -102,6 +105,18 @@ class Disk:
     def is_journal_current(self) -> bool:
         """Whether this boot was in an opened view, and the others cannot count it as gone."""
         return self._standing.is_current
+
+    @property
+    def connection(self) -> str:
+        """The connection to the quorum device that `keep_connection` was last given."""
+        return self._standing.connection
+
+    @property
+    def may_outlive_fencing(self) -> bool:
+        """Whether the others may count this node as off although no device has cut its power."""
+        configuration = self._settings.whole()
+        is_shut_out = configuration is not None and unfencing_level(configuration, self._node)
+        return bool(is_shut_out) or self._has_self_fencing()
 
     @property
     def unshared_remote_records(self) -> tuple[Activation, ...]:
@@ -320,7 +335,7 @@ class Disk:
         """
         on_disk = self.journal.on_disk
         promised = on_disk.promised if on_disk is not None else self._standing.promised
-        self._store_standing(KeepStanding(is_current=True, promised=promised))
+        self._store_standing(replace(self._standing, is_current=True, promised=promised))
         self.has_stayed = True
         if self._has_left:
             self._has_left = False
@@ -328,7 +343,11 @@ class Disk:
 
     def mark_not_current(self) -> None:
         """Record that the others may now acknowledge changes without this node."""
-        self._store_standing(KeepStanding(is_current=False))
+        self._store_standing(replace(self._standing, is_current=False, promised=0))
+
+    def keep_connection(self, connection: str) -> None:
+        """Record a connection to the quorum device during which the others have been heard."""
+        self._store_standing(replace(self._standing, connection=connection))
 
     def _store_standing(self, standing: KeepStanding) -> None:
         if standing != self._standing:

@@ -43,6 +43,7 @@ from paceline.replica.log.volatile_state import encode_binding, encode_known_lea
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.execution import Execution
 from paceline.replica.member.fencing.orders import FenceOrders
+from paceline.replica.member.fencing.self_fencing import SelfFencing
 from paceline.replica.member.fencing.watchdog import OwnWatchdog
 from paceline.replica.member.left_running import find_unanswered, find_unaware, uses_sbd
 from paceline.replica.member.needed_votes import find_need_for_vote
@@ -76,6 +77,7 @@ class Leaving:
         disk: Disk,
         waits: NodeWaits,
         watchdog: OwnWatchdog,
+        self_fencing: SelfFencing,
         *,
         kept: bytes,
     ) -> None:
@@ -89,6 +91,7 @@ class Leaving:
         self._disk = disk
         self._waits = waits
         self._watchdog = watchdog
+        self._self_fencing = self_fencing
         self._unmanaged_on: tuple[str, ...] = ()
         """The nodes with active unmanaged resources. Set when a plan allows this node to leave."""
         self._answered: set[NodeId] | None = None
@@ -340,7 +343,8 @@ class Leaving:
     def node_changed(self, happening: NodeChanged) -> None:
         """Exit if the log says that this node was fenced, although it is still running.
 
-        The others are about to start what still runs here. There are two possible causes:
+        The others are about to start what still runs here. If any of that needs fencing, the node
+        resets itself. Otherwise it depends on the cause:
 
         - Its fence device cuts off storage or the network. Rejoining would unfence the node with
           its resources still running, so the daemon stays down until an administrator or a reboot
@@ -349,6 +353,8 @@ class Leaving:
           what is running twice.
         """
         if (happening.node, happening.after) != (self._identity.node, Presence.OFF):
+            return
+        if self._self_fencing.reset_if_active("it was reported as fenced"):
             return
         if self._fencing.has_unfencing_device(self._identity.node):
             text = (

@@ -46,11 +46,14 @@ from paceline.replica.log.happenings import (
     ViewEstablished,
 )
 from paceline.replica.log.log import Log
+from paceline.replica.log.stale_nodes import list_counted_off
 from paceline.replica.log.tables import decode_photograph, encode_photograph
 from paceline.replica.log.unheard_migrations import find_arrivals, without_arrivals
 from paceline.replica.log.views import View
 from paceline.replica.member.adoption import adopt_configuration
+from paceline.replica.member.device_connection import DeviceConnection
 from paceline.replica.member.disk import Disk
+from paceline.replica.member.fencing.self_fencing import SelfFencing
 from paceline.replica.member.liveness import HEARTBEAT_MS, Liveness
 from paceline.replica.member.local_word import CorosyncCallbacks, LocalReport
 from paceline.replica.member.outlet import Outlet, Timer, Turn
@@ -78,6 +81,7 @@ class Membership:
         disk: Disk,
         own_activations: Callable[[], tuple[Activation, ...]],
         lone: LoneNode,
+        self_fencing: SelfFencing,
     ) -> None:
         """Begin before the first connection to Corosync."""
         self._identity = identity
@@ -87,6 +91,7 @@ class Membership:
         self._disk = disk
         self._own_activations = own_activations
         self._lone = lone
+        self._self_fencing = self_fencing
         self._last_report: LocalReport | None = None
         """The report in the last `Hello`. `_request_hello` clears it, which forces another one."""
         self._hello_number = 0
@@ -111,6 +116,7 @@ class Membership:
         self._hello_timer = Timer(name="silent", owner=self._suspect_blocking_members)
         self._heartbeat_timer = Timer(name="alive", owner=self._heartbeat)
         self.corosync = CorosyncCallbacks()
+        self.device = DeviceConnection(log, outlet, disk)
 
     # Corosync's callbacks
 
@@ -196,7 +202,7 @@ class Membership:
         certain: its operation history, activation records and transient attributes.
         """
         report = self.corosync.find_report()
-        if report is None or report == self._last_report:
+        if not self.device.is_ready_for(report) or report is None or report == self._last_report:
             return
         self._last_report = report
         self._hello_number += 1
@@ -209,6 +215,7 @@ class Membership:
         )
         row = state.nodes.get(me.node)
         must_send_attributes = must_send_owned and row is not None and row.boot_id == me.boot_id
+        is_current = self._is_current()
         self._outlet.send(
             Hello(
                 node=me.node,
@@ -234,9 +241,9 @@ class Membership:
                 promised=core.promised,
                 electorate=core.electorate,
                 voters=core.voters,
-                is_current=self._disk.is_journal_current,
+                is_current=is_current,
                 may_start_alone=report.device_votes > 0 and self._disk.may_start_alone,
-                may_waive_quorum=not self._disk.is_journal_current
+                may_waive_quorum=not is_current
                 and self._lone.may_waive_quorum(report, self._own_activations()),
                 is_damaged=self._disk.is_journal_damaged,
                 is_blank=is_blank(core.version, state.ancestry.value),
@@ -260,8 +267,23 @@ class Membership:
                 on_remotes=self._disk.unshared_remote_records,
                 left_running=self._disk.find_custody(),
                 has_stayed=self._disk.has_stayed,
+                counted_off=list_counted_off(state),
+                needs_fencing=must_send_owned
+                and self._disk.has_stayed
+                and bool(self._self_fencing.find_needing_fencing()),
             )
         )
+
+    def _is_current(self) -> bool:
+        """Return whether no other node can have counted this one as off, and log a new doubt."""
+        if not self.device.may_have_missed_a_view():
+            return self._disk.is_journal_current
+        text = (
+            "the connection to the quorum device was interrupted since this node last heard from "
+            "the others, so they may have gone on without it"
+        )
+        self._outlet.note("warning", "may-be-outdated", text)
+        return False
 
     def _owned(self) -> Owned:
         """Return this member's owned state, without the rows that a migration may have outdated.

@@ -15,7 +15,7 @@ is replicated. Begin with `orders` and `run`.
     summary           the text about the devices in the fencing history
     watchdog          when this node's watchdog is fed; `emptiness` spares an idle node
     watchdog_fencing  when another node's watchdog counts as its fencing
-    self_fencing      `no-quorum-policy=fence`
+    self_fencing      when this node resets itself
 
 Terms:
 

@@ -1,25 +1,34 @@
-"""`no-quorum-policy=fence`: a node that had quorum and lost it resets itself.
+"""Reset this node at once, without stopping anything. There are two kinds of cause.
 
-It needs no fence device and no view, because a node that is cut off may have neither. A node that
-never had quorum stays up, or it would reboot for ever. The other nodes do not count on the reset:
-they fence the node as usual.
+- The others have counted it as off, or may have, while it runs something that needs fencing
+  (ADR 14). Its copies are then stale, and a clean stop would write their data over newer data. It
+  learns that from the Hellos (`log.stale_nodes`), from the log (`leaving`), or from its clock
+  (`watchdog`).
+- With `no-quorum-policy=fence`, it had quorum and has lost it. That needs no fence device and no
+  view, because a node that is cut off may have neither. A node that never had quorum stays up, or
+  it would reboot for ever. The other nodes do not count on this reset: they fence it as usual.
 """
 
 from collections.abc import Callable
 
-from paceline.replica.effects import Leave
+from paceline.model.activation import Activation
+from paceline.replica.effects import EXIT_STAYS_DOWN, Leave
 from paceline.replica.events import QuorumChanged
 from paceline.replica.identity import Identity
+from paceline.replica.log.happenings import FoundStale
 from paceline.replica.log.tables import State
+from paceline.replica.member.copy_limits import LimitsReader
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.settings import SettingsReader
 
 CONFIRM_MS = 1000
 """How long quorum must stay lost. Corosync's callbacks can be late: a newer one may be queued."""
+NAMES_MAX = 3
+"""How many resources a message names."""
 
 
 class SelfFencing:
-    """Follows Corosync's quorum, and resets this node when the policy demands it."""
+    """Decides whether this node must reset itself, and makes it do so."""
 
     def __init__(
         self,
@@ -27,6 +36,8 @@ class SelfFencing:
         state: State,
         outlet: Outlet,
         settings: SettingsReader,
+        *,
+        own_activations: Callable[[], tuple[Activation, ...]],
         end: Callable[[Leave], None],
     ) -> None:
         """Start as a node that has never had quorum. `end` makes the daemon exit."""
@@ -34,9 +45,57 @@ class SelfFencing:
         self._state = state
         self._outlet = outlet
         self._settings = settings
+        self._own_activations = own_activations
         self._end = end
+        self._limits = LimitsReader()
         self._had_quorum = False
         self._timer = Timer(name="quorum-lost", owner=self._quorum_stayed_lost)
+
+    # Counted as off
+
+    def find_needing_fencing(self) -> list[str]:
+        """Return the resources that may be active here, and that only a fencing lets others run."""
+        records = self._own_activations()
+        if not records or not self._settings.read().is_fencing_on:
+            return []
+        limits = self._limits.read(self._state.configuration.value, ())
+        return [x.resource for x in records if limits.allowance_of(x.resource).needs_fencing]
+
+    def found_stale(self, happening: FoundStale) -> None:
+        """Reset this node if it is the stale one. No view forms until that one is gone."""
+        if happening.node == self._node:
+            self._reset_stale(f"{happening.by} had counted it as off", self.find_needing_fencing())
+        else:
+            text = (
+                f"{happening.node} has returned with resources running, although it was counted as "
+                "off: waiting for it to reset itself"
+            )
+            self._outlet.note("warning", "stale-node", text)
+
+    def reset_if_active(self, cause: str) -> bool:
+        """Reset this node if it runs something that needs fencing. Return whether it does."""
+        active = self.find_needing_fencing()
+        if active:
+            self._reset_stale(cause, active)
+        return bool(active)
+
+    def _reset_stale(self, cause: str, active: list[str]) -> None:
+        """If the reset fails, the daemon stays down: the next one would stop the copies cleanly."""
+        names = ", ".join(active[:NAMES_MAX]) or "resources"
+        more = f" and {len(active) - NAMES_MAX} more" if len(active) > NAMES_MAX else ""
+        why = f"{cause}, while it was still running {names}{more}"
+        self._outlet.note("error", "counted-off", f"this node is {self._what}: {why}")
+        self._end(Leave(exit_status=EXIT_STAYS_DOWN, why=why, self_fencing=self._task))
+
+    @property
+    def _task(self) -> str:
+        return "off" if self._settings.read().fence_action == "off" else "reboot"
+
+    @property
+    def _what(self) -> str:
+        return "powering itself off" if self._task == "off" else "rebooting itself"
+
+    # no-quorum-policy=fence
 
     def quorum_changed(self, event: QuorumChanged) -> None:
         """Start the timer if quorum is lost and the policy applies; cancel it if quorum is back."""
@@ -60,8 +119,6 @@ class SelfFencing:
     def _quorum_stayed_lost(self) -> None:
         if not self._is_demanded():
             return
-        task = "off" if self._settings.read().fence_action == "off" else "reboot"
-        what = "is powering itself off" if task == "off" else "is rebooting itself"
-        why = f"this node lost quorum and {what} (no-quorum-policy=fence)"
+        why = f"this node lost quorum and is {self._what} (no-quorum-policy=fence)"
         self._outlet.note("error", "self-fencing", why)
-        self._end(Leave(exit_status=1, why=why, self_fencing=task))
+        self._end(Leave(exit_status=1, why=why, self_fencing=self._task))

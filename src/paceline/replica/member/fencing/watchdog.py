@@ -34,7 +34,12 @@ from paceline.replica.log.views import View
 from paceline.replica.log.volatile_state import may_have_been_bound
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.fencing.emptiness import Emptiness
-from paceline.replica.member.fencing.watchdog_fencing import has_lowered_quorum, is_long_enough
+from paceline.replica.member.fencing.self_fencing import SelfFencing
+from paceline.replica.member.fencing.watchdog_fencing import (
+    TIMES_MIN,
+    has_lowered_quorum,
+    is_long_enough,
+)
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
 
@@ -65,6 +70,7 @@ class OwnWatchdog:
         settings: SettingsReader,
         disk: Disk,
         emptiness: Emptiness,
+        self_fencing: SelfFencing,
         *,
         stored: Stored,
     ) -> None:
@@ -74,6 +80,7 @@ class OwnWatchdog:
         self._outlet = outlet
         self._settings = settings
         self._emptiness = emptiness
+        self._self_fencing = self_fencing
         self._disk = disk
         self._is_bound = identity.has_watchdog and (
             identity.node in log.state.watchdogs
@@ -127,6 +134,22 @@ class OwnWatchdog:
             self._began_ms = self._outlet.now_ms
             self._is_bound |= self._settings.read().watchdog_timeout_ms > 0
             self._on_tick()
+
+    def reset_if_overdue(self) -> None:
+        """Do what the watchdog has promised, if it is late. Called before each event.
+
+        The watchdog of a virtual machine is paused with it. If the clock jumps afterwards, that
+        shows it seconds before any other node could. A node that the others await need not fear
+        them, because they do not count on its watchdog.
+        """
+        due_ms = self._proved_ms + TIMES_MIN * self._reset_ms
+        is_promised = self._has_promised and self._proved_ms and self._reset_ms
+        if not is_promised or self._outlet.now_ms <= due_ms:
+            return
+        if self._log.state.core.value.electorate != (self._identity.node_id,):
+            late_s = (self._outlet.now_ms - due_ms) / 1000
+            cause = f"its watchdog was {late_s:.1f} s overdue, as after a pause of the machine"
+            self._self_fencing.reset_if_active(cause)
 
     def armed(self, event: WatchdogArmed) -> None:
         """Record that the device is open, with its timeout and Corosync's timers."""

@@ -7,7 +7,7 @@ no epoch.
 """
 
 import re
-from collections.abc import Iterable, Sized
+from collections.abc import Sequence, Sized
 
 from paceline.model.activation import Activation
 from paceline.model.identifiers import base_name
@@ -93,20 +93,24 @@ class LoneNode:
         """Return whether a resource belongs to a stateless service, and the cluster is a pair."""
         return self._is_pair() and base_name(resource) in self._read_parts()
 
-    def may_waive_quorum(self, word: LocalReport, running: Iterable[Activation]) -> bool:
+    def may_waive_quorum(self, word: LocalReport, running: Sequence[Activation]) -> bool:
         """Return whether this node offers in its `Hello` to give up the quorum that it has.
 
         A lone node with quorum gets no view while it awaits its partner's newer configuration, and
         so starts nothing. Without quorum it gets a view, and can start its stateless services. That
         must affect nothing else. So no other resource may be running, because `no-quorum-policy`
         would stop it, and the policy must not be `ignore`, which would start everything.
+
+        With watchdog fencing, it also gives up quorum in order to stop what is running. That may be
+        stale after a pause, and without a view it would go on until the watchdog resets the node.
         """
-        if len(word.ring_nodes) > 1 or not word.is_quorate:
-            return False
         settings = self._settings.read()
+        if len(word.ring_nodes) > 1 or not word.is_quorate or settings.no_quorum_policy == "ignore":
+            return False
+        if running and settings.watchdog_timeout_ms and word.device_votes:
+            return True
         return (
             _may_do_without_quorum(word.votes, settings, is_two_node=word.is_two_node)
-            and settings.no_quorum_policy != "ignore"
             and bool(parts := self._read_parts())
             and all(base_name(each.resource) in parts for each in running)
         )
