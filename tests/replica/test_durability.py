@@ -94,7 +94,8 @@ def test_empty_journal_begins_with_a_checkpoint() -> None:
     keeper = JournalKeeper(is_empty=True)
     write = keeper.write_epoch(state(0), (NodeName("a"),))
     assert write.checkpoint is not None and write.records == ()
-    assert keeper.written(write.sequence) == state(0)
+    keeper.written(write.sequence)
+    assert keeper.on_disk == state(0)
 
 
 def test_journal_is_checkpointed_when_it_grows_and_keeps_superseded_copies() -> None:

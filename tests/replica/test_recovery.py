@@ -8,7 +8,7 @@ from replica_stories import ORIGIN
 
 from paceline.model.status import OperationOutcome, TicketStatus
 from paceline.replica.identity import CibCopy, Stored
-from paceline.replica.log.entries import Left, Lineage, TicketSet
+from paceline.replica.log.entries import Left, Lineage, Pong, TicketSet
 from paceline.replica.log.history_rows import counted, is_promoted, is_stopped
 from paceline.replica.log.journal_records import (
     DurableState,
@@ -103,8 +103,24 @@ def test_one_confirmation_covers_all_earlier_writes():
     assert keeper.write_again() is None
     for promised in (1, 2, 3):
         keeper.write_epoch(replace(STATE, promised=promised), ())
-    assert (keeper.written(2).promised, keeper.written(1), keeper.is_writing) == (2, None, True)
-    assert (keeper.written(3).promised, keeper.is_writing) == (3, False)
+    for sequence, promised in ((2, 2), (1, 2), (3, 3)):
+        keeper.written(sequence)
+        assert (keeper.on_disk.promised, keeper.is_writing) == (promised, promised < 3)
+
+
+def test_held_entry_waits_for_all_earlier_writes_and_for_no_later_one():
+    keeper = JournalKeeper(is_empty=False)
+    first, second = (Pong(view="v", to=1, nonce=n) for n in (1, 2))
+    keeper.write_state(STATE)
+    keeper.hold(first)
+    keeper.write_state(STATE)
+    keeper.hold(second)
+    keeper.write_state(STATE)
+    assert keeper.release() == []
+    keeper.written(1)
+    assert keeper.release() == [first]
+    keeper.written(2)
+    assert (keeper.release(), keeper.release()) == ([second], [])
 
 
 def test_tickets_answers_and_the_origin_of_the_last_change_survive_a_restart():

@@ -506,6 +506,7 @@ class Replica:
         # Views
         subscribe(
             happened.ViewClosed,
+            disk.view_closed,
             coordinator.view_changed,
             membership.view_closed,
             progress.view_changed,

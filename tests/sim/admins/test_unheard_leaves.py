@@ -446,3 +446,42 @@ def test_node_that_left_resources_running_may_start_late_after_a_full_stop(has_w
         assert cluster.events("R") == ["start R node2"]
         assert len(cluster.nodes_of("S")) == 1
         assert (cluster.fenced(), cluster.violations()) == ([], [])
+
+
+def stop_beside_bad_disks(cluster, spoil):
+    """Stop node3 with R running while the others' disks are bad, then cut the others' power."""
+    create(cluster, "node3")
+    cluster.change(USE_SBD, "pcs resource unmanage R")
+    cluster.world.devices.runs_sbd = lambda name: cluster.machine(name).runs_sbd
+    others = [cluster.machine("node1"), cluster.machine("node2")]
+    for machine in others:
+        spoil(machine.disk)
+    leaver = cluster.machine("node3")
+    cluster.world.operators.type(Line(argv=("pcs", "cluster", "stop", "--force")), leaver)
+    while leaver.leave is None:
+        cluster.wait(0.02)
+    is_clean = leaver.leave.is_clean
+    for machine in others:
+        machine.power_off("a power cut")
+        machine.disk.is_failing, machine.disk.slow_us = False, 0
+        machine.power_on()
+    cluster.wait(90)
+    cluster.do("pcs resource manage R")
+    cluster.wait(60)
+    assert cluster.violations() == []
+    return is_clean
+
+
+@pytest.mark.safety("0.8.0")
+def test_leave_is_not_answered_by_a_member_that_cannot_write_it():
+    with calm_cluster(is_empty=True) as cluster:
+        assert not stop_beside_bad_disks(cluster, lambda disk: setattr(disk, "is_failing", True))
+        assert cluster.nodes_of("R") in (["node1"], ["node2"], ["node3"])
+
+
+@pytest.mark.safety("0.8.0")
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_leave_waits_for_slow_disks(seed):
+    with calm_cluster(seed, is_empty=True) as cluster:
+        assert stop_beside_bad_disks(cluster, lambda disk: setattr(disk, "slow_us", 2_000_000))
+        assert cluster.events("R") == ["start R node3"]

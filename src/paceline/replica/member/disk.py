@@ -13,6 +13,8 @@ Three things are written:
   (`fencing.watchdog`). Less than a majority needs such a member to continue without the absent
   nodes (`log.views`).
 
+Every entry that promises something about this node's disk is sent with `send_when_written`.
+
 This module decides when to write. `journal` turns the state into records.
 """
 
@@ -21,10 +23,10 @@ from msgspec.structs import replace
 from paceline.cib.fencing.devices import unfencing_level
 from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeName
-from paceline.replica.effects import KeepCib, KeepStanding, WriteCib
+from paceline.replica.effects import KeepCib, KeepStanding, WriteCib, WriteJournal
 from paceline.replica.events import JournalFailed, JournalWritten
 from paceline.replica.identity import Stored
-from paceline.replica.log.entries import Durable
+from paceline.replica.log.entries import Durable, ViewEntry
 from paceline.replica.log.happenings import EpochRaised, Happening, StateTaken, ViewEstablished
 from paceline.replica.log.journal_records import (
     DurableState,
@@ -200,16 +202,31 @@ class Disk:
 
     # Results of writes
 
-    def written(self, event: JournalWritten) -> None:
-        """Report a confirmed write with `Durable`, if it has the epoch of the current view.
+    def send_when_written(self, entry: ViewEntry) -> None:
+        """Send an entry as soon as all writes so far are on disk, unless its view ends first."""
+        self.journal.hold(entry)
+        self._send_released()
 
-        Nothing is reported without quorum, because such a view acknowledges nothing.
-        """
-        state, view = self.journal.written(event.sequence), self._log.view
-        if state is None or view is None or not view.is_quorate:
-            return
-        if state.promised == self._log.state.core.value.promised:
-            self._outlet.send(Durable(view=view.id, lineage=state.lineage, promised=state.promised))
+    def cancel_sending(self, kind: type[ViewEntry]) -> bool:
+        """Drop the entries of a kind that still wait for the disk. Return whether there was any."""
+        return self.journal.drop_held(lambda entry: isinstance(entry, kind))
+
+    def view_closed(self, _: Happening) -> None:
+        """Drop the entries that wait for the disk, because the log would refuse them now."""
+        self.journal.drop_held(lambda _entry: True)
+
+    def written(self, event: JournalWritten) -> None:
+        """Send the entries that have waited for a write."""
+        self.journal.written(event.sequence)
+        self._send_released()
+
+    def _send_released(self) -> None:
+        """Of several `Durable`, the last one says it all."""
+        ready = self.journal.release()
+        last = next((each for each in reversed(ready) if isinstance(each, Durable)), None)
+        for entry in ready:
+            if entry is last or not isinstance(entry, Durable):
+                self._outlet.send(entry)
 
     def failed(self, event: JournalFailed) -> None:
         """Log a failed write, and retry it after `RETRY_MS`."""
@@ -222,6 +239,20 @@ class Disk:
             self._outlet.emit(again)
 
     # Reasons to write
+
+    def _write(self, write: WriteJournal) -> None:
+        """Begin a write of the present state, and report it with `Durable` when it is done.
+
+        Nothing is reported without quorum, because such a view acknowledges nothing.
+        """
+        self._outlet.emit(write)
+        core, view = self._log.state.core.value, self._log.view
+        if view is not None and view.is_quorate:
+            durable = Durable(view=view.id, lineage=core.lineage, promised=core.promised)
+            self.send_when_written(durable)
+
+    def _write_state(self) -> None:
+        self._write(self.journal.write_state(self._durable_state()))
 
     def view_established(self, happening: ViewEstablished) -> None:
         """Write what a new view begins with: the base's whole state, or just the promised epoch.
@@ -241,36 +272,36 @@ class Disk:
             )
         if happening.was_replaced:
             why = happening.why_superseded
-            self._outlet.emit(self.journal.write_state(durable, lost, why))
+            self._write(self.journal.write_state(durable, lost, why))
             self._write_cib()
         elif happening.view.is_quorate:
-            self._outlet.emit(self.journal.write_epoch(durable, happening.view.nodes))
+            self._write(self.journal.write_epoch(durable, happening.view.nodes))
 
     def state_taken(self, _: StateTaken) -> None:
         """Write the journal and cib.xml, because the configuration or a ticket has changed."""
         self._follow_format()
         self._left_running = self._find_left_running()
-        self._outlet.emit(self.journal.write_state(self._durable_state()))
+        self._write_state()
         self._write_cib()
 
     def epoch_raised(self, _: EpochRaised) -> None:
         """Write a new lineage or electorate. The configuration and the tickets are unchanged."""
         view = self._log.view
         nodes = view.nodes if view is not None else ()
-        self._outlet.emit(self.journal.write_epoch(self._durable_state(), nodes))
+        self._write(self.journal.write_epoch(self._durable_state(), nodes))
 
     def prepare_to_leave(self, witness_of: tuple[NodeName, ...]) -> None:
         """Write that this node is leaving, with the records of these nodes (`Left.witness_of`)."""
         self._witness_of, self._has_left, self.has_stayed = witness_of, True, False
         self._left_running = self._find_left_running()
-        self._outlet.emit(self.journal.write_state(self._durable_state()))
+        self._write_state()
 
     def keep_left_running(self, _: Happening) -> None:
         """Write the state again if the activation records that it must include have changed."""
         left_running = self._find_left_running()
         if left_running != self._left_running:
             self._left_running = left_running
-            self._outlet.emit(self.journal.write_state(self._durable_state()))
+            self._write_state()
 
     def keep_remote_records(self, happening: Happening) -> None:
         """Journal each start and stop on a remote node, while this state may be outdated.
@@ -339,7 +370,7 @@ class Disk:
         self.has_stayed = True
         if self._has_left:
             self._has_left = False
-            self._outlet.emit(self.journal.write_state(self._durable_state()))
+            self._write_state()
 
     def mark_not_current(self) -> None:
         """Record that the others may now acknowledge changes without this node."""

@@ -2,15 +2,19 @@
 
 The journal is an append-only file. A record holds either the whole durable state, or only the new
 epoch (`log.journal_records`). Checkpoints limit its size. Writes are asynchronous: each has a
-sequence number, and the driver confirms them in order.
+sequence number, and the driver confirms them in order. An entry that promises something is held
+here until all earlier writes are confirmed, like a message in Raft that waits for its log.
 
 The journal also keeps superseded states, which lost changes in a merge. They are never used
 again, and are only there for an administrator.
 """
 
+from collections.abc import Callable
+
 from paceline.model.errors import InvariantError
 from paceline.model.identifiers import NodeName
 from paceline.replica.effects import WriteJournal
+from paceline.replica.log.entries import ViewEntry
 from paceline.replica.log.journal_records import (
     DurableState,
     EpochRecord,
@@ -46,6 +50,8 @@ class JournalKeeper:
         """The number of the last write."""
         self._unconfirmed: dict[int, DurableState] = {}
         """The state of each write by its number, until `written` confirms it or a later one."""
+        self._held: list[tuple[int, ViewEntry]] = []
+        """The entries that wait for the write with that number, oldest first."""
         self._record_count = len(records)
         """The records since the last checkpoint, including those of earlier daemons."""
         self._byte_count = sum(len(each) for each in records)
@@ -113,15 +119,27 @@ class JournalKeeper:
             self._needs_checkpoint = False
         return WriteJournal(sequence=self._sequence, records=packed, checkpoint=checkpoint)
 
-    def written(self, sequence: int) -> DurableState | None:
-        """Confirm all writes up to `sequence`. Return the state on disk; None if nothing is new."""
-        done = [number for number in self._unconfirmed if number <= sequence]
-        if not done:
-            return None
-        self.on_disk = self._unconfirmed[max(done)]
-        for number in done:
-            del self._unconfirmed[number]
-        return self.on_disk
+    def written(self, sequence: int) -> None:
+        """Confirm all writes up to `sequence`."""
+        for number in [number for number in self._unconfirmed if number <= sequence]:
+            self.on_disk = self._unconfirmed.pop(number)
+
+    def hold(self, entry: ViewEntry) -> None:
+        """Keep an entry until all writes so far are confirmed."""
+        self._held.append((self._sequence, entry))
+
+    def drop_held(self, is_meant: Callable[[ViewEntry], bool]) -> bool:
+        """Drop these held entries. Return whether there was any."""
+        count = len(self._held)
+        self._held = [each for each in self._held if not is_meant(each[1])]
+        return len(self._held) < count
+
+    def release(self) -> list[ViewEntry]:
+        """Remove and return the held entries whose writes are confirmed, oldest first."""
+        pending = min(self._unconfirmed, default=self._sequence + 1)
+        ready = [entry for sequence, entry in self._held if sequence < pending]
+        del self._held[: len(ready)]
+        return ready
 
     def describe_superseded(self) -> str:
         """Return, for display, how many superseded states are kept and why the newest one lost."""

@@ -10,7 +10,7 @@ unclean.
     journaling --the journal has the leave, or DISK_MS: send Left--------> sent
     sent       --Left is delivered---------------------------------------> clean exit
     sent       --the same, but it leaves resources under a watchdog or sbd--> awaiting answers
-    awaiting answers --all members have answered--> exit, clean only if no other node is unaware
+    awaiting answers --all have answered, or ANSWERS_MS--> exit, clean only if no node is unaware
 
 A new view repeats these steps from the announcement. `needed_votes` decides whether the vote is
 needed, and `left_running` which nodes are unaware. Only a clean exit disarms the watchdog and sbd.
@@ -58,6 +58,8 @@ NO_VIEW_MS = 30_000
 """How often a node that is shutting down checks for a view. If it has none then, it gives up."""
 DISK_MS = 2000
 """How long it waits for its journal. After that it leaves without claiming to be a custodian."""
+ANSWERS_MS = 30_000
+"""How long it waits for the others' journals. A member that has not answered by then is unaware."""
 VOTE_MS_MAX = 25 * 60_000
 """The longest wait for other nodes, whatever `shutdown-escalation` says. After 30 minutes systemd
 kills the daemon, which would leave the watchdog armed."""
@@ -113,13 +115,10 @@ class Leaving:
         """Set by `_stop_waiting`, and never cleared."""
         self._announced_in = ""
         """The last view in which this member sent its `shutdown` attribute."""
-        self._prepared_in = ""
-        """The last view in which it wrote its leave to the journal."""
         self._left_in = ""
-        """The last view in which it sent `Left`."""
-        self._witness_of: tuple[NodeName, ...] = ()
-        """The nodes whose records were journaled with the leave. Set with `_prepared_in`."""
-        self._disk_timer = Timer(name="shutdown-journal", owner=lambda: outlet.want(Turn.LEAVE))
+        """The last view in which it wrote its leave to the journal, so that `Left` follows."""
+        self._disk_timer = Timer(name="shutdown-journal", owner=self._leave_without_journal)
+        self._answers_timer = Timer(name="shutdown-answers", owner=lambda: outlet.want(Turn.LEAVE))
         self._escalation_timer = Timer(name="shutdown", owner=self._escalate)
         self._vote_timer = Timer(name="shutdown-vote", owner=self._stop_waiting)
         self._no_view_timer = Timer(name="shutdown-without-view", owner=self._leave_if_no_view)
@@ -181,25 +180,25 @@ class Leaving:
         if self._stays_for_others() or not self._execution.is_quiet:
             self._outlet.want(Turn.LEAVE)
             return
-        if self._prepared_in != view.id:
-            self._prepared_in, self._witness_of = view.id, self._find_witnessed(view)
-            self._disk.prepare_to_leave(self._witness_of)
-            self._outlet.set_timer(self._disk_timer, DISK_MS)
-        is_writing = self._disk.journal.is_writing
-        if is_writing and self._outlet.has_timer(self._disk_timer):
-            self._outlet.want(Turn.LEAVE)
-            return
-        self._left_in = view.id
+        self._left_in, witnessed = view.id, self._find_witnessed(view)
+        self._disk.prepare_to_leave(witnessed)
         self._disk.mark_not_current()
-        self._outlet.send(
-            Left(
-                view=view.id,
-                node=me.node,
-                boot_id=me.boot_id,
-                incarnation=me.incarnation,
-                witness_of=() if is_writing else (me.node, *self._witness_of),
-                journaled=self._disk.member_records,
-            )
+        self._disk.send_when_written(self._left(witness_of=(me.node, *witnessed)))
+        self._outlet.set_timer(self._disk_timer, DISK_MS)
+
+    def _leave_without_journal(self) -> None:
+        """If `Left` still waits for the disk, send one instead that promises nothing."""
+        if self._disk.cancel_sending(Left):
+            self._outlet.send(self._left(witness_of=()))
+
+    def _left(self, *, witness_of: tuple[NodeName, ...]) -> Left:
+        return Left(
+            view=self._left_in,
+            node=self._identity.node,
+            boot_id=self._identity.boot_id,
+            incarnation=self._identity.incarnation,
+            witness_of=witness_of,
+            journaled=self._disk.member_records,
         )
 
     def _stays_for_others(self) -> bool:
@@ -292,23 +291,25 @@ class Leaving:
 
     def view_opened(self, happening: ViewOpened) -> None:
         """Mark the journal as current, unless this node has already journaled its leave there."""
-        if self._prepared_in != happening.view.id:
+        if self._left_in != happening.view.id:
             self._disk.mark_current()
 
     def node_left(self, happening: NodeLeft) -> None:
         """Handle a delivered `Left`.
 
-        Another member that leaves resources running gets an answer. After its own `Left` this
-        daemon exits, or first awaits such answers if it leaves resources under a watchdog or sbd.
+        Another member that leaves resources running gets an answer, once the journal has their
+        records. After its own `Left` this daemon exits, or first awaits such answers if it leaves
+        resources under a watchdog or sbd.
         """
         state, view = self._log.state, self._log.view
         row, is_running = state.nodes.get(happening.node), activations_on(state, happening.node)
         self._outlet.want(Turn.LEAVE)
         if not self._identity.is_life(happening.node, happening.boot_id, happening.incarnation):
             if view and row and is_running and state.core.value.level >= WITH_ANSWERED_LEAVES:
-                self._outlet.send(Pong(view=view.id, to=row.node_id, nonce=0))
+                self._disk.send_when_written(Pong(view=view.id, to=row.node_id, nonce=0))
         elif is_running and (self._watchdog.is_bound or uses_sbd(self._settings)):
             self._answered = set()
+            self._outlet.set_timer(self._answers_timer, ANSWERS_MS)
         else:
             self.leave("left the cluster", is_clean=True)
 
@@ -319,13 +320,13 @@ class Leaving:
             self._outlet.want(Turn.LEAVE)
 
     def _leave_when_answered(self, view: View, answered: set[NodeId]) -> None:
-        """Exit once all members have answered.
+        """Exit once all members have answered, or have had the time to.
 
         The watchdog and sbd are disarmed only if no other node could start a second copy of what is
         left running. Otherwise they reset this node.
         """
         state, me = self._log.state, self._identity.node
-        if find_unanswered(state, view, answered):
+        if find_unanswered(state, view, answered) and self._outlet.has_timer(self._answers_timer):
             return
         unaware = find_unaware(state, view, me, answered, has_sbd=uses_sbd(self._settings))
         if not unaware or self._is_known_to_have_left:

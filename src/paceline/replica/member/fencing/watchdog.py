@@ -5,7 +5,7 @@ if the node stops feeding its watchdog when it is cut off. So the node feeds it 
 quorum: its own `Ping` was delivered in a view with quorum. With T as the watchdog's timeout, a
 proof allows feeding until T after the `Ping` was sent. So the reset follows within 2 T.
 
-    free --`stonith-watchdog-timeout` is set and on disk, the watchdog is suitable--> bound
+    free --`stonith-watchdog-timeout` is set, and the watchdog is suitable--> bound
     bound --nothing was promised yet, and those conditions do not hold--> free
     bound --a fencing of this node is in flight, and this daemon has promised--> condemned
 
@@ -297,7 +297,7 @@ class OwnWatchdog:
             self._log_once("warning", f"this node's watchdog cannot be used for fencing: {why_not}")
         elif why_not:
             self._log_once("error", f"this node's watchdog is no longer safe: {why_not}")
-        if is_wanted and not why_not and self._has_on_disk():
+        if is_wanted and not why_not:
             self._is_bound = self._has_promised = True
             self._outlet.want(Turn.VOLATILE_STATE)
             self._promise(view, self._reset_ms)
@@ -306,13 +306,12 @@ class OwnWatchdog:
         elif not self._reset_ms or has_lowered_quorum(view):
             self._promise(view, 0)
 
-    def _has_on_disk(self) -> bool:
-        """Return whether the configuration is in our journal, so that a new daemon starts bound."""
-        durable = self._log.durable.get(self._identity.node_id)
-        return durable is not None and durable.lineage >= self._log.state.core.value.lineage
-
     def _promise(self, view: View, reset_ms: int) -> None:
-        """Send `Guarded` once per view, unless the replicated state already has this promise."""
+        """Send `Guarded` once per view, unless the replicated state already has this promise.
+
+        A promise waits until the journal has the configuration, so that a new daemon starts bound.
+        A withdrawal must not wait.
+        """
         me = self._identity
         mine = Watchdog(boot_id=me.boot_id, incarnation=me.incarnation, reset_ms=reset_ms)
         is_sent = self._last_promise == (view.id, reset_ms)
@@ -321,7 +320,9 @@ class OwnWatchdog:
         if is_sent or has_left or self._log.state.watchdogs.get(me.node) == mine:
             return
         self._last_promise = (view.id, reset_ms)
-        self._outlet.send(
+        self._disk.cancel_sending(Guarded)
+        send = self._disk.send_when_written if reset_ms else self._outlet.send
+        send(
             Guarded(
                 view=view.id,
                 node=me.node,
