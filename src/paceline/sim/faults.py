@@ -86,6 +86,8 @@ QDEVICE_KINDS: dict[str, int] = {"qdevice-down": 8, "qdevice-cut": 6, "qdevice-s
 CLOSE_MS = 3_000
 STRETCHED_MS_MAX = 50_000
 ABSENCE_MS = 60_000
+FAILOVER_MS = 90_000
+"""In this time a node is counted as off by its watchdog, and the others accept changes."""
 HOUR_MS = 3_600_000
 DEVICE_TROUBLES = ("fail", "dead", "slow", "late", "half")
 OUTAGE_MS_MAX = 90_000
@@ -119,6 +121,12 @@ class Fault:
     nodes: tuple[int, ...]
     lasts_ms: int
     detail: str = ""
+
+    @property
+    def ends_ms(self) -> int:
+        """When it is over. A machine that resumes alone stays so for a while."""
+        is_alone = self.kind == "pause" and "alone" in self.detail
+        return self.at_ms + self.lasts_ms + is_alone * FAILOVER_MS
 
     def __str__(self) -> str:
         """Return it as a line of a story."""
@@ -200,9 +208,10 @@ def with_pauses(faults: tuple[Fault, ...], chance: Chance) -> tuple[Fault, ...]:
 
 
 def _as_pause(fault: Fault, chance: Chance) -> Fault:
-    """Half of the pauses outlast any wait for a watchdog."""
-    lasts_ms = fault.lasts_ms + chance.pick([0, ABSENCE_MS])
-    return replace(fault, kind="pause", lasts_ms=lasts_ms, detail=chance.pick(list(CLOCKS)))
+    """Two of three pauses outlast any wait for a watchdog. The others may then die meanwhile."""
+    longer_ms, ending = chance.pick([(0, ""), (FAILOVER_MS, ""), (FAILOVER_MS, " alone")])
+    detail = chance.pick(list(CLOCKS)) + ending
+    return replace(fault, kind="pause", lasts_ms=fault.lasts_ms + longer_ms, detail=detail)
 
 
 def _may_follow(first: Fault, then: Fault) -> bool:

@@ -39,6 +39,7 @@ from paceline.sim.daemon import TOKEN_MS, Daemon, ReplicaMaker
 from paceline.sim.devices import FenceDevices, LedgerEntry, Power
 from paceline.sim.engine import SimulatedEngine
 from paceline.sim.faults import (
+    FAILOVER_MS,
     QDEVICE_KINDS,
     REMOTE_KINDS,
     RETRY_GAPS_MS,
@@ -423,7 +424,7 @@ class World:
     def _suffer(self) -> None:
         """Let the faults happen while clients work, until all of them are over."""
         start_us = self.clock.now_us
-        end_ms = max((fault.at_ms + fault.lasts_ms for fault in self.faults), default=20_000)
+        end_ms = max((fault.ends_ms for fault in self.faults), default=20_000)
         for fault in self.faults:
             self.clock.at_us(start_us + fault.at_ms * MS, self._doer(fault))
         self.clients.work(start_us + end_ms * MS)
@@ -650,8 +651,7 @@ class World:
                     machine.freeze()
                     self._later(fault, machine.thaw)
             case "pause":
-                machines[0].pause(does_clock_jump=fault.detail == "jumps")
-                self._later(fault, machines[0].thaw)
+                self._pause(fault, machines[0])
             case "freeze-daemon":
                 self._freeze_daemons(fault, machines)
             case "shutdown":
@@ -684,6 +684,15 @@ class World:
                     )
             case _:
                 self._do_to_parts(fault, machines)
+
+    def _pause(self, fault: Fault, machine: Machine) -> None:
+        """Pause a machine. If it is to resume `alone`, the others lose their power just before."""
+        machine.pause(does_clock_jump="jumps" in fault.detail)
+        self._later(fault, machine.thaw)
+        if "alone" in fault.detail:
+            others = tuple(int(each.node_id) for each in self.machines if each is not machine)
+            crash = Fault(fault.at_ms, "crash", others, FAILOVER_MS)
+            self.clock.after_ms(fault.lasts_ms - 1_000, self._doer(crash))
 
     def begin_switch_outage(self, fault: Fault) -> None:
         """Cut every node off from the others and from the fence devices."""
