@@ -115,6 +115,16 @@ def test_standing_is_remembered_within_the_boot_until_it_is_given_up(tmp_path: P
     life.close()
 
 
+def test_connection_to_the_quorum_device_is_remembered_within_the_boot(tmp_path: Path) -> None:
+    found = []
+    for boot in "aab":
+        life = DaemonLife(tmp_path, boot)
+        found.append(life.connection)
+        life.keep_standing(is_current=True, promised=7, connection="2027-01-09T10:00:01")
+        life.close()
+    assert found == ["", "2027-01-09T10:00:01", ""]
+
+
 def test_node_is_remembered_within_the_boot_until_a_clean_leave(tmp_path: Path) -> None:
     life = DaemonLife(tmp_path, "a")
     assert life.find_node() is None

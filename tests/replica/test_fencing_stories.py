@@ -62,6 +62,18 @@ def test_node_that_was_said_to_be_off_and_is_alive_begins_anew() -> None:
     assert bus["worker1"].left is None
 
 
+@pytest.mark.safety("0.8.0")
+def test_node_that_was_said_to_be_off_while_it_runs_a_resource_resets_itself() -> None:
+    bus = two_nodes()
+    before = len(bus["worker1"].executed)
+    bus.ask("worker2", FenceNode(target=NodeName("worker1"), task="reboot", client="me"))
+    bus.settle()
+    left = bus["worker1"].left
+    assert left is not None and left.self_fencing == "reboot" and not left.is_clean
+    assert left.why == "it was reported as fenced, while it was still running IP"
+    assert len(bus["worker1"].executed) == before
+
+
 def test_node_that_was_shut_out_of_a_disk_stays_out_until_a_person_ends_what_runs_there() -> None:
     bus = two_nodes()
     shuts_out = b'<meta_attributes id="m"><nvpair id="m1" name="provides" value="unfencing"/>'

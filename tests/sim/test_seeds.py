@@ -33,6 +33,21 @@ def test_every_invariant_holds_with_generated_configurations_and_quorum_devices(
     check_held(seed, RunOptions(config="generated", quorum_device="any", count=12))
 
 
+PAUSED = {
+    "witness": "--nodes 2 --quorum-device ffsplit --watchdogs",
+    "three": "--nodes 3 --watchdogs",
+    "sbd": "--nodes 2 --quorum-device ffsplit --devices sbd --fencing on",
+}
+
+
+@pytest.mark.seeds
+@pytest.mark.safety("0.8.0")
+@pytest.mark.parametrize("cluster", PAUSED)
+@pytest.mark.parametrize("seed", sampled(range(14, 74), one_in=20, mark=pytest.mark.long))
+def test_every_invariant_holds_when_a_machine_is_paused(seed: int, cluster: str) -> None:
+    check_held(*read_seed(f"{seed} {PAUSED[cluster]} --admins edits --faults pause --count 1"))
+
+
 def found_seeds() -> list[tuple[int, RunOptions]]:
     """Return the seeds that found a bug once: `SEED [words of paceline sim]: what it was`."""
     lines = FOUND.read_text().splitlines()

@@ -146,6 +146,7 @@ class Judge:
         self.boots_of: Callable[[NodeName], int] = lambda name: 0
         self.sees: Callable[[NodeName, NodeName], bool] = lambda one, other: False
         self.on_start: Callable[[Copy], None] = lambda copy: None
+        self.before_start: Callable[[Copy], None] = lambda copy: None
         self.on_counted_off: Callable[[NodeName, NodeName], None] = lambda node, by: None
         self._fenced_boots: dict[str, int] = {}
         self._reset_us: dict[NodeName, int] = {}
@@ -180,6 +181,7 @@ class Judge:
     def _saw_start(self, copy: Copy) -> None:
         self._trace.tell(copy.node, f"{copy.resource} runs")
         self._stopped_twice.discard(copy.resource)
+        self.before_start(copy)
         self._copies.saw_active(copy, is_promotion=False)
         self.on_start(copy)
 

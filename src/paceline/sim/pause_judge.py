@@ -27,6 +27,8 @@ class _Stale:
     copies: list[Copy]
     by: Machine
     boot: int
+    starting: set[str]
+    """The resources whose agents were at work then. Such a copy may appear after the pause."""
 
 
 class PauseJudge:
@@ -50,19 +52,33 @@ class PauseJudge:
         machine = self._machines.get(node)
         if machine is None or not self._may_be_late(machine):
             return
-        rulebook = self._ledger.of_node(node)
-        copies = [each for each in self._services.running() if each.node == node]
-        needing_fencing = [
-            each
-            for each in copies
-            if not (each.excuse or each.resource.startswith(FENCE_DEVICE))
-            and not rulebook.may_be_stateless_part(each.resource)
-            and rulebook.rules_of(each.resource).requires not in NO_WAIT_FOR_FENCING
-        ]
-        for copy in copies:
-            self._services.excuse(copy.resource, node, PAUSED)
-        self._stale[node] = _Stale(needing_fencing, self._machines[by], self._machines[by].boots)
+        stale = _Stale([], self._machines[by], self._machines[by].boots, self._find_working(node))
+        self._stale[node] = stale
+        for copy in self._services.running():
+            if copy.node == node:
+                self._follow(copy, stale)
         self._watch(machine)
+
+    def saw_start(self, copy: Copy) -> None:
+        """Take over a copy whose start had begun before its node was counted as off."""
+        stale = self._stale.get(copy.node)
+        if stale is not None and copy.resource in stale.starting:
+            stale.starting.remove(copy.resource)
+            self._follow(copy, stale)
+
+    def _follow(self, copy: Copy, stale: _Stale) -> None:
+        rulebook = self._ledger.of_node(copy.node)
+        needs_no_fencing = (
+            copy.resource.startswith(FENCE_DEVICE)
+            or rulebook.may_be_stateless_part(copy.resource)
+            or rulebook.rules_of(copy.resource).requires in NO_WAIT_FOR_FENCING
+        )
+        if not (copy.excuse or needs_no_fencing):
+            stale.copies.append(copy)
+        self._services.excuse(copy.resource, copy.node, PAUSED)
+
+    def _find_working(self, node: NodeName) -> set[str]:
+        return {resource for resource, place in self._services.working if place == node}
 
     def _may_be_late(self, machine: Machine) -> bool:
         """Say whether it is paused, or has since run for less than its watchdog may take."""
@@ -96,8 +112,10 @@ class PauseJudge:
 
     def _watch(self, machine: Machine) -> None:
         """P2: once its watchdog has had its time, no stale copy runs beside its replacement."""
-        running = self._find_running(machine.name)
-        if not running:
+        running, stale = self._find_running(machine.name), self._stale.get(machine.name)
+        if stale is not None:
+            stale.starting.intersection_update(self._find_working(machine.name))
+        if stale is None or not (running or stale.starting):
             self._stale.pop(machine.name, None)
             return
         rulebook = self._ledger.of_node(machine.name)

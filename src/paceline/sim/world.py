@@ -260,6 +260,7 @@ class World:
             self.clock, self.services, self.judge.ledger, self._by_name, self.judge.accuse
         )
         self.judge.on_counted_off = self._pause_judge.saw_counted_off
+        self.judge.before_start = self._pause_judge.saw_start
         self.devices.reads_later = self._leave_sbd_message
         self.judge.node_count = count
         self.judge.has_watchdogs = options.has_watchdogs
