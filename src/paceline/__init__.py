@@ -8,7 +8,7 @@ import sys
 
 from paceline.moved import MovedModules
 
-__version__ = "0.7.0"
+__version__ = "0.8.0"
 """The only place that has the version; `docs/internals/releasing.md` says when it is raised."""
 PCS_RELEASE = "0.12.0"
 """The release of pcs whose output and options ours are, for programs that ask."""

@@ -59,7 +59,9 @@ _NO_JOIN = (
     "Nodes join through Corosync's ordered messages; there is no join handshake that can time out."
 )
 _NO_SERIES = "Scheduler inputs are kept within fixed limits."
-_NO_REACTION = "A node that learns that it was fenced restarts its daemon; it never panics."
+_NO_REACTION = (
+    "A node that learns that it was fenced resets itself if it runs something that needs fencing."
+)
 _NO_ATTEMPTS = "Failed fencing is retried until it succeeds."
 FORMAT = "paceline-format"
 """The newest format that a person allowed to be written; without it the first one is."""

@@ -19,6 +19,7 @@ RELEASES = (
     "0db21573",
     "8f639dd6",
     "cfb9d1cf",
+    "797ed361",
 )
 """The earlier releases that the tests upgrade from, oldest first."""
 _KEPT = CHECKOUT / "build" / "releases"
