@@ -50,8 +50,9 @@ from paceline.adapters.storage.offline_cib import StoppedCib
 from paceline.adapters.storage.plan_input import save_plan_input
 from paceline.adapters.storage.volatile_file import VolatileFile
 from paceline.adapters.thread_pool import start_threads
-from paceline.adapters.watchdog.device import can_be_disarmed
 from paceline.adapters.watchdog.feeder import WatchdogFeeder
+from paceline.adapters.watchdog.inventory import choose_devices
+from paceline.adapters.watchdog.reset_record import BY_DAEMON, ResetRecord
 from paceline.daemon.abandoned_changes import AbandonedChanges
 from paceline.daemon.address_watch import AddressWatch
 from paceline.daemon.addresses import repair_policy
@@ -96,8 +97,8 @@ EXIT_BUG = 70
 """Our own error (EX_SOFTWARE): the supervisor starts us again."""
 EXIT_NOT_STARTED = 1
 EARLY_EVENTS_MAX = 200_000
-LAST_LOG_LINE_MS = 200
-"""Time for the log's thread to write why the machine is about to be reset."""
+LOG_SECONDS_MAX, RECORD_SECONDS_MAX = 0.1, 0.2
+"""How long a reset waits for its reason to be logged, and on disk. Services still run meanwhile."""
 SHUTDOWN_MS_MAX = 30 * 60 * 1000
 """A clean leave waits for the agents' stops; systemd's own limit comes before this."""
 THREADS = 4
@@ -452,16 +453,19 @@ class Daemon:
         path = self._settings.watchdog
         if path is None:
             return None
-        if not can_be_disarmed(path):
+        devices = choose_devices(path)
+        for each in (each for each in devices if not each.can_be_disarmed):
             self._notes.say(
                 "warning",
                 "watchdog-unstoppable",
-                f"{path} cannot be disarmed (nowayout): it will reset the machine even after the "
-                "cluster is stopped on this node",
+                f"{each.path} cannot be disarmed (nowayout): it will reset the machine even after "
+                "the cluster is stopped on this node",
             )
+        paths = (path, *(Path(each.path) for each in devices[1:]))
+        names = " with ".join(map(str, paths))
 
         def on_armed(reset_ms: int) -> None:
-            self._notes.say("notice", "watchdog-fed", f"watchdog {path} is armed")
+            self._notes.say("notice", "watchdog-fed", f"watchdog {names} is armed")
             self._reset_ms = reset_ms
             inlet(
                 WatchdogArmed(
@@ -475,8 +479,9 @@ class Daemon:
             inlet(WatchdogArmed(reset_ms=0, token_ms=0))
 
         return WatchdogFeeder(
-            path,
+            paths,
             self._settings.watchdog_seconds,
+            state_dir=self._settings.state_dir,
             on_armed=on_armed,
             on_problem=on_problem,
             loop=self._loop,
@@ -578,19 +583,19 @@ class Daemon:
             runtime=self._settings.runtime_dir,
             state=self._settings.state_dir,
         )
-        is_clean = False
+        is_clean, why = False, ""
         try:
             leave: Leave = await driver.leaving
-            is_clean = leave.is_clean
+            is_clean, why = leave.is_clean, leave.why
             if leave.self_fencing:
-                await self._fence_self(leave.self_fencing)
+                self._fence_self(leave.self_fencing, why)
         finally:
             for keeper in keepers:
                 keeper.cancel()
             await server.close()
             await dialer.close()
             if self._feeder is not None:
-                await self._feeder.close(is_clean=is_clean)
+                await self._feeder.close(is_clean=is_clean, why=why)
             watch.close()
         if self._failure is not None:
             raise self._failure
@@ -602,13 +607,21 @@ class Daemon:
         )
         return leave.exit_status
 
-    async def _fence_self(self, task: str) -> None:
-        """Reset or power off this machine; this returns only if that fails."""
-        await asyncio.sleep(LAST_LOG_LINE_MS / 1000)
+    def _fence_self(self, task: str, why: str) -> None:
+        """Reset or power off this machine; this returns only if that fails.
+
+        It holds the loop, so that nothing is started or stopped meanwhile. Only the record is
+        flushed: a shared file system may be mounted here with stale contents.
+        """
+        record = ResetRecord(self._settings.state_dir / BY_DAEMON, self._boot_id)
+        record.write(why, self._clock.wall_ms())
+        self._notes.wait_until_written(LOG_SECONDS_MAX)
+        record.wait(RECORD_SECONDS_MAX)
         text = (
             f"this node cannot fence itself, and stops its resources instead: {reset_machine(task)}"
         )
         self._notes.say("error", "self-fencing-failed", text)
+        record.withdraw()
 
     async def _feed_watchdog(self) -> None:
         """Tell systemd that the loop turns, twice as often as it wants to hear it."""

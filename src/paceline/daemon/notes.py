@@ -145,6 +145,7 @@ class NoteLog:
         self._subscriptions: list[Subscription] = []
         self._has_more = threading.Event()
         self._is_over = False
+        self._is_written = threading.Event()
         self._thread = threading.Thread(target=self._keep_writing, name="notes", daemon=True)
         self._thread.start()
 
@@ -189,6 +190,12 @@ class NoteLog:
         """Forget a subscription."""
         self._subscriptions.remove(subscription)
 
+    def wait_until_written(self, seconds_max: float) -> None:
+        """Block until the notes so far are written, or the time is over."""
+        self._is_written.clear()
+        self._has_more.set()
+        self._is_written.wait(seconds_max)
+
     def close(self) -> None:
         """Write what waits and end the thread."""
         self._is_over = True
@@ -203,6 +210,7 @@ class NoteLog:
             self._has_more.clear()
             while count := min(len(self._waiting), BATCH_LINES):
                 self._write_out([self._waiting.popleft() for _ in range(count)])
+            self._is_written.set()
 
     def _write_out(self, lines: list[_Line]) -> None:
         _emit(self._file, "\n".join([line.head + line.text for line in lines]))

@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from paceline.model.corosync.platforms import DMI_FIELDS, detect_platform
+from paceline.model.corosync.platforms import BARE_METAL, DMI_FIELDS, detect_platform
 
 _GUEST_CPU = re.compile(
     r"^(flags\s*:.*\bhypervisor\b|vendor_id\s*: (User Mode Linux|IBM/S390)|platform\s*: pSeries)",
@@ -20,6 +20,11 @@ def read_platform(root: Path = Path("/")) -> str:
         _read(root / name) for name in _GUEST_FILES
     )
     return detect_platform(dmi, has_hypervisor=has_hypervisor)
+
+
+def is_guest(root: Path = Path("/")) -> bool:
+    """Say whether this is a virtual machine, whatever PACELINE_PLATFORM says."""
+    return read_platform(root) != BARE_METAL
 
 
 def _read(path: Path) -> str:

@@ -1,77 +1,136 @@
 """A hardware watchdog: it resets the machine unless it hears something in time.
 
-Opening it arms it. The letter V before it is closed disarms it again; closed without, or with its
-owner dead, it goes on counting, and only who opens it anew in time keeps the machine alive.
+Opening it arms it, and only one process can. The letter V before it is closed disarms it again.
+Closed without that, it is fed once more and goes on counting.
 
-Source: the kernel's Documentation/watchdog/watchdog-api.rst, linux/watchdog.h.
+Source: the kernel's Documentation/watchdog/watchdog-api.rst, linux/watchdog.h, watchdog_dev.c.
 """
 
 import contextlib
+import errno
 import fcntl
 import os
+import signal
 import stat
 import struct
 from pathlib import Path
 
+from paceline.adapters.watchdog.holders import start_holder
+from paceline.model.host.watchdog_drivers import DRIVERS, IPMI, SOFTDOG, Driver, driver_of
+
 _ANYTHING, _MAGIC_CLOSE = b".", b"V"
 _GET_SUPPORT, _SET_TIMEOUT, _GET_TIMEOUT = 0x80285700, 0xC0045706, 0x80045707
+_SET_PRETIMEOUT, _GET_PRETIMEOUT = 0xC0045708, 0x80045709
 _SUPPORT = struct.Struct("II32s")
 _SECONDS = struct.Struct("i")
 _NEEDS_MAGIC_CLOSE = 0x0100
 """WDIOF_MAGICCLOSE: without it the device stops counting as soon as its owner is dead."""
+IPMI_PARAMETERS = "sys/module/ipmi_watchdog/parameters"
 
 
-def can_be_disarmed(path: Path, system: Path = Path("/sys/class/watchdog")) -> bool:
-    """Say whether the device heeds the V; a driver loaded with `nowayout` counts on for ever."""
-    name = path.resolve().name
+def read_value(path: Path) -> str:
+    """Return a value of sysfs; "" if the kernel does not tell."""
     try:
-        # The plain name is an older one of the first device.
-        told = (system / ("watchdog0" if name == "watchdog" else name) / "nowayout").read_text()
+        return path.read_text("ascii", "replace").strip()
     except OSError:
-        return True  # A kernel that does not tell, or a stand-in of a lab.
-    return told.strip() != "1"
+        return ""
+
+
+def why_never_resets(driver: Driver, root: Path) -> str:
+    """Return why the driver was told to reset nothing; "" if it was not."""
+    if driver == IPMI and read_value(root / IPMI_PARAMETERS / "action") == "none":
+        return "ipmi_watchdog is loaded with action=none; load it with action=reset"
+    return ""
 
 
 class WatchdogDevice:
     """The device while it is open."""
 
-    def __init__(self, path: Path) -> None:
-        """Open, and so arm it. Raises OSError: it is not there, or another has it."""
-        self._file = os.open(path, os.O_WRONLY | os.O_CLOEXEC | os.O_NONBLOCK)
-
-    def set_reset_seconds(self, wanted: int) -> int:
-        """Return how long after a feeding it resets the machine, 0 where that is not certain.
-
-        It is asked to take `wanted` (0: what it has), and may round it. A lab's watchdog is a
-        FIFO, which opens only while its keeper reads it; there `wanted` is believed.
-        """
-        if stat.S_ISFIFO(os.fstat(self._file).st_mode):
-            return wanted
-        try:
+    def __init__(self, descriptor: int, root: Path = Path("/")) -> None:
+        """Take over the open file."""
+        self._file, self._root = descriptor, root
+        self._holder = 0
+        self._options, self.driver = 0, Driver()
+        with contextlib.suppress(OSError):
             support = fcntl.ioctl(self._file, _GET_SUPPORT, bytes(_SUPPORT.size))
-        except OSError:
-            return 0
-        options, _, _ = _SUPPORT.unpack(support)
-        if not options & _NEEDS_MAGIC_CLOSE:
-            return 0
-        if wanted:
-            with contextlib.suppress(OSError):  # Some have one time only: it says which.
-                fcntl.ioctl(self._file, _SET_TIMEOUT, _SECONDS.pack(wanted))
+            self._options, _, identity = _SUPPORT.unpack(support)
+            self.driver = driver_of(identity.partition(b"\0")[0].decode(errors="replace"))
+        # With a pretimeout, hpwdt panics 9 s early. The BMC refuses a timeout below its own.
+        self._ask(_SET_PRETIMEOUT, 0)
+
+    def why_unfit(self) -> str:
+        """Return why nobody may rely on its reset; "" if they may."""
+        if not (self._options & _NEEDS_MAGIC_CLOSE or self.driver.hides_magic_close):
+            return "it stops counting when the process that feeds it dies"
+        if seconds := self._ask(_GET_PRETIMEOUT, 0):
+            return f"it acts {seconds} s before its timeout, and that cannot be turned off"
+        return why_never_resets(self.driver, self._root)
+
+    def set_timeout(self, seconds: int) -> bool:
+        """Ask for a timeout, and say whether the device took it. It may round."""
+        return self._ask(_SET_TIMEOUT, seconds) is not None
+
+    def timeout_s(self) -> int:
+        """Return the timeout; 0 if the device does not say."""
+        return self._ask(_GET_TIMEOUT, 0) or 0
+
+    def _ask(self, request: int, seconds: int) -> int | None:
         try:
-            answer = fcntl.ioctl(self._file, _GET_TIMEOUT, bytes(_SECONDS.size))
+            answer = fcntl.ioctl(self._file, request, _SECONDS.pack(seconds))
         except OSError:
-            return 0
-        seconds: int = _SECONDS.unpack(answer)[0]
-        return seconds
+            return None
+        return int(_SECONDS.unpack(answer)[0])
 
     def feed(self) -> None:
-        """Let it count from the beginning. Raises OSError."""
+        """Let it count from the beginning, and see to it that it stays open. Raises OSError."""
         os.write(self._file, _ANYTHING)
+        if not self._holder or os.waitpid(self._holder, os.WNOHANG)[0]:
+            self._holder = 0  # The next line may fail.
+            self._holder = start_holder(self._file)
 
-    def close(self, *, is_clean: bool) -> None:
-        """Let it go; disarm it only where nothing is left here that it should guard."""
+    def leave_to_holder(self) -> None:
+        """Close this process's share of the file, which does not feed the device."""
+        os.close(self._file)
+
+    def disarm(self) -> None:
+        """Stop it. That is only for a node on which nothing is left that it should guard."""
+        if self._holder:
+            os.kill(self._holder, signal.SIGKILL)
+            os.waitpid(self._holder, 0)
         try:
-            if is_clean:
-                os.write(self._file, _MAGIC_CLOSE)
+            os.write(self._file, _MAGIC_CLOSE)
         finally:
             os.close(self._file)
+
+
+class _LabDevice(WatchdogDevice):
+    """A lab's watchdog (`lab.watchdogs`): a FIFO, which opens only while its keeper reads it.
+
+    It has no ioctl. So it is named after the driver that it imitates, and gets its timeout as text.
+    """
+
+    def __init__(self, descriptor: int, name: str) -> None:
+        super().__init__(descriptor)
+        self._options, self.driver = _NEEDS_MAGIC_CLOSE, DRIVERS.get(name, SOFTDOG)
+        self._seconds = 0
+
+    def set_timeout(self, seconds: int) -> bool:
+        os.write(self._file, f"<{seconds}>".encode())
+        self._seconds = seconds
+        return True
+
+    def timeout_s(self) -> int:
+        return self._seconds
+
+
+def open_device(path: Path) -> WatchdogDevice:
+    """Open, and so arm it. Raises OSError, with EBUSY if another process has it."""
+    descriptor = os.open(path, os.O_WRONLY | os.O_CLOEXEC | os.O_NONBLOCK)
+    if not stat.S_ISFIFO(os.fstat(descriptor).st_mode):
+        return WatchdogDevice(descriptor)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        os.close(descriptor)
+        raise OSError(errno.EBUSY, os.strerror(errno.EBUSY), str(path)) from None
+    return _LabDevice(descriptor, path.name)
