@@ -51,4 +51,24 @@ class SilentWaits:
         return nullcontext()
 
 
+class StepWaits:
+    """The waiting of a command that another one runs. Its own `--wait=N` counts from now."""
+
+    def __init__(self, outer: Waits) -> None:
+        """Begin to count."""
+        self._outer, self._before_ms = outer, outer.spent_ms()
+
+    def saying(self, what: "str | Look" = "") -> AbstractContextManager[None]:
+        """Tell it as the outer command does."""
+        return self._outer.saying(what)
+
+    def spent_ms(self) -> int:
+        """Return the time since the step began."""
+        return max(0, self._outer.spent_ms() - self._before_ms)
+
+    def users_turn(self) -> AbstractContextManager[None]:
+        """Count no time while the block runs."""
+        return self._outer.users_turn()
+
+
 SILENT: Waits = SilentWaits()

@@ -51,7 +51,7 @@ from paceline.model.rights import Right
 from paceline.model.text.safe_output import safe_output
 from paceline.model.values.durations import parse_duration_ms
 from paceline.ports.cib_store import CibSnapshot, CibStore
-from paceline.ports.waits import SILENT, Waits
+from paceline.ports.waits import SILENT, StepWaits, Waits
 
 
 class _SafeTerminal:
@@ -271,7 +271,8 @@ def _run_step(
         ports = make_ports(replace(places, limit_ms=None))
         return ports if cib is None else replace(ports, cib=cib)
 
-    return run_words(words, session=session, terminal=terminal, make_ports=ports_for)
+    step = replace(session, waits=StepWaits(session.waits))
+    return run_words(words, session=step, terminal=terminal, make_ports=ports_for)
 
 
 @dataclass(slots=True)
