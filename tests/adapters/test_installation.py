@@ -56,6 +56,14 @@ def test_install_writes_units_with_aliases_when_the_names_are_free(tmp_path: Pat
     assert not (root / "usr/local/sbin/pip").exists()
 
 
+def test_watchdog_driver_can_be_disarmed_and_the_quorum_device_goes_first(tmp_path: Path) -> None:
+    root, installation = make_installation(tmp_path, Tools())
+    installation.install()
+    units = root / "usr/local/lib/systemd/system"
+    assert "modprobe %i nowayout=0\n" in (units / "paceline-watchdog@.service").read_text()
+    assert "\nNice=-20\n" in (units / "corosync-qdevice.service.d/paceline.conf").read_text()
+
+
 @pytest.mark.parametrize("name", ["paceline", "paceline-remote", "paceline-api"])
 def test_out_of_memory_kill_in_a_unit_does_not_stop_it(tmp_path: Path, name: str) -> None:
     root, installation = make_installation(tmp_path, Tools())

@@ -122,6 +122,16 @@ ExecStop=/bin/sh -c 'if [ -e /run/paceline/node ]; then \\
     else kill -TERM $MAINPID; fi'
 """
 
+QDEVICE_DROP_IN = f"{UNIT_FOLDER}/corosync-qdevice.service.d/paceline.conf"
+QDEVICE_DROP_IN_TEXT = """\
+# Written by Paceline. If corosync-qdevice stalls for half of its timeout, a lone node loses
+# quorum. A real-time policy is not used: where a kernel refuses it, the unit would not start.
+[Service]
+Nice=-20
+OOMScoreAdjust=-1000
+MemorySwapMax=0
+"""
+
 NEEDRESTART = "etc/needrestart/conf.d/paceline.conf"
 NEEDRESTART_TEXT = r"""# Written by Paceline. A restart of one of these units moves all services of
 # the node, or gets it fenced. Stop the cluster on the node first: paceline cluster patch
@@ -215,7 +225,8 @@ Before=sysinit.target
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=modprobe %i
+# Some kernels default to nowayout=1. Stopping the cluster would then reset the node.
+ExecStart=modprobe %i nowayout=0
 
 [Install]
 WantedBy=sysinit.target
@@ -460,6 +471,7 @@ class Installation:
         lines += self._write(WATCHDOG_DRIVER, WATCHDOG_DRIVER_UNIT, 0o644)
         lines += self._write(GENERATOR, GENERATOR_SCRIPT, 0o755)
         lines += self._write(NEEDRESTART, NEEDRESTART_TEXT, 0o644)
+        lines += self._write(QDEVICE_DROP_IN, QDEVICE_DROP_IN_TEXT, 0o644)
         return lines + self._write(SBD_DROP_IN, SBD_DROP_IN_TEXT, 0o644)
 
     def _has_stand_in(self) -> bool:
