@@ -59,3 +59,12 @@ def test_device_with_heuristics_keeps_the_time_for_its_commands():
     conf = cluster(2)
     conf = conf.with_sections("quorum", (conf.whole("quorum").with_sections("device", (device,)),))
     assert with_device_times(conf) == conf
+
+
+@pytest.mark.safety("0.8.0")
+def test_times_allow_for_heartbeats_that_are_at_least_a_second_apart():
+    conf = as_with_device(cluster(2))
+    assert read_device_times(with_device_times(with_step(conf, STEPS[0]))).timeout_ms == 1250
+    # Two heartbeats of a device that was set up with less; and no device at all.
+    assert shared_vote_ms(1000, may_have_restarted=True) >= 2000
+    assert shared_vote_ms(0, may_have_restarted=True) == 0

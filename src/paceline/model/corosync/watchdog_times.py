@@ -29,6 +29,8 @@ TICK_MS, TICKS = 1000, 10
 HEARTBEAT_SPARE_MS = 500
 """A device's `timeout` is this much above the token. qnetd then drops a dead node before the new
 ring is there, and a late heartbeat can still be sent again."""
+DEVICE_TIMEOUT_MS_MIN = 1250
+"""corosync-qdevice sends a heartbeat at most once a second, which is 0.8 of this `timeout`."""
 SPARE_S = 2
 """Each further node lengthens Corosync's stall. This leaves room to add two."""
 MISSED_S_MAX = 20
@@ -75,6 +77,7 @@ def shared_vote_ms(timeout_ms: int, *, may_have_restarted: bool = False) -> int:
     heartbeats after the last one, or at once after its own restart. The node gives it up after two
     heartbeats. If its corosync-qdevice hangs after one, Corosync does that a timeout later.
     """
+    timeout_ms = timeout_ms and max(timeout_ms, DEVICE_TIMEOUT_MS_MIN)
     return timeout_ms * (18 if may_have_restarted else 6) // 10
 
 
@@ -124,6 +127,7 @@ def with_device_times(conf: Section) -> Section:
     if device.whole("heuristics").find_option("mode") not in (None, "off"):
         return conf
     timeout_ms = min(read_timers(conf).token_ms + HEARTBEAT_SPARE_MS, DEVICE_TIMEOUT_MS_DEFAULT)
+    timeout_ms = max(timeout_ms, DEVICE_TIMEOUT_MS_MIN)
     device = device.with_options(DeviceTimes(timeout_ms, 2 * timeout_ms).options)
     return conf.with_sections("quorum", (quorum.with_sections("device", (device,)),))
 
