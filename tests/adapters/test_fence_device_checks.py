@@ -122,6 +122,31 @@ def test_standalone_esxi_is_sent_to_its_agent(setup, server, monkeypatch):
         plugs(setup, server, "vmware")
 
 
+@pytest.mark.parametrize("role", ["ReadOnly", "Operator"])
+def test_redfish_user_who_cannot_switch_the_power_is_refused(setup, server, monkeypatch, role):
+    def link(path):
+        return {"@odata.id": path}
+
+    answers = {
+        "/redfish/v1": (200, {"AccountService": link("/redfish/users")}),
+        "/redfish/users": (200, {"Accounts": link("/redfish/all")}),
+        "/redfish/all": (200, {"Members": [link("/redfish/1"), link("/redfish/2")]}),
+        "/redfish/1": (403, {}),
+        "/redfish/2": (200, {"UserName": USER, "RoleId": role}),
+    }
+    usual = server.RequestHandlerClass.redfish
+
+    def redfish(handler, *rest):
+        return answers.get(handler.path.rstrip("/")) or usual(handler, *rest)
+
+    monkeypatch.setattr(server.RequestHandlerClass, "redfish", redfish)
+    if role == "Operator":
+        assert plugs(setup, server, "redfish")
+    else:
+        with pytest.raises(InvalidRequestError, match="has the role ReadOnly"):
+            plugs(setup, server, "redfish")
+
+
 def free_port(kind):
     with socket.socket(type=kind) as unused:
         unused.bind(("127.0.0.1", 0))

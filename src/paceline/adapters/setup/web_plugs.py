@@ -27,6 +27,8 @@ SEARCH_S_MAX = 60
 """A UUID takes one request for each virtual machine, and a vCenter may have thousands."""
 ANSWER_BYTES_MAX = 8 * 1024 * 1024
 _PROXMOX_PORT = 8006
+_ROLES_WITHOUT_POWER = ("ReadOnly", "NoAccess")
+_ACCOUNTS_MAX = 32
 
 
 class _Api:
@@ -83,13 +85,36 @@ def redfish_plugs(request: ReadPlugs) -> PlugsRead:
     parameters = dict(request.parameters)
     api = _Api(parameters)
     api.headers = _basic_login(parameters)
-    systems = api.ask(
-        _text(api.ask("/redfish/v1/"), "Systems", "@odata.id") or "/redfish/v1/Systems"
-    )
+    root = api.ask("/redfish/v1/")
+    systems = api.ask(_text(root, "Systems", "@odata.id") or "/redfish/v1/Systems")
+    user = parameters.get("username", "")
+    if (role := _find_redfish_role(api, root, user)) in _ROLES_WITHOUT_POWER:
+        why = f"the user {user} has the role {role}, and cannot switch the power. It needs Operator"
+        raise refusal(DeviceError.OTHER, why)
     uris = [_text(member, "@odata.id") for member in _items(systems, "Members")]
     found = ((uri, api.ask(uri)) for uri in uris)
     plugs = (Plug(id=uri, name=_text(each, "Id"), uuid=_text(each, "UUID")) for uri, each in found)
     return PlugsRead(plugs=tuple(plugs))
+
+
+def _find_redfish_role(api: _Api, root: Json, user: str) -> str:
+    """Return the user's role, or "" if the BMC does not show it.
+
+    fence_redfish ignores a refused power command, so only a fencing would show it otherwise.
+    """
+    with suppress(InvalidRequestError):
+        service = _text(root, "AccountService", "@odata.id")
+        accounts = service and _text(api.ask(service), "Accounts", "@odata.id")
+        for member in _items(api.ask(accounts), "Members")[:_ACCOUNTS_MAX] if accounts else ():
+            try:
+                account = api.ask(_text(member, "@odata.id"))
+            except InvalidRequestError as error:  # A user may be allowed to read only their own.
+                if error.reports[0].code != DeviceError.OTHER:
+                    raise
+                continue
+            if _text(account, "UserName") == user:
+                return _text(account, "RoleId")
+    return ""
 
 
 def vmware_plugs(request: ReadPlugs) -> PlugsRead:
