@@ -24,6 +24,7 @@ from paceline.commands.request.contract import Ports, Request, Style, UsageError
 from paceline.model.corosync.corosync_conf import is_package_example
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import Findings
+from paceline.model.host.watchdog_devices import WatchdogFacts
 from paceline.model.rights import Right
 from paceline.model.secrecy.web_certificate import WebCertificate
 from paceline.model.values.node_name import find_name
@@ -91,6 +92,7 @@ class MemoryNode:
     disks: dict[str, str] = field(default_factory=dict)
     """Block devices and watchdogs by path, and what is written there."""
     clock_ms: int = 0
+    watchdog_devices: tuple[WatchdogFacts, ...] = ()
     standstill_ms: int | None = 6
     """None where it allows no real-time priority."""
     ring: RingRead | None = None
@@ -227,6 +229,7 @@ class MemoryNode:
             version="1",
             corosync_version="3.1.7",
             family=self.system.family,
+            watchdog_devices=self.watchdog_devices,
             interfaces=(
                 Interface(
                     name="ens33", mtu=1500, is_up=True, addresses=(f"{self.addresses[0]}/24",)

@@ -11,6 +11,7 @@ from msgspec import Struct
 
 from paceline.model.corosync.ring_record import Seen
 from paceline.model.health.node_report import Disk as ShortDisk
+from paceline.model.host.watchdog_devices import WatchdogFacts
 from paceline.model.rights import Right
 from paceline.model.secrecy.web_certificate import WebCertificate
 from paceline.ports.file_calls import FilesHandled, HandleFiles
@@ -278,6 +279,10 @@ class NodeFacts(Struct, frozen=True, kw_only=True):
     """The user's certificate for the web UI; older releases do not say."""
     watchdog_ms: int = 0
     """The timeout of the watchdog that the daemon feeds, or is configured to; 0 if unknown."""
+    watchdog_devices: tuple[WatchdogFacts, ...] = ()
+    """Those that the kernel describes; older releases do not say."""
+    fed_watchdog: str = ""
+    """PACELINE_WATCHDOG."""
     watchdog_fencing_ms: int = 0
     """`stonith-watchdog-timeout` in the node's copy of the configuration.
 

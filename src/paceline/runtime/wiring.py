@@ -119,11 +119,12 @@ def make_node(environment: Mapping[str, str], waits: Waits = SILENT) -> "Node":
     from paceline.adapters.programs.booth import BoothProgram
     from paceline.adapters.programs.qdevice import NssTools
     from paceline.adapters.programs.sbd import SbdProgram
+    from paceline.adapters.watchdog.inventory import read_watchdogs
     from paceline.ports.node import Node
 
     paths = node_paths(environment)
     files, services = LocalNodeFiles(paths), SystemctlServices(environment, waits)
-    look = LocalHostLook(paths, files, services, environment)
+    look = LocalHostLook(paths, files, services, environment, read_watchdogs)
     return Node(
         services=services,
         files=files,

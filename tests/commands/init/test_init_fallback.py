@@ -12,6 +12,7 @@ from tests.sim.admins.calm_cluster import calm_cluster
 
 from paceline.commands.dispatch.run import Session, run_words
 from paceline.model.corosync import watchdog_times
+from paceline.model.host.watchdog_devices import WatchdogFacts
 from paceline.ports.node_calls import FileName, Service, ServiceAction
 from paceline.replica.events import Departure
 
@@ -251,3 +252,30 @@ def test_configuration_of_init_recovers_when_a_node_and_its_bmc_lose_power(
         asked = [each for each in sim.world.devices.ledger if each.target == "node2"]
         assert any(each.was_unreachable for each in asked)
         assert (sim.fenced(), sim.violations()) == ([], [])
+
+
+TCO = WatchdogFacts(path="/dev/watchdog0", identity="iTCO_wdt", may_be_dead=True)
+ESB = WatchdogFacts(path="/dev/watchdog1", identity="i6300ESB timer")
+
+
+@pytest.mark.safety("0.8.0")
+def test_virtual_tco_chip_alone_needs_softdog(bare):
+    line = f"{INIT} --qdevice arbiter"
+    bare.hosts["node2"].watchdog_devices = (TCO,)
+    assert "with --softdog" in bare(line, 1)
+    assert not bare.has_cluster
+    assert "virtual TCO chip" in bare(f"{line} --softdog --dry-run")
+    bare.hosts["node2"].watchdog_devices = (TCO, ESB)
+    assert "softdog" not in bare(f"{line} --dry-run")
+
+
+def test_busy_watchdog_is_refused_before_anything_is_changed(bare):
+    line, busy = (
+        f"{INIT} --qdevice arbiter",
+        replace(TCO, may_be_dead=False, holder="systemd (pid 1)"),
+    )
+    bare.hosts["node2"].watchdog_devices = (busy, ESB)
+    said = bare(line, 1)
+    assert "systemd (pid 1) has it open for RuntimeWatchdogSec" in said
+    assert "--watchdog /dev/watchdog1" in said
+    assert not bare.has_cluster

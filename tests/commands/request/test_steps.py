@@ -4,15 +4,17 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
-from tests.commands.command_line import CommandLine
+from tests.commands.command_line import CommandLine, TerminalInMemory
 
 from paceline.adapters.storage.local_files import LocalFiles
 from paceline.commands import storage
+from paceline.commands.dispatch.run import Session, run_words
 from paceline.commands.request.contract import Command, Needs, Outcome
 from paceline.commands.request.questions import ask_secret, ask_value, ask_yes_no
 from paceline.commands.request.steps import Steps
 from paceline.model.errors import InvalidRequestError
 from paceline.model.rights import Right
+from paceline.ports.waits import SilentWaits
 
 ADDRESS = ("resource", "create", "vip", "IPaddr2", "ip=10.0.0.9")
 GROUP = ("resource", "group", "add", "web", "vip")
@@ -44,6 +46,40 @@ def test_step_is_printed_and_run(composite):
     status, out, _ = composite(pcs, lambda *both: Steps(*both).run(*ADDRESS).out)
     assert (status, out) == (0, "+ pcs resource create vip IPaddr2 ip=10.0.0.9\n")
     assert 'id="vip"' in pcs.text
+
+
+def test_wait_of_a_step_counts_from_its_own_beginning(monkeypatch):
+    spent = SimpleNamespace(outer_ms=0, seen=[])
+
+    class Waited(SilentWaits):
+        def spent_ms(self):
+            return spent.outer_ms
+
+    def outer(request, ports):
+        spent.outer_ms = 200_000
+        Steps(request, ports).run("storage", "inner")
+        return Outcome()
+
+    def inner(request, ports):
+        spent.outer_ms += 10_000
+        spent.seen.append(request.waits.spent_ms())
+        return Outcome()
+
+    commands = (
+        Command(
+            words=f"storage {x.__name__}",
+            handler=x,
+            help="",
+            needs=Needs.CLUSTER,
+            right=Right.WRITE,
+        )
+        for x in (outer, inner)
+    )
+    monkeypatch.setattr(storage, "COMMANDS", tuple(commands))
+    session = Session(program="pcs", user="root", cwd="/", environment={}, waits=Waited())
+    terminal, make_ports = TerminalInMemory(), CommandLine()._ports
+    run_words(("storage", "outer"), session=session, terminal=terminal, make_ports=make_ports)
+    assert spent.seen == [10_000]
 
 
 def test_failed_step_names_the_command_and_masks_its_password(composite):

@@ -7,7 +7,7 @@ import os
 import shutil
 import socket
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from ipaddress import ip_address
 from pathlib import Path
@@ -29,6 +29,7 @@ from paceline.adapters.process.run_command import run_bounded
 from paceline.adapters.programs.quorumtool import QuorumTool
 from paceline.model.corosync.corosync_conf import read_names
 from paceline.model.errors import UnreachableError
+from paceline.model.host.watchdog_devices import WatchdogFacts
 from paceline.model.secrecy.web_certificate import WebCertificate
 from paceline.model.values.node_name import is_address, is_host_name_of
 from paceline.model.values.numbers import clamped_int
@@ -76,8 +77,10 @@ class LocalHostLook:
         files: NodeFiles,
         services: ServiceControl,
         environment: Mapping[str, str],
+        read_watchdogs: Callable[[], tuple[WatchdogFacts, ...]] = tuple,
     ) -> None:
         """Keep what is looked at; nothing is read yet."""
+        self._read_watchdogs = read_watchdogs
         self._paths, self._files, self._services = paths, files, services
         path = environment.get("PATH") or SEARCH_PATH
         self._environment = {"PATH": path, "LC_ALL": "C"}
@@ -136,6 +139,8 @@ class LocalHostLook:
             remote_key=self._digest(FileName.REMOTE_AUTHKEY),
             web_certificate=self._web_certificate(),
             watchdog_ms=watchdog_ms,
+            watchdog_devices=self._read_watchdogs(),
+            fed_watchdog=settings.get("PACELINE_WATCHDOG", ""),
             watchdog_fencing_ms=self._watchdog_fencing_ms() or 2 * watchdog_ms * is_bound,
             firewall=self._firewall(),
             log_folders=tuple(folder for folder in COROSYNC_LOG_FOLDERS if Path(folder).is_dir()),

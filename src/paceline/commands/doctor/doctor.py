@@ -21,7 +21,12 @@ from paceline.commands.doctor.checks import (
     is_broken,
     shared_addresses,
 )
-from paceline.commands.doctor.fencing import check_sbd, check_timers, check_watchdog_times
+from paceline.commands.doctor.fencing import (
+    check_sbd,
+    check_timers,
+    check_watchdog_device,
+    check_watchdog_times,
+)
 from paceline.commands.doctor.problems import cluster_checks
 from paceline.commands.doctor.quorum import check_quorum
 from paceline.commands.peers.checks import names_as_addresses, was_reached
@@ -157,6 +162,7 @@ def _check_members(ports: Ports, found: Examined, conf: Section) -> dict[str, li
             *check_quorum(name, facts, conf),
             *check_timers(name, facts, conf, is_unfenced=is_unfenced),
             *check_watchdog_times(facts, conf),
+            *check_watchdog_device(facts),
             *_check_web_certificate(name, facts, ports.now_ms()),
         ]
         if isinstance(sbd := sbds[name], SbdRead):

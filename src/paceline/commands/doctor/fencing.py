@@ -14,6 +14,8 @@ from paceline.model.corosync.ring_timers import (
 )
 from paceline.model.corosync.watchdog_times import configured_ring_ms, why_too_short
 from paceline.model.host.sbd_devices import few_devices_warning
+from paceline.model.host.watchdog_devices import NO_WAY_OUT, find_backup, find_device
+from paceline.model.host.watchdog_drivers import SHORTENED_S_MAX, driver_of
 from paceline.ports.node_calls import NodeFacts, SbdRead, Service
 
 
@@ -52,6 +54,32 @@ def check_watchdog_times(facts: NodeFacts, conf: Section) -> Iterator[Check]:
         configured_ring_ms(conf), fencing_ms=facts.watchdog_fencing_ms, reset_ms=facts.watchdog_ms
     ):
         yield Check(what="watchdog", state=State.BROKEN, detail=why)
+
+
+def check_watchdog_device(facts: NodeFacts) -> Iterator[Check]:
+    """Report what stands between the daemon's watchdog and a reset at the right time."""
+    device = find_device(facts.watchdog_devices, facts.fed_watchdog)
+    if device is None:
+        return
+    path, driver = facts.fed_watchdog, driver_of(device.identity)
+    if device.obstacle:
+        detail = f"{path} cannot fence this node: {device.obstacle}"
+        yield Check(what="watchdog", state=State.BROKEN, detail=detail)
+    elif device.may_be_dead:
+        backup = find_backup(facts.watchdog_devices)
+        instead = "no other device can be used"
+        if backup is not None:
+            instead = f"{backup.path} ({backup.identity}) is fed too, and counts instead"
+        detail = f"{path} is a virtual machine's TCO chip, which may never fire; {instead}"
+        yield Check(what="watchdog", state=State.NOTE if backup else State.BROKEN, detail=detail)
+    elif device.identity and driver.countdowns > 1:
+        detail = (
+            f"{path} ({device.identity}) may count its timeout twice, so it gets a shorter one. If "
+            f"it counts once, services get up to {SHORTENED_S_MAX} s less to stop"
+        )
+        yield Check(what="watchdog", state=State.NOTE, detail=detail)
+    if not device.can_be_disarmed:
+        yield Check(what="watchdog", state=State.WARNING, detail=f"{path} {NO_WAY_OUT}")
 
 
 def check_sbd(name: str, facts: NodeFacts, sbd: SbdRead, *, is_relied_on: bool) -> Iterator[Check]:

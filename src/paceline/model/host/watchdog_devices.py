@@ -7,6 +7,10 @@ from msgspec import Struct
 from paceline.model.host.watchdog_drivers import SOFTDOG, driver_of
 
 FIRST_DEVICE = "/dev/watchdog"
+NO_WAY_OUT = (
+    "cannot be disarmed, so it resets the machine after the cluster is stopped there. Load its "
+    "driver with nowayout=0"
+)
 
 
 class WatchdogFacts(Struct, frozen=True, kw_only=True, omit_defaults=True):

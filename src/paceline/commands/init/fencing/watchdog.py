@@ -1,7 +1,7 @@
 """Plan fencing by watchdogs alone: a node that loses quorum is reset by its own watchdog."""
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 
@@ -13,6 +13,7 @@ from paceline.commands.request.questions import ask_value, ask_yes_no, is_grante
 from paceline.commands.request.watchdog import own_watchdog_ms, watched_nodes
 from paceline.model.corosync.watchdog_times import WatchdogTimes, fit_watchdog
 from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.host.watchdog_devices import FIRST_DEVICE, NO_WAY_OUT, find_backup, find_device
 from paceline.ports.node_calls import (
     ControlServices,
     Done,
@@ -29,7 +30,7 @@ from paceline.ports.node_calls import (
 
 COUNTS_MS_MAX = 60_000
 POLL_MS = 500
-FIRST_DEVICE, SOFTDOG = "/dev/watchdog", "softdog"
+SOFTDOG = "softdog"
 _SOFTDOG_LIMIT = """\
 The kernel can provide one, softdog. It resets a node that is cut off, or whose programs hang, but
 not one whose kernel is stuck. If such a kernel recovers, its services can run twice for a moment.
@@ -61,14 +62,57 @@ def _offer_softdog(site: Site) -> list[str]:
     """Return the targets that are to load softdog. Raises InvalidRequestError if it is declined."""
     request = site.request
     lacking = [node for node in site.targets if not site.machines[node].has.watchdog]
-    if not lacking or request.has("watchdog") or not site.is_in_place:
+    lacking = [] if request.has("watchdog") else lacking
+    unproved = [node for node in site.targets if _has_only_unproved_chip(site, node)]
+    if not (lacking or unproved) or not site.is_in_place:
         if is_granted(request, SOFTDOG):
             request.progress(f"No node needs a software watchdog. Not used: --{SOFTDOG}.")
         return []
-    request.progress(f"There is no watchdog on {', '.join(lacking)}.\n{_SOFTDOG_LIMIT}")
-    if not ask_yes_no(request, SOFTDOG, "Use softdog?", default=False, is_required=True):
+    chip = (
+        f"The only watchdog of {', '.join(unproved)} is a virtual TCO chip, which may never fire."
+    )
+    found = (lacking and f"There is no watchdog on {', '.join(lacking)}.", unproved and chip)
+    request.progress("\n".join([*(each for each in found if each), _SOFTDOG_LIMIT]))
+    if ask_yes_no(request, SOFTDOG, "Use softdog?", default=False, is_required=True):
+        return lacking  # Beside such a chip, the daemon loads it.
+    if lacking:
         raise _no_watchdog(FIRST_DEVICE, lacking, f", with --{SOFTDOG}")
-    return lacking
+    raise refusal(
+        "watchdog-unfit",
+        f"the watchdog of {', '.join(unproved)} may never fire, so it does not count as fencing",
+        advice="  give the virtual machine an i6300esb watchdog, and load its driver:\n"
+        "    systemctl enable --now paceline-watchdog@i6300esb\n"
+        f"  As a last resort, use the driver softdog, with --{SOFTDOG}.",
+    )
+
+
+def _has_only_unproved_chip(site: Site, node: str) -> bool:
+    machine = site.machines[node]
+    devices = machine.facts.watchdog_devices
+    device = find_device(devices, site.request.value("watchdog") or machine.has.watchdog)
+    return device is not None and device.may_be_dead and find_backup(devices) is None
+
+
+def _check_usable(site: Site, paths: Mapping[str, str]) -> None:
+    """Raise InvalidRequestError, before anything is changed, if a daemon could not use its own."""
+    findings = site.request.findings
+    for node, path in paths.items():
+        devices = site.machines[node].facts.watchdog_devices
+        device = find_device(devices, path)
+        if device is not None and device.obstacle:
+            other = find_backup(devices)
+            second = f"use its other watchdog, with --watchdog {other.path}" if other else ""
+            findings.error(
+                "watchdog-unfit",
+                f"{node}: the watchdog {path} cannot be used: {device.obstacle}",
+                advice=f"  change that, or {second}"
+                if other
+                else "  change that, or load a second driver and name its device with --watchdog:\n"
+                "    systemctl enable --now paceline-watchdog@softdog",
+            )
+        elif device is not None and not device.can_be_disarmed:
+            findings.warn("watchdog-unstoppable", f"{node}: the watchdog {path} {NO_WAY_OUT}")
+    findings.refuse_if_errors()
 
 
 def _load_softdog(site: Site, node: str) -> None:
@@ -89,6 +133,7 @@ def plan_watchdog(site: Site) -> FencingPlan:
     """Return the plan. Two nodes need a quorum device, or neither would ever lose quorum."""
     soft, host = _offer_softdog(site), ""
     devices = find_watchdogs(replace(site, targets=tuple(x for x in site.targets if x not in soft)))
+    _check_usable(site, devices)
     devices |= dict.fromkeys(soft, FIRST_DEVICE)
     if site.has_fence_race:
         question = "Host of the quorum device, which two nodes need for this"
@@ -170,6 +215,7 @@ def _wait_for(site: Site, find_missing: Callable[[], list[str]]) -> None:
                 "watchdog-unfit",
                 f"the watchdog of {', '.join(missing)} does not count as fencing: it must report "
                 "its timeout, and keep counting when the daemon dies",
-                advice="  run this command again with another --watchdog, or another --fencing",
+                advice="  to find out why:  paceline doctor\n"
+                "  then run this command again, with another --watchdog or another --fencing",
             )
         site.ports.pause(POLL_MS)
