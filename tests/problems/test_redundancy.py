@@ -21,6 +21,7 @@ from paceline.model.health.node_report import (
     SharedFile,
 )
 from paceline.model.health.problem import Problem
+from paceline.model.health.reset import Reset
 from paceline.model.service.readiness import Obstacle, Readiness
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import (
@@ -302,3 +303,31 @@ def test_node_is_unfenceable_once_no_other_can_use_its_device(nodes, can_fence) 
     status = ClusterStatus(now_ms=NOW_MS, is_quorate=True, nodes=members, reports=(report,))
     found = find_unfenceable(read_configuration(CIB.format("").encode()), status, "n1", ())
     assert (found is None) == can_fence
+
+
+@pytest.mark.parametrize(
+    ("age_ms", "client", "ids"),
+    [
+        (60_000, None, ["recently-reset:n2"]),
+        (60_000, "", ["recently-fenced:n2"]),
+        (60_000, "stonith test", []),
+        (2 * DAY_MS, None, []),
+    ],
+)
+def test_reset_is_shown_once_with_its_reason(
+    age_ms: int, client: str | None, ids: list[str]
+) -> None:
+    reset = Reset(time_ms=NOW_MS - age_ms, why="its Paceline daemon hung")
+    record = FencingRecord(
+        target="n2",
+        action="reboot",
+        executor="n1",
+        origin="n1",
+        client=client or "",
+        state="done",
+        device="watchdog",
+        completed_ms=reset.time_ms + 3000,
+    )
+    found = problems_of([{}, {"reset": reset}], fencing=() if client is None else (record,))
+    assert [each.id for each in found] == ids
+    assert all("n2 was reset by its watchdog at" in each.cause for each in found)

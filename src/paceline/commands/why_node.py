@@ -8,7 +8,7 @@ from paceline.commands.request.incidents import all_episodes, whole_episode
 from paceline.commands.request.output_format import as_json, wants_json
 from paceline.commands.request.recent_past import find_last_fencing
 from paceline.display.reasons.explanation import node_text
-from paceline.display.reasons.fencing import fencing_sentence, last_tries
+from paceline.display.reasons.fencing import fencing_sentence, last_tries, reset_text
 from paceline.display.reasons.problems import problem_lines, problems_about
 from paceline.display.reasons.records import node_task_record
 from paceline.display.status.activations import blocking_records
@@ -30,6 +30,7 @@ def why_node(request: Request, ports: Ports, known: Known, name: str) -> Outcome
     status = known.snapshot.status
     tasks = [each for each in explain_nodes(known.snapshot) if each.node == name]
     fencing = _find_fencing(request, ports, name, status.now_ms) if ports.cib.is_live else None
+    reset = next((each.reset for each in status.reports if each.node == name), None)
     subjects = (Subject(Kind.NODE, name),)
     problems = problems_about(find_problems(known), subjects)
     if wants_json(request):
@@ -39,6 +40,7 @@ def why_node(request: Request, ports: Ports, known: Known, name: str) -> Outcome
                 "tasks": list(map(node_task_record, tasks)),
                 "fencing": [fencing_record(each) for each in status.fencing if each.target == name],
                 "last_fenced": to_builtins(fencing),
+                "last_reset": to_builtins(reset),
                 "problems": to_builtins(problems),
             }
         )
@@ -47,6 +49,8 @@ def why_node(request: Request, ports: Ports, known: Known, name: str) -> Outcome
         lines = [*_fencing_lines(fencing, is_last=False), *lines]
     elif fencing is not None:
         lines += _fencing_lines(fencing)
+    if reset is not None and not (fencing and fencing.reset == reset_text(name, reset)):
+        lines.append(f"{reset_text(name, reset)}.")
     if not tasks:
         lines.append(f"No action is planned for {name}; `pcs status nodes` shows its state.")
     if not any(each.task in FENCING_TASKS for each in tasks):
@@ -64,7 +68,9 @@ def why_node_without_cluster(request: Request, ports: Ports, name: str) -> Outco
     request.findings.warn("not-running", "cluster is not currently running on this node")
     if wants_json(request):
         empty = dict.fromkeys(("tasks", "fencing", "problems"), ())
-        return as_json({"node": name, **empty, "last_fenced": to_builtins(fencing)})
+        return as_json(
+            {"node": name, **empty, "last_fenced": to_builtins(fencing), "last_reset": None}
+        )
     return Outcome(text="\n".join(_fencing_lines(fencing)))
 
 

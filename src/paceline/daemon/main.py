@@ -52,6 +52,7 @@ from paceline.adapters.storage.volatile_file import VolatileFile
 from paceline.adapters.thread_pool import start_threads
 from paceline.adapters.watchdog.feeder import WatchdogFeeder
 from paceline.adapters.watchdog.inventory import choose_devices
+from paceline.adapters.watchdog.last_reset import take_last_reset
 from paceline.adapters.watchdog.reset_record import BY_DAEMON, ResetRecord
 from paceline.daemon.abandoned_changes import AbandonedChanges
 from paceline.daemon.address_watch import AddressWatch
@@ -83,8 +84,11 @@ from paceline.daemon.start_state import apply_start_state
 from paceline.daemon.stateless import StatelessAddresses
 from paceline.daemon.tool_links import link_tools
 from paceline.daemon.upgrade import Upgrade
+from paceline.display.reasons.fencing import reset_text
 from paceline.model.client_network import VirtualAddress
 from paceline.model.errors import InvariantError, UnreachableError
+from paceline.model.health.reset import Reset
+from paceline.model.host.watchdog_devices import NO_WAY_OUT
 from paceline.model.identifiers import NodeId, NodeName, RequestId, ResourceId
 from paceline.ports.node_calls import FileName
 from paceline.replica.effects import KeepPlanInput, Leave, Note, RaiseAlert
@@ -246,6 +250,7 @@ class Daemon:
             stored = structs.replace(stored, started=executor.started())
             if has_crashed and stored.started:
                 self._start_state = ""  # The node has not left: its services run on.
+            reset = self._take_last_reset(identity.node)
             self._feeder = self._start_feeder(engine, inlet)
             replica = Replica(identity, stored)
             if find_obstacle:
@@ -294,7 +299,15 @@ class Daemon:
                 hooks.faults,
                 self._address_watch.obstacles,
             )
-            reporter = Reporter(driver, identity, self._clock, own, replica.shared_reports)
+            reporter = Reporter(
+                driver,
+                identity,
+                self._clock,
+                own,
+                replica.shared_reports,
+                reset,
+                recorder.hear_reports,
+            )
             upgrade = Upgrade(
                 executor,
                 self._settings.runtime_dir,
@@ -448,6 +461,14 @@ class Daemon:
             on_feed=self._feeder.feed if self._feeder is not None else lambda until_ms: None,
         )
 
+    def _take_last_reset(self, node: NodeName) -> Reset | None:
+        """Read it before the feeder starts, which removes the record."""
+        booted_ms = self._clock.wall_ms() - self._clock.now_ms()
+        state, runtime = self._settings.state_dir, self._settings.runtime_dir
+        if reset := take_last_reset(state, runtime, self._boot_id, booted_ms=booted_ms):
+            self._notes.say("warning", "node-was-reset", reset_text(node, reset))
+        return reset
+
     def _start_feeder(self, engine: CorosyncEngine, inlet: Inlet) -> WatchdogFeeder | None:
         """Start the feeder of the machine's watchdog, where one is named. Raises OSError."""
         path = self._settings.watchdog
@@ -455,12 +476,7 @@ class Daemon:
             return None
         devices = choose_devices(path)
         for each in (each for each in devices if not each.can_be_disarmed):
-            self._notes.say(
-                "warning",
-                "watchdog-unstoppable",
-                f"{each.path} cannot be disarmed (nowayout): it will reset the machine even after "
-                "the cluster is stopped on this node",
-            )
+            self._notes.say("warning", "watchdog-unstoppable", f"{each.path} {NO_WAY_OUT}")
         paths = (path, *(Path(each.path) for each in devices[1:]))
         names = " with ".join(map(str, paths))
 

@@ -17,6 +17,7 @@ from msgspec.structs import replace
 from paceline.daemon.driver import Driver
 from paceline.daemon.self_check import SelfCheck
 from paceline.model.health.node_report import CLOCK_APART_MS, REPORT_ATTRIBUTE, NodeReport
+from paceline.model.health.reset import Reset
 from paceline.model.identifiers import RequestId
 from paceline.model.values.stored_json import parse_stored
 from paceline.ports.clock import Clock
@@ -123,8 +124,11 @@ class Reporter:
         clock: Clock,
         check: SelfCheck,
         read_shared: Callable[[], SharedReports],
+        reset: Reset | None = None,
+        on_reports: Callable[[tuple[NodeReport, ...]], None] = lambda reports: None,
     ) -> None:
-        """Start nothing yet. `read_shared` reads the replica."""
+        """Start nothing yet. `read_shared` reads the replica, and `reset` goes into the report."""
+        self._reset, self._on_reports = reset, on_reports
         self._driver, self._identity, self._clock = driver, identity, clock
         self._check, self._read_shared = check, read_shared
         self._exchange = ReportExchange(identity)
@@ -149,11 +153,12 @@ class Reporter:
                 await self._driver.wait_for_whole()
                 self._configuration = self._driver.replica.configuration
                 request = self._found and self._exchange.update(
-                    self._found,
+                    replace(self._found, reset=self._reset),
                     self._read_shared(),
                     now_ms=self._clock.now_ms(),
                     wall_ms=self._clock.wall_ms(),
                 )
+                self._on_reports(self.reports())
                 if request:
                     name = RequestId(f"{me.node}/{me.boot_id}/{me.incarnation}/report-{number}")
                     await self._driver.submit(name, request, timeout_ms=ANSWER_MS_MAX)

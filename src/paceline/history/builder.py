@@ -17,6 +17,7 @@ from paceline.display.checks import check_text
 from paceline.display.dates import length_text
 from paceline.display.history import AFTER_UPGRADE, downtime_length
 from paceline.display.history_entries import is_planned
+from paceline.display.reasons.fencing import reset_text
 from paceline.foresight.duration import agent_of, task_of, times_of
 from paceline.foresight.outage import outages_by
 from paceline.history import causes
@@ -38,7 +39,8 @@ from paceline.history.secrets import KeptConfiguration
 from paceline.history.services import Services, may_others_go_on
 from paceline.history.takeovers import Takeover, Takeovers
 from paceline.history.unseen import Interruption, find_interruptions, find_stayed
-from paceline.model.history import STOPPED_OUTSIDE, Episode, HistoryEvent, Outage
+from paceline.model.health.reset import Reset
+from paceline.model.history import NODE_RESET, STOPPED_OUTSIDE, Episode, HistoryEvent, Outage
 from paceline.model.identifiers import base_name
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.replan_reasons import replan_text
@@ -103,6 +105,8 @@ class HistoryBuilder:
         self._commits = CommitWaits()
         self._waiting_in: dict[str, OpenEpisode | Episode] = {}
         """For each database, the episode of its last promotion, or in which a wait last began."""
+        self._lost_in: dict[str, tuple[str, OpenEpisode | Episode]] = {}
+        """For each node, its boot id when it was last lost, and the episode of that."""
         self._answering: tuple[str, ...] = ()
         self._check_events: dict[str, HistoryEvent] = {}
         self._last_failover: Episode | None = None
@@ -153,6 +157,25 @@ class HistoryBuilder:
                 self._actions, self._fencings = [], []
             case _:
                 assert_never(sight)
+
+    def hear_reset(self, node: str, reset: Reset) -> None:
+        """Add what a node says after its boot to the episode of its loss, which may have ended.
+
+        It says that for its whole boot, so only a loss of its previous boot counts.
+        """
+        if node not in self._lost_in:
+            return
+        boot_id, episode = self._lost_in.pop(node)
+        if any((x.name, x.boot_id) == (node, boot_id) for x in self._picture.outline.status.nodes):
+            return
+        event = HistoryEvent(
+            time_ms=self._now_ms, kind=NODE_RESET, text=reset_text(node, reset), node=node
+        )
+        cause = self._pages.events[-1] = replace(self._number(event), episode=episode.number)
+        if isinstance(episode, OpenEpisode):
+            episode.causes.append(cause)
+        else:
+            self._store_ended(replace(episode, causes=(*episode.causes, cause)))
 
     def _keep_moment(self, glance: Glance) -> Change:
         pages, numbers = self._pages, self.memory.numbers
@@ -254,6 +277,9 @@ class HistoryBuilder:
         if episode.outages and not (self._last_failover and self._last_failover.number > number):
             self._last_failover = episode
         self._waiting_in |= {x: episode for x, e in self._waiting_in.items() if e.number == number}
+        for node, (boot_id, lost_in) in self._lost_in.items():
+            if lost_in.number == number:
+                self._lost_in[node] = boot_id, episode
 
     def _find_started(self) -> set[Service]:
         """Return what the actions bring up that end in this moment."""
@@ -298,7 +324,10 @@ class HistoryBuilder:
             is_upgraded = any(each.name == node and each.is_restarting for each in status.nodes)
             when = AFTER_UPGRADE if is_upgraded else ""
             text = f"{node} joined the cluster{when}"
-            self._tell_cause(HistoryEvent(time_ms=self._now_ms, kind="began", text=text, node=node))
+            began = HistoryEvent(time_ms=self._now_ms, kind="began", text=text, node=node)
+            episode = self._tell_cause(began)
+            if any(each.name == node and each.incarnation == 1 for each in status.nodes):
+                self._lost_in[node] = "", episode
             return
         known = frozenset(before.fencing)
         self._fencings = [one for one in status.fencing if one.completed_ms and one not in known]
@@ -309,6 +338,7 @@ class HistoryBuilder:
                 self._slight.append(self._number(event))
                 continue
             episode = self._tell_cause(event)
+            self._follow_loss(event, before, episode)
             if event.kind == "node-lost" and event.node in in_ring and self._has_engine:
                 gone_ms = episode.notice_loss(event.node, self._now_ms, self.notice_ms)
                 self._gone_ms[event.node] = gone_ms
@@ -316,6 +346,16 @@ class HistoryBuilder:
                 self._gone_ms[event.node] = self._now_ms
             elif event.kind == "node-joined":
                 self._gone_ms.pop(event.node, None)
+
+    def _follow_loss(
+        self, event: HistoryEvent, before: ClusterStatus, episode: OpenEpisode
+    ) -> None:
+        """Remember where a reset would belong. A node may also be back before it is missed."""
+        if event.kind in ("daemon-lost", "node-lost", "node-left", "node-joined"):
+            boot_id = next((each.boot_id for each in before.nodes if each.name == event.node), "")
+            is_back = event.kind == "node-joined"
+            if not is_back or (boot_id and self._lost_in.get(event.node, ("",))[0] != boot_id):
+                self._lost_in[event.node] = boot_id, episode
 
     def _tell_interruptions(self, before: Sequence[NodeStatus]) -> list[Interruption]:
         others, offers = find_stayed(before, self._picture.outline.status), self._services.nodes

@@ -4,8 +4,8 @@ from collections.abc import Collection, Sequence
 
 from msgspec.structs import replace
 
-from paceline.display.reasons.fencing import FENCING_REASONS, LOST
-from paceline.model.history import FENCE, Episode, Fencing, HistoryEvent, Outage, Step
+from paceline.display.reasons.fencing import FENCING_REASONS, LOST, SILENT
+from paceline.model.history import FENCE, NODE_RESET, Episode, Fencing, HistoryEvent, Outage, Step
 from paceline.model.identifiers import base_name
 
 _VAGUE = ("", "unclean", "node is known to be unclean")
@@ -35,8 +35,14 @@ def find_fencing(episode: Episode, node: str, incident: str) -> Fencing | None:
         if each.node == node and since_ms <= each.time_ms <= first.began_ms
     ]
     reason, resource = _reason(first, causes)
+    resets = [each.text for each in episode.causes if (each.kind, each.node) == (NODE_RESET, node)]
     return Fencing(
-        node=node, time_ms=done[-1].ended_ms, reason=reason, incident=incident, resource=resource
+        node=node,
+        time_ms=done[-1].ended_ms,
+        reason=SILENT if resets and reason == LOST else reason,
+        incident=incident,
+        resource=resource,
+        reset=resets[-1] if resets else "",
     )
 
 

@@ -15,6 +15,8 @@ NOTICE, DECIDE, FENCE, UNFENCE, PROBE = "notice", "decide", "fence", "unfence", 
 """Tasks of steps, beside the operations of agents."""
 LISTEN = "listen"
 """The task of a successor's step before a takeover: it notices the silence, and probes."""
+NODE_RESET = "node-reset"
+"""The kind of event in which a node says, after its boot, why it was reset."""
 FAULT_KINDS = (
     "node-lost",
     "resource-failed",
@@ -217,6 +219,7 @@ class Fencing(Struct, frozen=True, kw_only=True):
     """When a node was fenced, and why. `reason` is a clause that can follow "because".
 
     `incident` is what `history show` takes. `resource` is the one whose failure was the reason.
+    `reset` is a clause with what the node itself has said about that after its boot.
     """
 
     node: str
@@ -224,6 +227,7 @@ class Fencing(Struct, frozen=True, kw_only=True):
     reason: str
     incident: str
     resource: str = ""
+    reset: str = ""
 
 
 class Moment(Struct, frozen=True, kw_only=True):

@@ -1,13 +1,15 @@
-"""Nodes that were fenced recently and have rejoined: nothing else shows that it happened."""
+"""Nodes that were fenced or reset recently and have rejoined: nothing else shows that."""
 
 from collections.abc import Iterator
 from shlex import join
 
 from paceline.cib.features.fence_tests import TEST_CLIENT
 from paceline.display.dates import date_text
+from paceline.display.reasons.fencing import reset_text
 from paceline.model.health.problem import Problem, Remedy, Severity, node
+from paceline.model.health.reset import Reset
 from paceline.model.status import ClusterStatus, FencingRecord
-from paceline.problems.known import Known
+from paceline.problems.known import SAME_FENCING_MS, Known
 from paceline.problems.nodes import ABSENT, ids_of
 
 RECENT_MS = 86_400_000
@@ -27,11 +29,23 @@ def recent_fencings(status: ClusterStatus, now_ms: int) -> dict[str, FencingReco
 
 def past_fencing_problems(known: Known) -> Iterator[Problem]:
     """Yield a problem for each such node, until its fencing history is cleaned up."""
-    for name, record in recent_fencings(known.snapshot.status, known.now_ms).items():
+    status = known.snapshot.status
+    fencings = recent_fencings(status, known.now_ms)
+    resets = {
+        each.node: each.reset
+        for each in status.reports
+        if each.reset and abs(known.now_ms - each.reset.time_ms) < RECENT_MS
+    }
+    for name, reset in resets.items():
+        if name not in fencings and not _was_fenced_for(known, name, reset):
+            yield _reset_problem(name, reset)
+    for name, record in fencings.items():
         state = known.view.node(name)
         if state is None or not state.is_online or name in known.view.replicas:
             continue
         told = known.find_fencing(name, record.completed_ms)
+        causes = [f"It was fenced because {told.reason}."] if told else []
+        causes += [f"{reset_text(name, resets[name])}."] if name in resets else []
         why = Remedy(text="See why", command=join(("paceline", "why", name)))
         cleanup = join(("pcs", "stonith", "history", "cleanup", name))
         yield Problem(
@@ -39,7 +53,7 @@ def past_fencing_problems(known: Known) -> Iterator[Problem]:
             severity=Severity.WARNING,
             subject=node(name),
             title=f"{name} was fenced on {date_text(record.completed_ms)}, and has rejoined",
-            cause=f"It was fenced because {told.reason}." if told else "",
+            cause=" ".join(causes),
             remedies=(
                 *(() if told else (why,)),
                 Remedy(text="Once the cause is fixed, clear this warning", command=cleanup),
@@ -47,3 +61,22 @@ def past_fencing_problems(known: Known) -> Iterator[Problem]:
             since_ms=record.completed_ms,
             caused_by=ids_of(name, ABSENT),
         )
+
+
+def _was_fenced_for(known: Known, name: str, reset: Reset) -> bool:
+    """Say whether a reset belongs to a test, or to a fencing that was cleaned up."""
+    records = (x for x in known.snapshot.status.fencing if x.target == name and x.is_real)
+    last_ms = max((known.fenced_ms.get(name, 0), *(each.completed_ms for each in records)))
+    return last_ms > reset.time_ms - SAME_FENCING_MS
+
+
+def _reset_problem(name: str, reset: Reset) -> Problem:
+    """A node that is back before the others' wait has ended is not fenced at all."""
+    return Problem(
+        code="recently-reset",
+        severity=Severity.WARNING,
+        subject=node(name),
+        title=f"{name} was reset on {date_text(reset.time_ms)}, and has rejoined",
+        cause=f"{reset_text(name, reset)}. Its log from before that may say more.",
+        since_ms=reset.time_ms,
+    )

@@ -2,6 +2,8 @@
 
 from msgspec import Struct
 
+from paceline.model.health.reset import Reset
+
 
 class Limits(Struct, frozen=True, kw_only=True):
     """How much is kept."""
@@ -19,6 +21,13 @@ class NoticeTime(Struct, frozen=True, kw_only=True, tag="NoticeTime"):
     """How long Corosync takes to give a silent node up."""
 
     notice_ms: int
+
+
+class ResetHeard(Struct, frozen=True, kw_only=True, tag="ResetHeard"):
+    """A member has reported why its last boot ended."""
+
+    node: str
+    reset: Reset
 
 
 class Store(Struct, frozen=True, kw_only=True, tag="Store"):

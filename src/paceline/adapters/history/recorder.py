@@ -17,17 +17,18 @@ import shutil
 import time
 import traceback
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import TypeVar
 
 import msgspec
 
 from paceline.adapters.history.marks import advance_quiet_mark
-from paceline.adapters.history.messages import Limits, NoticeTime, Rest, Resume, Store
+from paceline.adapters.history.messages import Limits, NoticeTime, ResetHeard, Rest, Resume, Store
 from paceline.adapters.process.frames import framed
 from paceline.adapters.process.worker_process import WorkerProcess
 from paceline.adapters.storage.own_files import InstalledFiles
+from paceline.model.health.node_report import NodeReport
 from paceline.ports.clock import Clock
 from paceline.replica.member.history_feed import (
     ActionsSeen,
@@ -79,7 +80,8 @@ class Recorder:
         if self._witness is None:  # Nobody would age what is there, or take secrets out of it.
             shutil.rmtree(folder, ignore_errors=True)
         self._worker: WorkerProcess | None = None
-        self._waiting: deque[Sight] = deque()
+        self._waiting: deque[Sight | ResetHeard] = deque()
+        self._resets: set[ResetHeard] = set()
         self._waiting_bytes = 0
         self._timer: asyncio.TimerHandle | None = None
         self._is_free = asyncio.Event()
@@ -129,6 +131,14 @@ class Recorder:
         if self._waiting_bytes > WAITING_BYTES_MAX:
             self._pause("the history writer cannot keep up")
         self._store_soon()
+
+    def hear_reports(self, reports: Iterable[NodeReport]) -> None:
+        """Gather the resets that the members have begun to report."""
+        resets = {ResetHeard(node=each.node, reset=each.reset) for each in reports if each.reset}
+        new, self._resets = resets - self._resets, resets
+        if new and self._witness is not None:
+            self._waiting += sorted(new, key=lambda each: each.node)
+            self._store_soon()
 
     async def close(self) -> None:
         """Have the rest stored, if that takes a moment only, and end the worker."""

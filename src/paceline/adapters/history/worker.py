@@ -16,7 +16,7 @@ from pathlib import Path
 import msgspec
 
 from paceline.adapters.history.marks import create_quiet_mark
-from paceline.adapters.history.messages import Limits, NoticeTime, Rest, Resume, Store
+from paceline.adapters.history.messages import Limits, NoticeTime, ResetHeard, Rest, Resume, Store
 from paceline.adapters.history.writer import HistoryFileWriter
 from paceline.adapters.process.frames import read_frames, write_frame
 from paceline.adapters.process.free_memory import return_free_pages, return_large_blocks
@@ -24,7 +24,7 @@ from paceline.adapters.storage.own_files import InstalledFiles
 from paceline.history.builder import HistoryBuilder
 from paceline.replica.member.history_feed import Sight
 
-Message = Sight | NoticeTime | Store | Rest | Resume
+Message = Sight | NoticeTime | ResetHeard | Store | Rest | Resume
 State = tuple[HistoryFileWriter, HistoryBuilder]
 RELEASE = f"{InstalledFiles().identity}\n".encode()
 
@@ -49,6 +49,8 @@ def main(folder: str, age_ms_max: str, bytes_max: str) -> None:
             _answer(RELEASE + zlib.compress(pickle.dumps(state), 1))
         elif isinstance(message, NoticeTime):
             builder.notice_ms = message.notice_ms
+        elif isinstance(message, ResetHeard):
+            builder.hear_reset(message.node, message.reset)
         else:
             builder.see(message)
 

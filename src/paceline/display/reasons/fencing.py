@@ -3,13 +3,15 @@
 from collections.abc import Sequence
 
 from paceline.display.dates import date_text
+from paceline.model.health.reset import Reset
 from paceline.model.history import Fencing
 from paceline.model.status import FencingRecord
 from paceline.model.text.plain_text import one_line
 
 TRIES_MAX = 5
 """A device may fail for hours; `stonith history` has all of it."""
-LOST = "it stopped responding (a crash, a power loss or a network failure)"
+SILENT = "it stopped responding"
+LOST = f"{SILENT} (a crash, a power loss or a network failure)"
 FENCING_REASONS = {
     "node is known to be unclean": "its state was unknown",
     "peer is no longer part of the cluster": LOST,
@@ -48,4 +50,11 @@ def fencing_sentence(fencing: Fencing, *, is_last: bool = True) -> str:
     """Return when a node was last fenced, and why."""
     when = date_text(fencing.time_ms)
     last = " last" * is_last
-    return one_line(f"{fencing.node} was{last} fenced at {when} because {fencing.reason}.")
+    reset = f" {fencing.reset}." if fencing.reset else ""
+    return one_line(f"{fencing.node} was{last} fenced at {when} because {fencing.reason}.{reset}")
+
+
+def reset_text(node: str, reset: Reset) -> str:
+    """Return when and why a node was reset, as a clause."""
+    how = "was reset by its watchdog" if reset.is_by_watchdog else "reset itself"
+    return one_line(f"{node} {how} at {date_text(reset.time_ms)} because {reset.why}")

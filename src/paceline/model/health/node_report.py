@@ -7,6 +7,8 @@ node's clock. Later releases may add fields; unknown ones are ignored.
 
 from msgspec import Struct
 
+from paceline.model.health.reset import Reset
+
 REPORT_ATTRIBUTE = "paceline-report"
 
 MIB = 1024 * 1024
@@ -148,3 +150,5 @@ class NodeReport(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """Agents, programs and units that the configured resources need, and this node lacks."""
     enabled_units: tuple[str, ...] = ()
     """Units of the configured resources that this node starts at boot."""
+    reset: Reset | None = None
+    """The reset with which the node's last boot ended, if it was one that the node knows of."""

@@ -144,6 +144,7 @@ PROBLEM_KINDS = {
     "clock-skew": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "certificate-expiring": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "configuration-superseded": ProblemKind(Alert.SETTING, InStatus.HINTED),
+    "recently-reset": ProblemKind(Alert.NEVER, InStatus.HINTED, is_reminder=True),
     "recently-fenced": ProblemKind(Alert.NEVER, InStatus.HINTED, is_reminder=True),
     "no-quorum": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "maintenance-mode": ProblemKind(Alert.NEVER, InStatus.EVIDENT, "maintenance-mode="),
