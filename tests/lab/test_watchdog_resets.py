@@ -97,7 +97,9 @@ def test_node_says_that_its_daemon_hung_and_the_history_has_the_whole_downtime(l
             said = wait_for(lab, f"paceline {line} | tr -s ' \\n' ' '", "daemon hung", node)
             assert "a power loss" not in said
     down_ms = lab.ledger()[-1].begun_ms
-    outages = re.findall(r'"resource": "service", "began_ms": (\d+)', ask(lab, "pcs history --json"))
+    outages = re.findall(
+        r'"resource": "service", "began_ms": (\d+)', ask(lab, "pcs history --json")
+    )
     assert any(abs(int(each) - down_ms) < 1000 * RESET_S for each in outages)
 
 
