@@ -34,17 +34,25 @@ def _earlier_situation(status: "ClusterStatus") -> object:
 
 HOOKS_MODULE = "paceline.services.hooks"
 """It came with 0.6.0, as did check commands, `--prefer` and `--sync-files`."""
+STALE_MODULE = "paceline.replica.log.stale_nodes"
+"""It came with 0.8.0."""
+FEEDER_PATHS = ("model/host/watchdog_drivers", "model/host/watchdog_feeding")
+"""The world's watchdog is fed by these modules of 0.8.0."""
 ADDED_NAMES = (
     ("paceline.replica.effects", "HoldDeviceChecks"),
     ("paceline.replica.effects", "LimitLifetimes"),
     ("paceline.replica.effects", "ProbeNetwork"),
+    ("paceline.replica.effects", "ReadDeviceConnection"),
     ("paceline.replica.effects", "ReconnectQuorumDevice"),
+    ("paceline.replica.events", "DeviceConnectionRead"),
     ("paceline.replica.events", "NetworkProbed"),
     ("paceline.services.questions", "LateAnswer"),
 )
 """Effects that an earlier release never has, and their answers."""
 ADDED_FIELDS = (
     ("paceline.replica.effects", "ProbeNetwork", "is_for_clients", True),
+    ("paceline.replica.effects", "KeepStanding", "connection", ""),
+    ("paceline.replica.effects", "Leave", "is_stale", False),
     ("paceline.api.readiness_watch", "ReadinessWatch", "situation_in", _earlier_situation),
     ("paceline.api.readiness_watch", "ReadinessWatch", "VERIFY", ("service", "verify", "--local")),
     ("paceline.model.address_probe", "AddressProbe", "is_held", False),
@@ -109,9 +117,14 @@ def _import_with_todays_world(release: Path) -> None:
     for module, earlier in SPLIT_MODULES:
         if find_spec(module) is None:
             sys.modules[module] = import_module(earlier)
+    is_before_0_8 = find_spec(STALE_MODULE) is None
+    for path in FEEDER_PATHS if is_before_0_8 else ():
+        _add_module(f"paceline.{path.replace('/', '.')}", f"{path}.py")
     _add_module("paceline.sim", "sim/__init__.py")
     if find_spec(HOOKS_MODULE) is None:
         _fit_world_to_0_5()
+    if is_before_0_8:
+        _drop_argument("paceline.sim.disk", "Stored", "connection")
 
 
 def _add_module(name: str, path: str) -> ModuleType:
