@@ -28,6 +28,13 @@ def test_reset_is_known_to_all_daemons_of_the_next_boot_and_to_no_other(tmp_path
     assert found == [None, reset, reset, None]
 
 
+def test_reset_without_a_time_is_dated_by_the_boot(tmp_path: Path) -> None:
+    written = ResetRecord(tmp_path / BY_DAEMON, "first")
+    written.write("its clock stood still", 0)
+    written.wait(60)
+    assert take(tmp_path, "second").time_ms == 9000
+
+
 def test_daemons_own_reset_comes_before_that_of_the_watchdog(tmp_path: Path) -> None:
     record(tmp_path, BY_DAEMON, "it was counted as off")
     record(tmp_path, BY_WATCHDOG, "it hung")

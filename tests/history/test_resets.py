@@ -3,6 +3,7 @@
 import pytest
 from tests.history.kept_cluster import KeptCluster
 
+from paceline.display.history import episode_line
 from paceline.model.health.reset import Reset
 from paceline.replica.events import Departure
 
@@ -38,6 +39,7 @@ def test_reset_is_told_once_with_the_failover_and_replaces_the_guess(cluster):
     why = cluster.pcs.ok("why b")
     assert SAID in why and "daemon hung" in why and "a power loss" not in why
     assert SAID in cluster.pcs.ok(f"history show {incident.number}")
+    assert episode_line(incident).startswith(SAID)
 
 
 def test_node_that_was_back_before_it_was_missed_says_why_too(cluster):

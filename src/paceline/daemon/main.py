@@ -40,6 +40,7 @@ from paceline.adapters.process.free_memory import return_free_pages
 from paceline.adapters.process.loop_turns import LoopTurns
 from paceline.adapters.process.requirements import find_unmet_requirement
 from paceline.adapters.process.sched_priority import Urgency, go_first, is_engine_urgent
+from paceline.adapters.programs.quorumtool import QuorumTool
 from paceline.adapters.remote.dialer import Dialer
 from paceline.adapters.remote.secrets import with_secrets
 from paceline.adapters.scheduler.process import SchedulerProcess
@@ -604,7 +605,7 @@ class Daemon:
             leave: Leave = await driver.leaving
             is_clean, why = leave.is_clean, leave.why
             if leave.self_fencing:
-                self._fence_self(leave.self_fencing, why)
+                self._fence_self(leave)
         finally:
             for keeper in keepers:
                 keeper.cancel()
@@ -623,19 +624,19 @@ class Daemon:
         )
         return leave.exit_status
 
-    def _fence_self(self, task: str, why: str) -> None:
+    def _fence_self(self, leave: Leave) -> None:
         """Reset or power off this machine; this returns only if that fails.
 
         It holds the loop, so that nothing is started or stopped meanwhile. Only the record is
         flushed: a shared file system may be mounted here with stale contents.
         """
         record = ResetRecord(self._settings.state_dir / BY_DAEMON, self._boot_id)
-        record.write(why, self._clock.wall_ms())
+        record.write(leave.why, 0 if leave.is_stale else self._clock.wall_ms())
+        if leave.is_stale:
+            QuorumTool(os.environ).halt()
         self._notes.wait_until_written(LOG_SECONDS_MAX)
         record.wait(RECORD_SECONDS_MAX)
-        text = (
-            f"this node cannot fence itself, and stops its resources instead: {reset_machine(task)}"
-        )
+        text = f"this node cannot fence itself: {reset_machine(leave.self_fencing)}"
         self._notes.say("error", "self-fencing-failed", text)
         record.withdraw()
 

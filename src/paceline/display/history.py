@@ -12,6 +12,7 @@ from paceline.display.dates import length_text, local_time
 from paceline.model.history import (
     DECIDE,
     LISTEN,
+    NODE_RESET,
     NOTICE,
     PROBE,
     Episode,
@@ -67,7 +68,8 @@ def episode_line(episode: Episode) -> str:
 def episode_words(episode: Episode) -> tuple[str, str]:
     """Return the two halves of that line: the causes, and what came of them."""
     alike: dict[str, list[HistoryEvent]] = {}
-    for cause in episode.causes:
+    # A node reports its reset only after its boot, but that explains the rest.
+    for cause in sorted(episode.causes, key=lambda each: each.kind != NODE_RESET):
         if cause.kind != "attribute" or episode.kind == "attribute":
             alike.setdefault(cause.text, []).append(cause)
     causes = first_few([_with_changes(*each) for each in alike.items()], "; ")

@@ -301,6 +301,12 @@ class Leave(Struct, frozen=True, gc=False, kw_only=True):
     is_clean: bool = False
     why: str = ""
     self_fencing: str = ""
+    is_stale: bool = False
+    """It has joined a ring of nodes that had counted it as off, so its clock may be late too.
+
+    Corosync leaves that ring before the reset. Otherwise the others would lose this node a second
+    time, and a quorum device could give its next boot the vote before they have a new ring.
+    """
 
 
 AddressEffect = (

@@ -490,6 +490,8 @@ class Machine:
             return
         if effect.self_fencing:
             self.on_reset(effect.why)
+            if effect.is_stale:
+                self._engine.stop(self.node_id)
             self.power_off(effect.why)
             if effect.self_fencing == "reboot":
                 self.power_on()

@@ -84,6 +84,17 @@ def test_one_of_three_nodes_resets_itself(jumps):
         assert boots(cluster) == {"node1": 2, "node2": 1, "node3": 1}
 
 
+def test_healthy_node_need_not_lose_the_stale_one_a_second_time():
+    """While it waited for that, the witness could vote for the stale node's next boot."""
+    with service_on("node1") as cluster:
+        pause(cluster, "node1")
+        resume(cluster, "node1", seconds=0)
+        while boots(cluster)["node1"] == 1:
+            cluster.wait(0.05)
+        cluster.wait(0.5)
+        assert cluster.world.engine.nodes[2].ring.members == {2}
+
+
 def test_node_whose_clock_jumps_is_reset_before_it_meets_anybody():
     with service_on("node1") as cluster:
         pause(cluster, "node1", jumps=True)

@@ -36,6 +36,8 @@ SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 ASK_MS_MAX = 10_000
 BUSY_RC, BUSY_S_MAX, BUSY_PAUSE_S = 6, 15.0, 0.2
 """Corosync refuses a reload with CS_ERR_TRY_AGAIN while its membership changes."""
+HALT_MS_MAX, LEAVE_S = 500, 0.2
+"""How long Corosync may take to accept a shutdown, and then to tell the other nodes."""
 NOT_QUORATE_RC = 2
 """It answered, and there is no quorum. Source: corosync-quorumtool(8)."""
 
@@ -86,6 +88,12 @@ class QuorumTool:
         words = " ".join((done.out + done.err).decode(errors="replace").split())
         if done.rc != 0:
             raise UnreachableError(f"Corosync did not reload its configuration: {words}")
+
+    def halt(self) -> None:
+        """Make Corosync leave its ring now, whatever its clients say. A failure is ignored."""
+        found = shutil.which(RELOAD_PROGRAM, path=self._path) or RELOAD_PROGRAM
+        if run_bounded((found, "-H", "--force"), {}, HALT_MS_MAX, is_probe=True).rc == 0:
+            time.sleep(LEAVE_S)
 
     def find_conf_fault(self, text: str) -> str:
         """Run `corosync -t`, which reads a file as at a start, and ends."""

@@ -37,7 +37,8 @@ def take_last_reset(
             record = msgspec.json.decode((state / name).read_bytes(), type=_Record)
             if record.boot_id != boot_id:
                 is_by_watchdog = name == BY_WATCHDOG
-                found = Reset(time_ms=record.time_ms, why=record.why, is_by_watchdog=is_by_watchdog)
+                time_ms = record.time_ms or booted_ms
+                found = Reset(time_ms=time_ms, why=record.why, is_by_watchdog=is_by_watchdog)
                 (state / name).unlink()
     if found is None and has_reset_machine(root):
         found = Reset(time_ms=booted_ms, why=UNRECORDED)

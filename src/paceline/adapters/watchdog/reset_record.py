@@ -24,7 +24,7 @@ class ResetRecord:
         threading.Thread(target=self._keep_writing, name="reset-record", daemon=True).start()
 
     def write(self, why: str, time_ms: int) -> None:
-        """Have the reason, and the time of the reset, written."""
+        """Have the reason, and the time of the reset, written. The time is 0 if it is not known."""
         record = {"boot_id": self._boot_id, "time_ms": time_ms, "why": why}
         self._wanted.put(json.dumps(record).encode())
 

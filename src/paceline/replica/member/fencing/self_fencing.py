@@ -64,7 +64,8 @@ class SelfFencing:
     def found_stale(self, happening: FoundStale) -> None:
         """Reset this node if it is the stale one. No view forms until that one is gone."""
         if happening.node == self._node:
-            self._reset_stale(f"{happening.by} had counted it as off", self.find_needing_fencing())
+            cause = f"{happening.by} had counted it as off"
+            self._reset(cause, self.find_needing_fencing(), is_stale=True)
         else:
             text = (
                 f"{happening.node} has returned with resources running, although it was counted as "
@@ -76,16 +77,18 @@ class SelfFencing:
         """Reset this node if it runs something that needs fencing. Return whether it does."""
         active = self.find_needing_fencing()
         if active:
-            self._reset_stale(cause, active)
+            self._reset(cause, active, is_stale=False)
         return bool(active)
 
-    def _reset_stale(self, cause: str, active: list[str]) -> None:
+    def _reset(self, cause: str, active: list[str], *, is_stale: bool) -> None:
         """If the reset fails, the daemon stays down: the next one would stop the copies cleanly."""
         names = ", ".join(active[:NAMES_MAX]) or "resources"
         more = f" and {len(active) - NAMES_MAX} more" if len(active) > NAMES_MAX else ""
         why = f"{cause}, while it was still running {names}{more}"
         self._outlet.note("error", "counted-off", f"this node is {self._what}: {why}")
-        self._end(Leave(exit_status=EXIT_STAYS_DOWN, why=why, self_fencing=self._task))
+        self._end(
+            Leave(exit_status=EXIT_STAYS_DOWN, why=why, self_fencing=self._task, is_stale=is_stale)
+        )
 
     @property
     def _task(self) -> str:
@@ -119,6 +122,6 @@ class SelfFencing:
     def _quorum_stayed_lost(self) -> None:
         if not self._is_demanded():
             return
-        why = f"this node lost quorum and is {self._what} (no-quorum-policy=fence)"
-        self._outlet.note("error", "self-fencing", why)
+        why = "it had lost quorum (no-quorum-policy=fence)"
+        self._outlet.note("error", "self-fencing", f"this node is {self._what}: {why}")
         self._end(Leave(exit_status=1, why=why, self_fencing=self._task))
