@@ -108,7 +108,7 @@ def test_former_primary_with_more_wal_loses_to_a_later_timeline() -> None:
 def test_node_that_was_promoted_by_hand_does_not_win_with_its_later_timeline() -> None:
     servers = (server("a", 1, 900), server("b", 2, 110))
     verdict = elect(ballot(*servers, guarantee=STRICT.synchronous(1)))
-    assert "b was promoted outside the cluster" in verdict.reason
+    assert "for which no election is recorded, and lacks commits of" in verdict.reason
     assert winner(*servers, guarantee=STRICT.synchronous(1), is_forced=True) == "a"
 
 

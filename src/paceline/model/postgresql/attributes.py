@@ -1,24 +1,26 @@
 """The agent's names, and the permanent node attributes of a database, each after "RESOURCE-"."""
 
+from paceline.model import elections
+
 AGENT = "ocf:paceline:postgresql"
 AGENTS = (AGENT, "ocf:paceline:paf")
 """Services of release 0.3.0 know the same agent by the second name."""
 VERSION_MIN = 14
 """The first in which a standby can insist on a primary (`target_session_attrs=primary`)."""
 
-ELECTION = "election"
+ELECTION = elections.ELECTION
 """The last `Election` that this node won."""
-GUARANTEE = "guarantee"
+GUARANTEE = elections.GUARANTEE
 """The last `Guarantee` that this node gave as the primary."""
 REJOINED = "rejoined"
 """How this node was last rebuilt, how much WAL it gave up, and where its old data is."""
-ERA = "election-era"
+ERA = elections.ERA
 """The era of the configuration in which this node was last the primary, unless that is 0."""
 MAY_REJOIN = "may-rejoin"
 """Set by the user: this node may be rebuilt if it cannot catch up, once."""
 REPLACE_DATA = "replace-data"
 """Set by the user: the next start moves this node's data aside and takes a base backup."""
-MAY_LOSE = "accept-data-loss"
+MAY_LOSE = elections.MAY_LOSE
 """Set by the user: this node may be promoted although commits may be lost, once."""
 MAY_DISCARD = "discard-old-data"
 """Set by the user: a base backup that has no room beside the old data may delete that, once."""

@@ -26,7 +26,8 @@ with later WAL that the candidate cannot fetch is not counted as a voter.
 
 1. An election runs inside the promote action. The cluster begins that action only after the former
    primary was demoted or fenced, and never two at once. So nothing is acknowledged while the votes
-   are collected, and no vote becomes outdated.
+   are collected, and no vote becomes outdated. A primary that was only paused may run on, but the
+   voters have then let go of it (`agents.postgresql.detachment`).
 2. A node votes with the end of its WAL. By SQL it does so only once it has replayed all of that: a
    standby that was restarted accepts connections earlier, and would report too little. Otherwise
    its agent reads the WAL files (`votes`). A primary that has shut down cleanly votes with its last
@@ -45,9 +46,12 @@ with later WAL that the candidate cannot fetch is not counted as a voter.
    timeline, which has every guaranteed commit. It does not vote until the copy is consistent.
 7. The candidate must know the latest record. One that has not met a majority of the nodes since it
    joined may have missed a change, also of the mode. And a node that an administrator has let go on
-   alone begins a new era of the configuration, in which its old records replace newer ones. In both
-   cases, an election needs the vote of every node that could have been the primary, and its winner
-   does not take over the recorded guarantee.
+   alone begins a new era of the configuration, in which its old guarantee can replace a newer one.
+   In both cases, an election needs the vote of every node that could have been the primary, and its
+   winner does not take over the recorded guarantee.
+8. No merge of configurations loses an election (`model.elections`). If an administrator has forced
+   one that did not know of another, (3) is void: both may even have the same timeline. Then no
+   positions are compared, until the administrator has chosen one copy to replace all others.
 
 Otherwise nobody is promoted. An administrator can override that, and accept the loss.
 """
@@ -56,6 +60,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from paceline.model.elections import Elected, format_followed, parse_elections
 from paceline.model.postgresql.guarantee import Guarantee, Mode, Policy, is_covered
 from paceline.model.postgresql.report import DISK_STALLED, DISK_UNWRITABLE, Phase, Report
 from paceline.model.postgresql.verified import Verified, reported_positions, unrestricted
@@ -65,18 +70,15 @@ from paceline.model.postgresql.wal import Position, Server, format_ends, parse_e
 ANCESTORS_MAX = 4
 """An election records so many. A node on an even older timeline cannot be the only voter."""
 _ELECTION = re.compile(
-    r"timeline=(\d{1,10}) system=(\d+) time=(\d{1,11}) (?:ancestors=(\S+) )?(.*)", re.DOTALL
+    r"timeline=\d+ system=(\d+) time=\d+ (?:ancestors=(\S+) )?(?:follows=\S+ )?(.*)", re.DOTALL
 )
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Election:
+class Election(Elected):
     """A promotion, recorded before it takes place."""
 
-    node: str
-    timeline: int
     system: str
-    time_s: int
     reason: str
     ancestors: tuple[tuple[int, int], ...] = ()
     """The timelines before this one, each with the LSN at which the winner's history leaves it."""
@@ -85,6 +87,8 @@ class Election:
         text = f"timeline={self.timeline} system={self.system} time={self.time_s}"
         if latest := self.ancestors[-ANCESTORS_MAX:]:
             text += f" ancestors={format_ends(latest)}"
+        if self.followed is not None:
+            text += f" {format_followed(self.followed)}"
         return f"{text} {self.reason}"
 
 
@@ -92,15 +96,16 @@ def find_last_election(values: Mapping[str, str]) -> Election | None:
     """Return the latest election, given each node's attribute `ELECTION`."""
     found = [
         Election(
-            node=node,
-            timeline=int(m[1]),
-            system=m[2],
-            time_s=int(m[3]),
-            ancestors=parse_ends(m[4] or ""),
-            reason=m[5],
+            node=each.node,
+            timeline=each.timeline,
+            time_s=each.time_s,
+            followed=each.followed,
+            system=m[1],
+            ancestors=parse_ends(m[2] or ""),
+            reason=m[3],
         )
-        for node, value in sorted(values.items())
-        if (m := _ELECTION.fullmatch(value))
+        for each in parse_elections(values)
+        if (m := _ELECTION.fullmatch(values[each.node]))
     ]
     return max(found, key=lambda election: election.timeline, default=None)
 
@@ -284,7 +289,10 @@ def _find_objection(
     if ballot.former and best.position.timeline > guarantee.timeline:
         for node, position in votes.items():
             if not best.position.contains(position):
-                return f"{best.node} was promoted outside the cluster, and lacks commits of {node}"
+                return (
+                    f"{best.node} is on timeline {best.position.timeline}, for which no election "
+                    f"is recorded, and lacks commits of {node}"
+                )
     needs_no_record = policy.is_unlimited or guarantee.nodes == (ballot.candidate,)
     needs_no_record |= _has_heard_every_writer(ballot, votes)
     if not ballot.is_informed and not needs_no_record:

@@ -33,6 +33,7 @@ CANNOT_WRITE = "PostgreSQL cannot write to its disk"
 RECOVERS_TOO_LONG = "PostgreSQL's crash recovery takes too long"
 FAILOVER_REASONS = (HANGS, DISK_STALLS, CANNOT_WRITE, RECOVERS_TOO_LONG)
 """After a monitor with such an exit reason, a restart in place would not help."""
+DEPOSED = "PostgreSQL still runs as a primary, and another node has been elected since"
 _STANDBY = re.compile(r"([^\s,]+),(\w+),(\d{1,20}),(\d{1,20})")
 
 
@@ -136,6 +137,8 @@ class Report:
     """A standby's replay is paused. An election resumes it."""
     is_blocked: bool = False
     """Queries have held up a standby's replay since its check before this one."""
+    may_confirm: bool = False
+    """A standby among three or more nodes has not let go of the last primary."""
 
     @property
     def stands_still(self) -> bool:
