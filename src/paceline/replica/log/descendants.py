@@ -18,6 +18,11 @@ because only the base knows what runs and which nodes were fenced.
 The result continues the base's lineage, and reaches each disk in one write. After a crash, a disk
 has either the result, which outranks both configurations, or its old state. In the second case, the
 adoption is repeated.
+
+A confirmation can also make a configuration lose that has acknowledged changes. Its elections must
+not be lost with it, because they say which copy of some data is current (`model.elections`). So
+each such member sends its snapshot too, and the base takes over the later elections in the same
+change. All that happens before the view is established, and so before its first plan.
 """
 
 from collections.abc import Sequence
@@ -25,12 +30,39 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from paceline.replica.log.ancestry import is_ancestor, is_blank, read_version
+from paceline.replica.log.durability import ERA
 from paceline.replica.log.entries import Hello, Unedited
 from paceline.replica.log.tables import Presence, State
 from paceline.replica.log.views import Proposal, votes_of
 
 WITH_DESCENDANTS = 6
 """From this feature level on, a base that was not edited adopts a descendant's configuration."""
+WITH_ELECTIONS = 9
+"""From this feature level on, the base takes over the elections of configurations that lose."""
+
+
+def find_contributors(hellos: Sequence[Hello], base: Hello) -> tuple[Hello, ...]:
+    """Return the members whose snapshots the base needs, with a descendant as the first."""
+    descendant = find_descendant(hellos, base)
+    found = {} if descendant is None else {descendant.content: descendant}
+    if all(hello.level >= WITH_ELECTIONS for hello in hellos):
+        for hello in hellos:
+            if _may_be_overruled(hello, base):
+                found.setdefault(hello.content, hello)
+    return tuple(found.values())
+
+
+def _may_be_overruled(hello: Hello, base: Hello) -> bool:
+    """Return whether a member may have acknowledged changes that the base lacks.
+
+    That takes an era which the base has skipped since their last common version. Without one, what
+    only the member has was never acknowledged, so no agent has acted on such an election.
+    """
+    if hello.is_blank or hello.content == base.content or is_ancestor(hello.content, base.ancestry):
+        return False
+    views = {each.epoch_id for each in map(read_version, base.ancestry) if each}
+    shared = (x.epoch for x in map(read_version, hello.ancestry) if x and x.epoch_id in views)
+    return base.promised // ERA > max(shared, default=0) // ERA
 
 
 def find_descendant(hellos: Sequence[Hello], base: Hello) -> Hello | None:

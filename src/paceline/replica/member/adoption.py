@@ -1,23 +1,36 @@
-"""Build the snapshot in which the base has adopted a descendant's configuration.
+"""Build the snapshot with which a merged view begins: the base's, and what it takes from others.
 
-`log.descendants` decides when that happens: the base has run with an old configuration that was
-never edited, and a node returns with a newer version of it. The merge needs the XML, which the log
-never parses. So the base computes it here, and sends the result to all members.
+`log.descendants` decides which members contribute. The merge needs the XML, which the log never
+parses. So the base computes it here, and sends the result to all members.
 
-Agents on the base's side may have stored permanent node attributes, such as the result of a
-database election. Those were acknowledged and acted on, so they must stay. The attributes of the
-two sides are never mixed, because each side could name a different primary. So if the base has
-changed any, its whole `<nodes>` section replaces the descendant's. The descendant then saves and
-reports its own configuration, like every member that loses changes in a merge.
+A descendant contributes its configuration: the base has run with an old one that was never edited,
+and a node returns with a newer version of it. Agents on the base's side may have stored permanent
+node attributes meanwhile. Those were acknowledged and acted on, so they must stay. The attributes
+of two sides cannot be mixed without knowing their meaning, because each side could name a different
+primary. So if the base has changed any, its whole `<nodes>` section replaces the descendant's. The
+descendant then saves and reports its own configuration, like every member that loses changes.
+
+Elections have a rule by which they can be mixed (`model.elections`). So whichever configuration
+wins, it gets the later elections of all contributors.
 """
+
+from collections.abc import Sequence
 
 from msgspec.structs import replace
 
 from paceline.cib.tree import get_configuration, get_section, parse_cib, serialize
+from paceline.model.elections import find_later_records
 from paceline.model.errors import InvalidRequestError
+from paceline.model.status import ChangeOrigin
 from paceline.replica.log.ancestry import combine, descend, say_version
 from paceline.replica.log.tables import ANSWERS_MAX, Photograph
-from paceline.replica.member.cib_root import counted_from, stamp, with_nodes_of
+from paceline.replica.member.cib_root import (
+    counted_from,
+    node_attributes,
+    stamp,
+    with_node_attributes,
+    with_nodes_of,
+)
 
 
 def changes_only_nodes(before: bytes, after: bytes) -> bool:
@@ -32,6 +45,31 @@ def _without_nodes(document: bytes) -> bytes:
     root = parse_cib(document)
     del get_section(root, "nodes")[:]
     return serialize(get_configuration(root))
+
+
+def adopt_elections(
+    base: Photograph, others: Sequence[Photograph], view: str, origin: ChangeOrigin
+) -> Photograph:
+    """Return the base's snapshot with the later elections of the others; itself if there are none.
+
+    The result counts as one forced change, like that of `adopt_configuration`.
+    """
+    configuration = base.configuration
+    for other in others:
+        kept, theirs = node_attributes(configuration), node_attributes(other.configuration)
+        if later := find_later_records(kept, theirs):
+            configuration = with_node_attributes(configuration, later)
+    if configuration == base.configuration:
+        return base
+    lineage = replace(base.core.lineage, forced=base.core.lineage.forced + 1)
+    version = say_version(lineage, view)
+    return replace(
+        base,
+        core=replace(base.core, lineage=lineage, version=version, last_change=origin),
+        configuration=stamp(configuration, base.configuration, origin, origin.time_ms),
+        ancestry=descend(base.ancestry, base.core.version, version, is_by_client=True),
+        unedited=base.unedited and replace(base.unedited, has_node_changes=True),
+    )
 
 
 def adopt_configuration(base: Photograph, other: Photograph, view: str, wall_ms: int) -> Photograph:

@@ -1,20 +1,22 @@
 """Edit the parts of the `<cib>` document that the daemon itself maintains.
 
 Those are the version counters and the origin of the last change on the root element, the `<node>`
-elements, and a few cluster properties.
+elements, a few cluster properties, and the elections that a merge takes over.
 
 Paceline orders configurations by their lineage, and not by `admin_epoch`, `epoch` and
 `num_updates`. It keeps those counters because other programs read them. Like Pacemaker, it refuses
 a replacement whose counters are lower than the current ones.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime
 from io import BytesIO
 
 from lxml import etree
 
+from paceline.cib.tree import IdPool
 from paceline.cib.xml_text import XmlTextError, parse_text
+from paceline.model.elections import Place
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.model.status import ChangeOrigin
 
@@ -90,6 +92,45 @@ def with_nodes_of(document: bytes, other: bytes) -> bytes:
     del nodes[:]
     nodes.extend(list(_child(_section(_parse(other)), "nodes")))
     return etree.tostring(root)
+
+
+def node_attributes(document: bytes) -> dict[Place, str]:
+    """Return the permanent attributes of all nodes."""
+    return {
+        (node.get("uname", ""), pair.get("name", "")): pair.get("value", "")
+        for node in _parse(document).iterfind("configuration/nodes/node")
+        for pair in node.iterfind("instance_attributes/nvpair")
+    }
+
+
+def with_node_attributes(document: bytes, values: Mapping[Place, str | None]) -> bytes:
+    """Return a document with these attributes, for the nodes that it has. None removes one."""
+    root = _parse(document)
+    ids = IdPool(root)
+    for node in root.findall("configuration/nodes/node"):
+        own = {name: value for (x, name), value in values.items() if x == node.get("uname")}
+        for nvset in node.findall("instance_attributes"):
+            for pair in nvset.findall("nvpair"):
+                if (name := pair.get("name", "")) not in own:
+                    continue
+                if (value := own.pop(name)) is None:
+                    nvset.remove(pair)
+                else:
+                    pair.set("value", value)
+        for name, value in own.items():
+            if value is not None:
+                nvset = _plain_set(node, ids)
+                pair_id = ids.take(f"{nvset.get('id')}-{name}")
+                etree.SubElement(nvset, "nvpair", id=pair_id, name=name, value=value)
+    return etree.tostring(root)
+
+
+def _plain_set(node: etree._Element, ids: IdPool) -> etree._Element:
+    """Return a node's first set of attributes that has no rule. Add one if need be."""
+    for nvset in node.iterfind("instance_attributes[@id]"):
+        if nvset.find("rule") is None:
+            return nvset
+    return etree.SubElement(node, "instance_attributes", id=ids.take(f"nodes-{node.get('id')}"))
 
 
 def bootstrap(
