@@ -234,8 +234,8 @@ class Vouched(Struct, frozen=True, gc=False, kw_only=True, tag="Vouched"):
 class Transfer(Struct, frozen=True, gc=False, kw_only=True, tag="Transfer"):
     """A state transfer: the base's snapshot, for the members that are out of sync.
 
-    If the base is to adopt a descendant's configuration, the descendant first sends its own
-    snapshot in such an entry (`descendants`).
+    If the base is to adopt another member's configuration or elections, that member first sends
+    its own snapshot in such an entry (`descendants`).
     """
 
     view: str

@@ -31,13 +31,15 @@ class HelloWanted(Struct, frozen=True, gc=False, kw_only=True):
 class TransferWanted(Struct, frozen=True, gc=False, kw_only=True):
     """This member must send its snapshot, `state`, in a `Transfer` for the forming view.
 
-    It is the base, or a descendant whose configuration the base is to adopt (`descendants`). In the
-    second case, the base gets this happening next, with the descendant's snapshot in `descendant`.
+    It is the base, or a member from which the base takes something over (`descendants`). The base
+    gets this happening last, with the snapshots of those members in `contributed`.
     """
 
     view: str
     state: bytes
-    descendant: bytes = b""
+    contributed: tuple[bytes, ...] = ()
+    has_descendant: bool = False
+    """The first of `contributed` has the configuration that the base must adopt."""
 
 
 class ViewEstablished(Struct, frozen=True, gc=False, kw_only=True):

@@ -9,7 +9,7 @@ view goes through these states:
 
     forming --the last Hello, and all members are in sync--> established
     forming --the last Hello, and a member is out of sync--> transferring
-    transferring --a descendant's Transfer, which the base waits for--> transferring
+    transferring --a contributor's Transfer, which the base waits for--> transferring
     transferring --the base's Transfer--> established
     established --it has quorum, awaits no node, and enough disks have its epoch--> opened
     any --the process group changes, or the Hellos disagree--> forming
@@ -33,7 +33,7 @@ from paceline.replica.log.apply_remotes import lose_holders, merge_remote_record
 from paceline.replica.log.apply_requests import apply_request
 from paceline.replica.log.cleared_failures import ClearedFailures
 from paceline.replica.log.custody import merge_custody
-from paceline.replica.log.descendants import find_descendant, follow_view
+from paceline.replica.log.descendants import find_contributors, find_descendant, follow_view
 from paceline.replica.log.durability import (
     ERA,
     WITH_ERAS,
@@ -149,10 +149,10 @@ class Log:
         """The proposal that waits for its state transfer. Set by `_try_to_establish`, and cleared
         by `_establish` and `_close`, as are `_snapshot_sender` and `_out_of_sync`."""
         self._snapshot_sender: NodeId | None = None
-        """The member whose `Transfer` is expected next: a descendant, or the base."""
-        self._adopter: Hello | None = None
-        """The base of the forming view if it adopts a descendant's configuration, otherwise None.
-        Set whenever a state transfer begins."""
+        """The member whose `Transfer` is expected next: a contributor, or the base."""
+        self._contributed: tuple[bytes, ...] = ()
+        """The snapshots that the contributors of the forming view have sent so far (`descendants`).
+        Cleared by `_close`, and by the base's `Transfer`."""
         self._out_of_sync: tuple[NodeId, ...] = ()
         """The members of the forming view whose state differs from the base's."""
         self._previous_hellos: tuple[Hello, ...] = ()
@@ -408,7 +408,7 @@ class Log:
             self._happened.append(ViewClosed())
         self.view = None
         self._forming = None
-        self._snapshot_sender = None
+        self._snapshot_sender, self._contributed = None, ()
         self._out_of_sync = ()
         self.plans.end_view()
 
@@ -462,9 +462,7 @@ class Log:
         if not self._out_of_sync:
             self._establish(proposal, was_replaced=False)
             return
-        descendant = find_descendant(proposal.hellos, base)
-        self._adopter = base if descendant is not None else None
-        self._await_snapshot(proposal, descendant or base)
+        self._await_snapshot(proposal)
 
     def _find_out_of_sync(self, proposal: Proposal, base: Hello) -> tuple[NodeId, ...]:
         """Return the members whose lineage, position or digest may differ from the base's.
@@ -481,13 +479,19 @@ class Log:
             differing = differing or others
         return tuple(hello.node_id for hello in differing)
 
-    def _await_snapshot(self, forming: Proposal, sender: Hello, descendant: bytes = b"") -> None:
-        """Expect the next `Transfer` from `sender`, and send it if that is this member."""
+    def _await_snapshot(self, forming: Proposal) -> None:
+        """Expect the next contributor's `Transfer`, or the base's. Send it if it is ours."""
+        base = pick_base(forming.hellos)
+        sender = (*find_contributors(forming.hellos, base)[len(self._contributed) :], base)[0]
         self._snapshot_sender = sender.node_id
         if sender.node_id == self.node_id:
-            state = encode_photograph(self.state.photograph())
             self._happened.append(
-                TransferWanted(view=forming.view, state=state, descendant=descendant)
+                TransferWanted(
+                    view=forming.view,
+                    state=encode_photograph(self.state.photograph()),
+                    contributed=self._contributed if sender is base else (),
+                    has_descendant=find_descendant(forming.hellos, base) is not None,
+                )
             )
 
     def _is_continuing(self, proposal: Proposal) -> bool:
@@ -517,22 +521,25 @@ class Log:
     def _take_transfer(self, sender: MemberAddress, entry: Transfer) -> None:
         """Apply the expected `Transfer`.
 
-        A descendant's snapshot is only passed to the base, which then sends its own. The base's
+        A contributor's snapshot is only passed to the base, which then sends its own. The base's
         snapshot replaces the state of each member that is out of sync, and establishes the view.
-        After an adoption it replaces the state of all members, because none has the result yet.
+        After a contribution it replaces the state of all members, because none has the result yet.
         """
         forming = self._forming
         if forming is None or entry.view != forming.view or sender.node_id != self._snapshot_sender:
             self._refuse(sender, entry, "view-moved")
             return
-        if self._adopter is not None and sender.node_id != self._adopter.node_id:
-            self._await_snapshot(forming, self._adopter, descendant=entry.state)
+        base = pick_base(forming.hellos)
+        if sender.node_id != base.node_id:
+            self._contributed += (entry.state,)
+            self._await_snapshot(forming)
             return
         superseded: DurableState | None = None
         why = ""
-        is_out_of_sync = self._adopter is not None or self.node_id in self._out_of_sync
+        is_out_of_sync = bool(self._contributed) or self.node_id in self._out_of_sync
+        self._contributed = ()
         if is_out_of_sync:
-            base, snapshot = pick_base(forming.hellos), decode_photograph(entry.state)
+            snapshot = decode_photograph(entry.state)
             if self._loses_changes(forming, snapshot):
                 superseded = durable_state(self.state)
                 why = (

@@ -19,6 +19,7 @@ from collections.abc import Callable
 
 from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeId, NodeName
+from paceline.model.status import ChangeOrigin
 from paceline.replica.events import (
     Departure,
     EngineConnected,
@@ -50,7 +51,8 @@ from paceline.replica.log.stale_nodes import list_counted_off
 from paceline.replica.log.tables import decode_photograph, encode_photograph
 from paceline.replica.log.unheard_migrations import find_arrivals, without_arrivals
 from paceline.replica.log.views import View
-from paceline.replica.member.adoption import adopt_configuration
+from paceline.replica.member.adoption import adopt_configuration, adopt_elections
+from paceline.replica.member.cib_root import BOOTSTRAP_CLIENT, BOOTSTRAP_USER
 from paceline.replica.member.device_connection import DeviceConnection
 from paceline.replica.member.disk import Disk
 from paceline.replica.member.fencing.self_fencing import SelfFencing
@@ -319,18 +321,30 @@ class Membership:
     def transfer_wanted(self, happening: TransferWanted) -> None:
         """Send a snapshot of this member's state to the members of the forming view.
 
-        If the log passes a descendant's snapshot, this member is the base, and first adopts the
-        configuration from it (`adoption`).
+        If the log passes other members' snapshots, this member is the base, and first adopts what
+        must not be lost of them (`adoption`).
         """
-        state = happening.state
-        if happening.descendant:
-            own, other = decode_photograph(state), decode_photograph(happening.descendant)
-            state = encode_photograph(
-                adopt_configuration(own, other, happening.view, self._outlet.wall_ms)
-            )
-            text = f"adopting the newer configuration {other.core.version} of a node that returned"
-            self._outlet.note("notice", "configuration-adopted", text)
+        state = self._merge(happening) if happening.contributed else happening.state
         self._outlet.send(Transfer(view=happening.view, state=state))
+
+    def _merge(self, happening: TransferWanted) -> bytes:
+        own, *others = map(decode_photograph, (happening.state, *happening.contributed))
+        view, wall_ms = happening.view, self._outlet.wall_ms
+        if happening.has_descendant:
+            own, version = (
+                adopt_configuration(own, others[0], view, wall_ms),
+                others[0].core.version,
+            )
+            text = f"adopting the newer configuration {version} of a node that returned"
+            self._outlet.note("notice", "configuration-adopted", text)
+        origin = ChangeOrigin(
+            user=BOOTSTRAP_USER, client=BOOTSTRAP_CLIENT, node=self._identity.node, time_ms=wall_ms
+        )
+        merged = adopt_elections(own, others, view, origin)
+        if merged is not own:
+            text = "adopting the elections that only a node that returned knew of"
+            self._outlet.note("notice", "elections-adopted", text)
+        return encode_photograph(merged)
 
     def view_closed(self, _: ViewClosed) -> None:
         """Limit how long a silent member can block the next view."""
