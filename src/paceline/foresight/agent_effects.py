@@ -1,4 +1,7 @@
-"""The node attributes that well-known agents set when they start, and remove when they stop."""
+"""The node attributes that well-known agents set when they start, and remove when they stop.
+
+Paceline's own agents also record an election when they are promoted.
+"""
 
 from collections.abc import Mapping, Sequence
 from functools import partial
@@ -8,6 +11,8 @@ from msgspec.structs import replace
 from paceline.cib.parse.attributes import number_or
 from paceline.foresight.events import change_node
 from paceline.foresight.world import Step
+from paceline.model import elections
+from paceline.model.identifiers import base_name
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.service.server_answer import (
     ANSWER_PREFIX,
@@ -62,12 +67,35 @@ def with_agent_effects(snapshot: Snapshot, steps: Sequence[Step], promotion_scor
             own[f"master-{action.resource}"] = promotion_score
         if own and action.task in ("start", "stop"):
             snapshot = change_node(snapshot, action.node, partial(_after, action, own))
+        if action.task == "promote" and action.agent.provider == elections.PROVIDER:
+            snapshot = _with_election(snapshot, action)
         if action.task == "start" and ANSWER_PREFIX + action.resource in points:
             best = points[ANSWER_PREFIX + action.resource]
             snapshot = change_node(
                 snapshot, action.node, partial(_answering, action.resource, best)
             )
     return snapshot
+
+
+def _with_election(snapshot: Snapshot, action: PlannedAction) -> Snapshot:
+    """Record a promotion as a transient attribute, which hides the node's permanent one."""
+    name = f"{base_name(action.resource)}-{elections.ELECTION}"
+    pairs = (
+        *((x.name, one.pairs) for x in snapshot.configuration.nodes for one in x.attributes),
+        *((x.name, x.attributes) for x in snapshot.status.nodes),
+    )
+    known = elections.parse_elections({x: y for x, own in pairs for key, y in own if key == name})
+    if [each.node for each in elections.find_standing(known)] in ([], [action.node]):
+        return snapshot
+    won = elections.next_election(action.node, known, snapshot.status.now_ms // 1000)
+    followed = elections.format_followed(won.followed or ())
+    value = f"timeline={won.timeline} time={won.time_s} {followed}"
+
+    def record(node: NodeStatus) -> NodeStatus:
+        values = dict(node.attributes) | {name: value}
+        return replace(node, attributes=tuple(sorted(values.items())))
+
+    return change_node(snapshot, action.node, record)
 
 
 def _best_answers(snapshot: Snapshot) -> dict[str, int]:

@@ -29,6 +29,7 @@ CONTRIBUTIONS = {
     "no-promotion-score": "no promotion score was set for {source}",
     "no-remote-key": "{source} has no key for remote nodes (run pcs cluster sync to copy it)",
     "node-score": "base score of node {source}",
+    "not-elected": "the recorded elections of {source} do not allow it there",
     "node-unusable": "the node cannot run resources now",
     "not-configured": "the agent reported that its configuration is wrong ({source})",
     "not-placed": "it is not assigned to any node",

@@ -2,11 +2,15 @@
 
 The score is a node attribute that agents set (`master-RSC`); without any it is -1, and a negative
 rank means never. Location constraints for the promoted role, and colocations that name it, add.
+
+Paceline's own agents also record elections (`model.elections`), which overrule all scores: a node
+that has lost one still has its old score when it returns.
 """
 
 from collections.abc import Callable, Sequence
 
 from paceline.cib.parse.attributes import score_or
+from paceline.model import elections
 from paceline.model.values.scores import INFINITY, MINUS_INFINITY, add_scores
 from paceline.scheduler.placement.colocation import (
     add_dependents,
@@ -225,6 +229,9 @@ def _own_rank(work: Work, clone: Resource, child: Resource, place: Place) -> int
         rank = NO_SCORE if not child.is_active() else MINUS_INFINITY
         _noter(work, child)("not-placed", child.id, 0, rank)
         return rank
+    if not all(_is_allowed_by_elections(work, each, node) for each in child.primitives()):
+        _noter(work, child)("not-elected", child.agent_id, 0, MINUS_INFINITY)
+        return MINUS_INFINITY
     if all(not each.is_managed for each in child.primitives()) and _role(child) == Role.PROMOTED:
         _noter(work, child)("unmanaged", child.id, 0, INFINITY)
         return INFINITY
@@ -249,6 +256,26 @@ def _own_rank(work: Work, clone: Resource, child: Resource, place: Place) -> int
         note("may-not-be-promoted", child.id, rank, MINUS_INFINITY)
         return MINUS_INFINITY
     return rank
+
+
+def _is_allowed_by_elections(work: Work, rsc: Resource, node: Node) -> bool:
+    """Say whether the recorded elections let an instance be promoted on a node."""
+    if rsc.agent is None or rsc.agent.provider != elections.PROVIDER:
+        return True
+    if rsc.in_flight.get(node.name) == "promote":  # It may not have stored its election yet.
+        return True
+
+    def values(attribute: str) -> dict[str, str]:
+        name = f"{rsc.agent_id}-{attribute}"
+        return {each.name: each.attributes.get(name, "") for each in work.nodes}
+
+    return elections.may_be_promoted(
+        node.name,
+        elections.parse_elections(values(elections.ELECTION)),
+        # The real role: in the one that `settling` assumes, the demotion would seem needless.
+        is_promoted=rsc.role_on.get(node.name) is Role.PROMOTED,
+        chosen=(name for name, value in values(elections.MAY_LOSE).items() if value == "yes"),
+    )
 
 
 def _is_held_unpromoted(rsc: Resource, rank: int) -> bool:
