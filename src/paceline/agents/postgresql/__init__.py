@@ -14,6 +14,7 @@ The same code runs on real nodes and in the simulator.
     premises        the settings and sessions with which commits would not wait
     candidate       the election, as the node that the cluster has chosen holds it
     voter           the election, as the other nodes see it
+    detachment      standbys keep away from a lost primary, which may only be paused
     promotion       the promotion of the winner
     bring_up        the background job that ends with a running standby
     rebuild         pg_rewind and base backups

@@ -265,8 +265,9 @@ class Agent:
                 raise AgentError(f"PostgreSQL on {node.name} is not ready")
         with jobs.lock(settings.timeout_s):
             self._cluster.refresh()
+            known = self._cluster.elections()
             try:
-                Promotion(node, Candidate(node).win(BringUp(node).start_standby)).run()
+                Promotion(node, Candidate(node).win(BringUp(node).start_standby), known).run()
             finally:
                 if node.is_parked and self._instance.is_running():
                     jobs.forget(Topic.PARKED)
@@ -280,11 +281,17 @@ class Agent:
         if not self._kill_if_stuck() or not instance.is_running():
             instance.kill()  # The stop that follows reports the data's position.
             return SUCCESS
-        # Clients can work during this checkpoint, but not during that of the shutdown.
-        # On a full disk it could crash the server, with commits that no standby has yet.
-        if not self._health.find_write_failure():
+        if self._is_deposed():
+            # It has the address until it is down, and whatever it still commits is lost.
+            self._ports.log("Another node has been elected, so this primary is killed.")
+            instance.kill()
+        elif not (self._health.find_write_failure() or self._is_cut_off()):
+            # Clients can work during this checkpoint, but not during that of the shutdown. On a
+            # node that is cut off, those commits would be lost in the failover. On a full disk it
+            # could crash the server, with commits that no standby has yet.
             with contextlib.suppress(UnansweredError):
                 self._ports.queries.checkpoint(min(CHECKPOINT_WAIT_S, self._settings.timeout_s / 5))
+        self._cluster.refresh()
         is_leaving = node.name in self._settings.notified["stop"]
         with self._lock_if_possible():
             self._jobs.forget(Topic.PARKED)
@@ -295,6 +302,11 @@ class Agent:
             else:
                 bring_up(node, awaits_successor=self._can_await_successor())
         return SUCCESS
+
+    def _is_deposed(self) -> bool:
+        with contextlib.suppress(*EXPECTED):
+            return self._node.is_deposed
+        return False
 
     def _may_be_primary(self) -> bool:
         """A refused promotion is followed by a demotion, which must leave the standby running.

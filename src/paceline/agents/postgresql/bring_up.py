@@ -4,11 +4,13 @@
     standby --diverged, and may be rebuilt--> pg_rewind or base backup --> recovery
     standby --a limit is too low--> recovery
     recovery --it fails, and the disk refuses writes--> waiting --they work again--> recovery
+    rival elections --an administrator chooses this copy, or another one--> recovery or base backup
 
 Meanwhile the instance counts as started, and its report shows the progress.
 """
 
 import math
+from dataclasses import replace
 
 from paceline.agents.postgresql.checks import check
 from paceline.agents.postgresql.health import Health, try_write
@@ -17,7 +19,7 @@ from paceline.agents.postgresql.rebuild import Rebuild
 from paceline.agents.postgresql.replay import note_restart
 from paceline.agents.postgresql.standby_check import standby_wiring
 from paceline.agents.postgresql.voter import is_called, vote
-from paceline.model.postgresql.attributes import REPLACE_DATA, VOTE
+from paceline.model.postgresql.attributes import MAY_LOSE, REPLACE_DATA, VOTE
 from paceline.model.postgresql.report import START_FAILED, Fault, Phase
 from paceline.model.postgresql.standby import NO_SCORE, Cure, Obstacle
 from paceline.ports.postgresql.server import HangError, UnansweredError
@@ -34,6 +36,8 @@ HANG_TEST_S = 15
 """How often a recovery without progress is tested for a hang. No monitor does that meanwhile."""
 DISK_RETRY_S = 2
 """Between two trial writes of a node that waits for its disk."""
+CHOICE_LOOK_S = 2
+"""Between two looks at whether an administrator has chosen among rival copies."""
 SHUTDOWN_S_MAX = 300
 STARTS_MAX = 7
 """The WAL can raise each of five limits, and then the timeline may be the wrong one."""
@@ -78,11 +82,34 @@ class BringUp:
         if awaits_successor:
             self._wait_for_successor()
         if not instance.is_running():
+            self._wait_for_choice()
             self._ports.archive.keep_pending()
             if self._rebuild.needs_copy():
                 self._rebuild.copy()
             self.start_standby()
         self._watch()
+
+    def _wait_for_choice(self) -> None:
+        """Leave the data untouched while elections are rivals, unless this copy is the chosen one.
+
+        As a standby it could fetch WAL of the other history, and overwrite its own with that.
+        """
+        cluster, name = self._cluster, self._node.name
+        while True:
+            with self._node.logging_failure():
+                cluster.refresh()
+                others = (each for each in cluster.view.reports.values() if each.node != name)
+                is_served = any(each.phase is Phase.PRIMARY for each in others)
+                if not cluster.rivals or (cluster.has(MAY_LOSE) and not is_served):
+                    return
+                cluster.publish(
+                    replace(
+                        cluster.own, phase=Phase.STOPPED, progress="", faults=(), timeline=0, lsn=0,
+                        is_final=False, has_database=self._node.has_data,
+                    )
+                )  # fmt: skip
+                cluster.set_score(NO_SCORE)
+            self._ports.clock.sleep(CHOICE_LOOK_S)
 
     def _wait_for_disk(self) -> bool:
         """Wait for as long as the disk refuses writes, and say whether it has refused any.

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
+from paceline.agents.postgresql.detachment import awaits_detachment
 from paceline.agents.postgresql.health import Health
 from paceline.agents.postgresql.node import Node
 from paceline.agents.postgresql.replay import unblock_replay
@@ -21,7 +22,7 @@ from paceline.model.postgresql.election import (
 )
 from paceline.model.postgresql.guarantee import alone
 from paceline.model.postgresql.report import Fault, Phase
-from paceline.model.postgresql.standby import score_without_primary
+from paceline.model.postgresql.standby import NO_SCORE, score_without_primary
 from paceline.model.postgresql.votes import parse_vote
 from paceline.model.postgresql.wal import Position, Server
 from paceline.ports.postgresql.settings import AgentError
@@ -53,6 +54,8 @@ class Candidate:
     def try_out(self) -> tuple[int, tuple[Fault, ...]]:
         """Return this node's score while there is no primary, and why it has none."""
         cluster, name, faults = self._cluster, self._node.name, list[Fault]()
+        if cluster.rivals:
+            return NO_SCORE, ()
         if cluster.score < 0:
             verdict = elect(replace(self._collect_votes(call=None), is_patient=False))
             if verdict.best is None:
@@ -77,11 +80,17 @@ class Candidate:
         patience = _Patience(self._node)
         mandate: Mandate | None = None
         while True:
+            is_early = awaits_detachment(self._node)  # Only a vote after that is final.
             ballot = patience.applied_to(self._collect_votes(call))
             if mandate is not None and _has_wal(ballot.own, mandate.best):
                 return mandate
             verdict = elect(ballot)
-            if verdict.best is not None and not patience.awaits_last_wal(ballot, verdict.best):
+            is_due = not (is_early and ballot.is_patient)
+            if (
+                is_due
+                and verdict.best is not None
+                and not patience.awaits_last_wal(ballot, verdict.best)
+            ):
                 mandate = Mandate(ballot, verdict, verdict.best)
                 if mandate.best.node == name:
                     return mandate
@@ -123,6 +132,8 @@ class Candidate:
         known = last or self._node.find_election()
         votes = (parse_vote(node, text) for node, text in sorted(cluster.posted(VOTE).items()))
         fresh = (each for each in votes if each and (call is None or call in each.calls))
+        if cluster.rivals:
+            return self._ballot_among_rivals(servers)
         return Ballot(
             candidate=name,
             policy=self._node.settings.policy,
@@ -135,6 +146,22 @@ class Candidate:
             written=cluster.find_written(),
             is_informed=cluster.is_informed,
             is_forced=cluster.has(MAY_LOSE),
+        )
+
+    def _ballot_among_rivals(self, servers: list[Server]) -> Ballot:
+        """Leave out the other copies, whose positions cannot be compared with this one's."""
+        name = self._node.name
+        if not self._cluster.has(MAY_LOSE):
+            rivals = " and ".join(self._cluster.rivals)
+            raise AgentError(f"an administrator must choose between the data of {rivals}")
+        return Ballot(
+            candidate=name,
+            policy=self._node.settings.policy,
+            guarantee=alone(name, 0),
+            former="",
+            servers=[each for each in servers if each.node == name or each.is_primary],
+            is_informed=False,
+            is_forced=True,
         )
 
     def _explain(self, reason: str) -> str:
@@ -195,6 +222,8 @@ class _Patience:
         servers = (*ballot.servers, *(each.server for each in ballot.posted))
         others = (each for each in servers if each.node != ballot.candidate)
         has_rival = not is_fetching and any(each.has_replayed_all for each in others)
+        # A paused primary may have returned. Following it is no progress towards a promotion.
+        has_rival |= any(each.is_primary for each in ballot.servers)
         return not ballot.is_patient and (has_rival or self._has_passed(self._moved_s))
 
     def _has_passed(self, since_s: float) -> bool:

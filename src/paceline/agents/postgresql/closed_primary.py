@@ -61,6 +61,8 @@ def _go_on_alone(node: Node, timeline: int) -> None:
         ports.log(f"Guarantee: {guarantee}")
         cluster.store({GUARANTEE: str(guarantee)})
     cluster.refresh()
+    if node.is_deposed:  # The recorded guarantee is then its successor's.
+        return
     if cluster.view.is_settled and not cluster.guarantee().needs_waiting:
         cluster.publish(replace(cluster.own, standbys_per_commit=0, waiting_from_lsn=0))
         ports.files.configure(Wiring(standby_names=""))

@@ -4,6 +4,7 @@ import contextlib
 from collections.abc import Mapping
 from dataclasses import replace
 
+from paceline.model.elections import Elected, find_rivals, parse_elections
 from paceline.model.errors import UnreachableError
 from paceline.model.postgresql.attributes import (
     ELECTION,
@@ -72,9 +73,19 @@ class Cluster:
     def _stored(self, attribute: str) -> dict[str, str]:
         return self._pick(self.view.attributes, attribute)
 
+    def elections(self) -> tuple[Elected, ...]:
+        """Return each node's last election."""
+        return parse_elections(self._stored(ELECTION))
+
+    @property
+    def rivals(self) -> list[str]:
+        """The nodes among whose copies an administrator must choose. Normally there are none."""
+        return [each.node for each in find_rivals(self.elections())]
+
     def last_election(self) -> Election | None:
-        """Return the latest election, or None if there never was a primary."""
-        return find_last_election(self._stored(ELECTION))
+        """Return the latest election, or None if there never was a primary. A rival has its own."""
+        values, node = self._stored(ELECTION), self._settings.node
+        return find_last_election({node: values[node]} if node in self.rivals else values)
 
     def has_guarantees(self) -> bool:
         """Say whether any primary has recorded a guarantee."""
@@ -88,7 +99,11 @@ class Cluster:
 
     def has(self, attribute: str) -> bool:
         """Say whether the user has set a permission for this node."""
-        return self._stored(attribute).get(self._settings.node) == "yes"
+        return self.find_own(attribute) == "yes"
+
+    def find_own(self, attribute: str) -> str | None:
+        """Return a permanent attribute of this node."""
+        return self._stored(attribute).get(self._settings.node)
 
     def store(self, values: Mapping[str, str | None]) -> None:
         """Change permanent attributes of this node together. They are durable when this returns."""
@@ -157,7 +172,7 @@ class Cluster:
 
     def find_primary_node(self) -> str:
         """Return the winner of the last election, if it is another node and seems to run."""
-        last = self.last_election()
+        last = None if self.rivals else self.last_election()
         if last is None or last.node not in self.view.online - {self._settings.node}:
             return ""
         report = self.view.reports.get(last.node)  # A node of release 0.3.0 has none.

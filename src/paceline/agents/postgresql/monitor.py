@@ -1,9 +1,9 @@
 """The action `monitor`, and the probe.
 
 It fails if the server is gone or hangs, if it has long dropped new connections, or if a primary has
-completed no commit for too long (`health`). If our own checks cannot run, that is reported, and the
-server goes on serving its clients. A monitor never kills a server that hangs, because it may be
-unmanaged. The next demotion or stop does.
+completed no commit for too long (`health`) or has lost an election. If our own checks cannot run,
+that is reported, and the server goes on serving its clients. A monitor never kills a server that
+hangs, because it may be unmanaged. The next demotion or stop does.
 """
 
 import contextlib
@@ -18,7 +18,8 @@ from paceline.agents.postgresql.health import Health
 from paceline.agents.postgresql.node import EXPECTED, Job, Node, Topic
 from paceline.agents.postgresql.stopped import forbid_writes, report_stopped, why_not_started
 from paceline.agents.postgresql.voter import try_logins, vote
-from paceline.model.postgresql.report import CANNOT_WRITE, HANGS, Phase
+from paceline.model.postgresql.report import CANNOT_WRITE, DEPOSED, HANGS, Phase
+from paceline.model.postgresql.standby import NO_SCORE
 from paceline.ports.postgresql.server import HangError, UnansweredError
 from paceline.ports.postgresql.settings import NOT_RUNNING, RUNNING_PROMOTED, SUCCESS, AgentError
 
@@ -125,11 +126,23 @@ class Monitor:
                 if found.obstacle is not None:
                     bring_up(node)
                 try_logins(node)
+        if is_primary and not self._is_probe:
+            self._check_elected()
         if self._health.find_write_failure() is None:
             self._health.report_writes()
         with contextlib.suppress(OSError):  # The programs may be missing during an upgrade.
             self._health.check_connections(is_answered=is_answered)
         return RUNNING_PROMOTED if is_primary else SUCCESS
+
+    def _check_elected(self) -> None:
+        """Fail if this primary has a successor, as after a pause of its machine."""
+        is_deposed = False
+        with self._node.logging_failure():
+            is_deposed = self._node.is_deposed and self._cluster.view.is_managed
+            if is_deposed:
+                self._cluster.set_score(NO_SCORE)
+        if is_deposed:
+            raise AgentError(DEPOSED)
 
     def _monitor_stalled(self) -> int:
         """Even a read may block, so the role comes from the last report if there is one."""

@@ -71,6 +71,8 @@ class Topic(StrEnum):
     """A checksum of the parameters that can change while the server runs."""
     SESSIONS = "sessions"
     """Which sessions may have a lower `synchronous_commit`: a `Lowered`."""
+    DETACHED = "detached"
+    """The election of the lost primary from which this standby keeps away."""
     LOGIN_ERRORS = "login-errors"
     COPY_FAILED = "copy-failed"
 
@@ -139,6 +141,15 @@ class Node:
         return self.cluster.last_election() is None and self.find_election() is None
 
     @property
+    def is_deposed(self) -> bool:
+        """Whether the server is a primary, and another node has been elected since."""
+        last = self.cluster.last_election()
+        if last is None or last.node == self.name or self.is_standby:
+            return False
+        # A server that was promoted by hand has a later timeline, and may have the latest commits.
+        return self.ports.files.newest_timeline() <= last.timeline
+
+    @property
     def has_data(self) -> bool:
         """Whether there is a database here, which no rebuild has begun to change."""
         return not self.ports.copier.is_unfinished() and self.ports.files.has(CONTROL_FILE)
@@ -172,7 +183,7 @@ class Node:
 
         `control` is its control file, if the caller has just read that.
         """
-        if not self.has_data:
+        if not self.has_data or self.cluster.rivals:
             return None
         last, control = self.cluster.last_election(), control or self.ports.instance.control()
         timeline, lsn = control.reached.timeline, control.reached.lsn + CHECKPOINT_BYTES_MAX

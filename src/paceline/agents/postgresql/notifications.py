@@ -4,14 +4,17 @@ The agent's shell script starts this work in the background. Safety does not dep
 it everything only takes longer.
 """
 
+import contextlib
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
 from paceline.agents.postgresql.checks import check
+from paceline.agents.postgresql.detachment import is_primary_lost
 from paceline.agents.postgresql.monitor import unpark
 from paceline.agents.postgresql.node import Job, Node
 from paceline.agents.postgresql.standby_check import resume_replay, standby_wiring
 from paceline.agents.postgresql.voter import is_called, vote
+from paceline.ports.postgresql.server import UnansweredError
 
 SETTLE_ROUNDS, SETTLE_S = 12, 0.5
 """How long the checks repeat after a notification."""
@@ -36,6 +39,9 @@ def prepare_vote(node: Node) -> None:
     elif node.is_standby:
         if not is_chosen:
             node.start_job(Job.LISTEN, _listen)
+            if is_primary_lost(node):
+                with node.logging_failure(), contextlib.suppress(UnansweredError):
+                    settle(node)
         node.ports.instance.reconnect()
         resume_replay(node, node.ports.queries.observe())
 

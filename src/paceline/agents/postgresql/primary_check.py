@@ -106,6 +106,8 @@ class PrimaryCheck:
     def _positions(self, verified: Verified) -> dict[str, Position]:
         """Return how far each node's WAL goes. A standby of release 0.3.0 must be asked."""
         view = self._cluster.view
+        if self._cluster.rivals:  # Equal positions may stand for different WAL.
+            return {self._node.name: self._seen.server.position}
         connected = {each.node for each in self._seen.senders} & view.online
         servers, _ = self._ports.queries.ask(connected - view.reports.keys() - verified.nodes)
         asked = {each.node: each.position for each in (*servers, self._seen.server)}

@@ -5,6 +5,7 @@ so does it keep its unlogged tables, and can lower limits such as `max_connectio
 """
 
 import contextlib
+from collections.abc import Mapping
 from dataclasses import replace
 
 from paceline.agents.postgresql.candidate import Mandate
@@ -12,6 +13,7 @@ from paceline.agents.postgresql.cluster import SCORE
 from paceline.agents.postgresql.node import Job, Node, Topic
 from paceline.agents.postgresql.premises import recall_sessions
 from paceline.agents.postgresql.replay import unblock_replay
+from paceline.model.elections import Elected, find_rivals, next_election
 from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, MAY_LOSE
 from paceline.model.postgresql.election import Election, keeps_guarantee, verify_voters
 from paceline.model.postgresql.guarantee import alone
@@ -32,10 +34,12 @@ _UNKNOWN_NAMES = "unknown"
 class Promotion:
     """The local server, which has won an election and has all the WAL that it needs."""
 
-    def __init__(self, node: Node, mandate: Mandate) -> None:
-        """Change nothing yet."""
+    def __init__(self, node: Node, mandate: Mandate, known: tuple[Elected, ...]) -> None:
+        """Change nothing yet. `known` are the elections that were recorded when this one began."""
         self._node, self._cluster, self._ports = node, node.cluster, node.ports
         self._ballot, self._verdict, self._best = mandate
+        self._known = known
+        self._next = next_election(node.name, known, node.ports.clock.wall_s())
 
     def run(self) -> None:
         """Make it the primary. Raises AgentError."""
@@ -51,6 +55,7 @@ class Promotion:
         servers = (*ballot.servers, *(each.server for each in ballot.posted))
         known = (each.position.timeline for each in servers)
         timeline = max(ballot.guarantee.timeline, files.newest_timeline(), *known) + 1
+        timeline = max(timeline, self._next.timeline)
         names, election = self._running_standby_names(), self._election(timeline)
         verified = verify_voters(ballot, verdict, best, timeline)
         # The standby's sessions stay open, and can write from now on.
@@ -120,7 +125,8 @@ class Promotion:
             node=self._node.name,
             timeline=timeline,
             system=best.system,
-            time_s=self._ports.clock.wall_s(),
+            time_s=self._next.time_s,
+            followed=self._next.followed,
             reason="First start." if self._node.is_first else reason,
             ancestors=best.position.ancestors_of(timeline),
         )
@@ -137,9 +143,23 @@ class Promotion:
         values |= {ELECTION: str(election), MAY_LOSE: None, SCORE: str(PRIMARY_SCORE)}
         values |= self._cluster.era_change()
         self._ports.log(f"Election: {election}")
-        self._cluster.store(values)
+        self._store_unopposed(values)
         self._node.store_election(election)
         return ballot.policy.standby_names(self._cluster.guarantee())
+
+    def _store_unopposed(self, values: Mapping[str, str | None]) -> None:
+        """Store the values, but take them back and refuse if another node was elected meanwhile.
+
+        This machine may have been paused at any moment, so only a look afterwards is sure.
+        """
+        cluster = self._cluster
+        before = {name: cluster.find_own(name) for name in values if name != MAY_LOSE}
+        cluster.store(values)
+        cluster.refresh()
+        for each in cluster.elections():
+            if each.node != self._node.name and each not in self._known:
+                cluster.store(before)
+                raise AgentError(f"{each.node} has been elected meanwhile")
 
     def _announce(self, timeline: int, names: str) -> None:
         """Report the new role, and remember how far each voter is."""
@@ -160,6 +180,8 @@ class Promotion:
 
     def _occasion(self) -> str:
         former, notified = self._ballot.former, self._node.settings.notified
+        if rivals := find_rivals(self._known):
+            return f"Chosen after a split brain of {' and '.join(each.node for each in rivals)}"
         if not former:
             return "The configuration had no record of the last primary"
         if former == self._node.name:

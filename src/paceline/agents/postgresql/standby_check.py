@@ -1,9 +1,11 @@
 """One check of a standby: carry out what `model.postgresql.standby` decides."""
 
 import contextlib
+from collections.abc import Mapping
 from dataclasses import replace
 
 from paceline.agents.postgresql.candidate import Candidate
+from paceline.agents.postgresql.detachment import find_source, report_attachment, with_source
 from paceline.agents.postgresql.findings import Checked, obstacle_fault, report_of
 from paceline.agents.postgresql.health import Health
 from paceline.agents.postgresql.node import Node
@@ -75,8 +77,8 @@ class StandbyCheck:
         if not self._may_act:
             return found
         wiring = standby_wiring(node, seen.settings["primary_slot_name"])
-        wiring = self._with_detour(wiring, seen.server, seen.settings["primary_conninfo"])
-        has_changed = node.ports.files.enforce(wiring, seen.settings)
+        conninfo = seen.settings["primary_conninfo"]
+        has_changed = self._enforce(wiring, seen.server, conninfo, seen.settings)
         report = self._cluster.view.reports.get(self._primary)
         if self._is_following(seen.server) and report is not None and report.lsn:
             changes = plan_on_standby(
@@ -102,8 +104,22 @@ class StandbyCheck:
         found = self._judge(follower, report)
         if self._may_act:
             conninfo = node.find_setting("primary_conninfo")
-            node.ports.files.enforce(self._with_detour(standby_wiring(node), server, conninfo), {})
+            self._enforce(standby_wiring(node), server, conninfo, {})
         return found._replace(is_answered=False, is_steady=not self._primary)
+
+    def _enforce(
+        self, wiring: Wiring, own: Server, conninfo: str, running: Mapping[str, str]
+    ) -> bool:
+        """Point the standby at its source, and say whether any setting has changed."""
+        node = self._node
+        source = find_source(node, is_following=self._is_following(own))
+        if source:
+            wiring = with_source(node, wiring, source)
+        else:
+            wiring = self._with_detour(wiring, own, conninfo)
+        has_changed = node.ports.files.enforce(wiring, running)
+        report_attachment(node, source)
+        return has_changed
 
     def _with_detour(self, wiring: Wiring, own: Server, conninfo: str) -> Wiring:
         """Use the primary's own address if commits need us and we cannot reach the virtual IP.
