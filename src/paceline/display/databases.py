@@ -23,6 +23,15 @@ def activity_text(report: Report) -> str:
     return " ".join(filter(None, (_ACTIVITIES.get(report.phase), report.progress)))
 
 
+def split_brain_text(database: Database) -> str:
+    """Return a clause about the elections among which an administrator must choose."""
+    nodes = " and ".join(each.node for each in database.split_brain)
+    return (
+        f"{nodes} were each made the primary without knowing of the other, so each may have "
+        "commits that the other lacks"
+    )
+
+
 def loss_text(lag_bytes_max: int | None) -> str:
     """Return what a failover can lose in asynchronous mode."""
     lag = "any lag"

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator, Mapping
 
-from paceline.display.databases import CUT_OFF_LOSS, activity_text, size_text
+from paceline.display.databases import CUT_OFF_LOSS, activity_text, size_text, split_brain_text
 from paceline.display.problems import names_text
 from paceline.model.health.problem import (
     Impact,
@@ -15,7 +15,7 @@ from paceline.model.health.problem import (
     resource,
 )
 from paceline.model.postgresql.guarantee import Mode
-from paceline.model.postgresql.report import AT_WORK, STALLED, Fault
+from paceline.model.postgresql.report import AT_WORK, STALLED, Fault, Phase
 from paceline.model.resource_tree import virtual_ips
 from paceline.problems.checks import find_causes_of_unreachable
 from paceline.problems.known import Known
@@ -38,7 +38,9 @@ def database_problems(known: Known) -> Iterator[Problem]:
         cut_off = _find_cut_off(known, database)
         yield from _faults(known, database, cut_off)
         yield from _restarts(database)
-        if database.is_observed and not database.halting_faults:
+        if database.split_brain:
+            yield _split_brain(database)
+        elif database.is_observed and not database.halting_faults:
             yield from _standbys(known, database, cut_off)
             yield from _commits(database)
             yield from _takeover(database)
@@ -116,14 +118,42 @@ def _links_behind(known: Known, database: Database, node: str, fault: Fault) -> 
 
 
 def _without_primary(database: Database, node: str) -> list[Remedy]:
+    ready = {each.node for each in database.reports.values() if each.phase is Phase.STANDBY}
+    wait = Remedy(
+        text="Bring that node and its PostgreSQL back. The cluster then goes on by itself"
+    )
     return [
-        Remedy(text="Bring that node and its PostgreSQL back. The cluster then goes on by itself"),
+        *([] if ready.issuperset(database.policy.nodes) else [wait]),
         Remedy(
             text=f"Promote {node} with the data that it has",
             command=f"paceline service switchover {database.name} {node} --accept-data-loss",
             warning="Commits that only the other nodes have are lost.",
         ),
     ]
+
+
+def _split_brain(database: Database) -> Problem:
+    name, primary = database.name, database.primary
+    nodes = sorted((each.node for each in database.split_brain), key=lambda node: node != primary)
+    state = f"{primary} goes on serving" if primary else "No node is promoted"
+    is_down = not primary or database.do_commits_wait
+    return Problem(
+        code="database-split-brain",
+        severity=Severity.OUTAGE if is_down else Severity.ERROR,
+        subject=resource(database.top),
+        title=f"{name} has had a split brain: choose the data of {' or '.join(sorted(nodes))}",
+        cause=f"{split_brain_text(database)}. {state}, and no copy is changed until you choose.",
+        remedies=tuple(
+            Remedy(
+                text=f"Keep the data of {node}",
+                command=f"paceline service switchover {name} {node} --accept-data-loss",
+                warning=f"Commits that {node} lacks are lost. The other nodes copy its data, and "
+                "keep their old data directories.",
+            )
+            for node in nodes
+        ),
+        affected=_impact(database, ServiceState.DOWN if is_down else ServiceState.AT_RISK),
+    )
 
 
 def _restarts(database: Database) -> Iterator[Problem]:
@@ -259,5 +289,7 @@ def find_causes_of_outage(known: Known, top: str) -> tuple[str, ...]:
     """Return the problems that would explain why a database has no primary."""
     databases = read_databases(known.snapshot.configuration, known.snapshot.status)
     found = [each for each in databases if each.top == top]
+    if any(each.split_brain for each in found):
+        return (problem_id("database-split-brain", top),)
     ids = (one for each in found for one in _fault_ids(each, *each.reports))
     return tuple(sorted(ids, key=lambda each: not each.endswith(":not-promoted")))

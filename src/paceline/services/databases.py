@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from msgspec import ValidationError, convert
 
 from paceline.model.configuration import Clone, Configuration, Primitive
+from paceline.model.elections import Elected, find_rivals, parse_elections
 from paceline.model.identifiers import base_name
 from paceline.model.postgresql.attributes import (
     AGENTS,
@@ -71,7 +72,8 @@ class Database:
 
     `running` are the nodes on which the cluster has started it. A node of release 0.3.0 has no
     report. `rivals` are its unfenced nodes that may have quorum in another partition. They would
-    elect by the guarantee that they last received, not by this one.
+    elect by the guarantee that they last received, not by this one. `split_brain` are the elections
+    among which an administrator must choose.
     """
 
     name: str
@@ -85,6 +87,7 @@ class Database:
     reports: Mapping[str, Report]
     now_s: int
     rivals: frozenset[str] = frozenset()
+    split_brain: tuple[Elected, ...] = ()
 
     @property
     def standbys(self) -> tuple[str, ...]:
@@ -232,7 +235,10 @@ def read_databases(configuration: Configuration, status: ClusterStatus) -> list[
     databases = []
     for name, top, parameters in found:
         policy = read_policy(parameters)
-        election = find_last_election(node_values(configuration, f"{name}-{ELECTION}"))
+        values = node_values(configuration, f"{name}-{ELECTION}")
+        split_brain = find_rivals(parse_elections(values))
+        active = (x.node for x in split_brain if x.node in places(name, is_promotion=True))
+        election = find_last_election({node: values[node] for node in active} or values)
         records = parse_guarantees(node_values(configuration, f"{name}-{GUARANTEE}"))
         winner, timeline = (election.node, election.timeline) if election else ("", 0)
         promoted = sorted(x for x in places(name, is_promotion=True) if winner in ("", x))
@@ -245,6 +251,7 @@ def read_databases(configuration: Configuration, status: ClusterStatus) -> list[
                 guarantee=guarantee, primary=primary, running=places(name, is_promotion=False),
                 reports={each.node: each for each in _reports(status, name)},
                 now_s=status.now_ms // 1000, rivals=_find_rivals(status) & set(policy.nodes),
+                split_brain=split_brain,
             )
         )  # fmt: skip
     return databases

@@ -17,9 +17,13 @@ from tests.commands.service.test_unit_timeouts import set_unit
 from tests.commands.service.test_verify import fail_start
 from tests.problems.advice.following import Case, Step, follow
 
+from paceline.daemon.stored_attributes import with_stored
+from paceline.model.operation import Operation
 from paceline.model.postgresql.report import Fault
 from paceline.model.service.readiness import READINESS_PREFIX
+from paceline.model.status import ChangeOrigin
 from paceline.ports.host_calls import HostChanged
+from paceline.replica.requests import Configure
 
 SITE = {"site": "DocumentRoot /srv/www\n", "layout": "srv/www/index"}
 CACHE = "/srv/www/cache"
@@ -82,6 +86,27 @@ def renews(shell: Shell) -> None:
 
 def primary(*streaming: str, **fields: object) -> Step:
     return lambda x: database.as_primary(x, *streaming, **fields)
+
+
+def splits_brain(shell: Shell) -> None:
+    """node1 and node2 have rival elections, and the next promotion records one after both."""
+    plain = shell.replicas.agent
+
+    def elect(node: str, value: str) -> None:
+        replica = shell.replicas.replica(node)
+        document = with_stored(replica.configuration, node, {"pg-election": value})
+        change = Configure(based_on=replica.version, configuration=document, origin=ChangeOrigin())
+        shell.replicas.ask(node, change)
+
+    def agent(operation: Operation) -> int | None:
+        if operation.action.task == "promote":
+            elect(operation.node, "timeline=3 system=7 time=9 follows=node1:2,node2:2 Chosen.")
+        return plain(operation)
+
+    for node in NODES[:2]:
+        elect(node, "timeline=2 system=7 time=2 follows=none Forced.")
+        shell.replicas.settle()
+    shell.replicas.agent = agent
 
 
 CASES = {
@@ -182,6 +207,9 @@ CASES = {
         [f"{database.ADD} --mode asynchronous", primary("node2", "node3"), loses_standbys],
         shows="node2  offline.*written since the loss of contact would then be lost",
         options=DATABASE,
+    ),
+    "split brain": Case(
+        "database-split-brain", [database.ADD, splits_brain], then="no-successor", options=DATABASE
     ),
     "no standby streams": Case(
         "no-successor", [database.ADD, primary()], shows="node2", options=DATABASE

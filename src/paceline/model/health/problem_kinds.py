@@ -87,6 +87,7 @@ PROBLEM_KINDS = {
     "site-certificate-expiring": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "commits-wait": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "standby-not-streaming": ProblemKind(Alert.NEVER, InStatus.HINTED),
+    "database-split-brain": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "no-successor": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "primary-cut-off": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "database-fault": ProblemKind(Alert.FAULT, InStatus.HINTED),

@@ -1,11 +1,16 @@
-"""`service switchover --accept-data-loss`: give a database without a primary one."""
+"""`service switchover --accept-data-loss`: promote a node although it may lack commits.
+
+That gives a primary to a database that has none, or ends a split brain.
+"""
 
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.temporary_change import warning_at_once
+from paceline.commands.request.waiting import wait_for_resources
 from paceline.commands.service.builtin.postgresql.permissions import with_permissions
 from paceline.commands.service.builtin.postgresql.replication import (
     PROMOTE_WAIT_MS,
     Replication,
+    find_stored,
     see_show,
     wait_for,
 )
@@ -14,7 +19,7 @@ from paceline.commands.service.recipe import Job
 from paceline.display.services import is_disabled
 from paceline.display.status.view import StatusView, find_resources, primitives
 from paceline.model.errors import InvalidRequestError, refusal
-from paceline.model.postgresql.attributes import MAY_LOSE
+from paceline.model.postgresql.attributes import MAY_LOSE, REPLACE_DATA
 from paceline.model.postgresql.report import REFUSED_PROMOTION, Phase
 from paceline.model.postgresql.standby import FORCED_SCORE
 from paceline.model.state import FailedOperation
@@ -33,8 +38,13 @@ def force_promotion(job: Job, database: Database, node: str) -> None:
     _check_service(job, database, view)
     if why := _find_obstacle(database, view, node):
         raise _cannot_promote(job, database, node, why)
+    if database.split_brain:
+        _give_up_other_copies(job, database, node)
 
     def promote() -> None:
+        if database.primary and not job.steps.is_dry_run:
+            # The permission demotes it. The new score then asks for the plan that promotes.
+            wait_for_resources(job.request, job.ports, PROMOTE_WAIT_MS, [database.top], bool)
         _clear_the_way(job, database, node)
         job.steps.run("node", "attribute", node, f"master-{job.name}={FORCED_SCORE}")
         if not job.steps.is_dry_run:
@@ -43,9 +53,21 @@ def force_promotion(job: Job, database: Database, node: str) -> None:
     with_permissions(job, node, [MAY_LOSE], promote)
 
 
+def _give_up_other_copies(job: Job, database: Database, node: str) -> None:
+    """Have the other nodes take a base backup once `node` is elected, even if they are off now.
+
+    Both histories may have the same timeline, so pg_rewind cannot tell where they parted.
+    """
+    name = f"{job.name}-{REPLACE_DATA}"
+    if (node, name) in find_stored(job):  # An interrupted command has chosen another node.
+        job.steps.run("node", "attribute", node, f"{name}=")
+    for other in (each for each in database.policy.nodes if each != node):
+        job.steps.run("node", "attribute", other, f"{name}=yes")
+
+
 def _check_service(job: Job, database: Database, view: StatusView) -> None:
     program = job.request.program
-    if database.primary:
+    if database.primary and not database.split_brain:
         raise refusal(
             "has-primary",
             f"{database.primary} is the primary, so there is no loss to accept",
@@ -111,7 +133,7 @@ def _wait_for_primary(job: Job, node: str) -> None:
     refused: set[int] = set()
 
     def is_done(now: Replication) -> bool:
-        if now.primary:
+        if now.primary and not now.database.split_brain:
             return True
         database = now.database
         for each in _failures(job, job.name, node):

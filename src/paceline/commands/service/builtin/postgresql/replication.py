@@ -10,12 +10,12 @@ from paceline.commands.request.waiting import wait_for_resources
 from paceline.commands.service.builtin.postgresql.timeouts import timeouts_in, timeouts_text
 from paceline.commands.service.recipe import Details, Job
 from paceline.commands.tools.contract import pairs_of_json
-from paceline.display.databases import CUT_OFF_LOSS, activity_text, loss_text
+from paceline.display.databases import CUT_OFF_LOSS, activity_text, loss_text, split_brain_text
 from paceline.model.errors import refusal
 from paceline.model.postgresql.attributes import PERMANENT, PROBLEM, REJOINED, STANDBYS
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.own_settings import parse_rules, parse_settings
-from paceline.model.postgresql.report import AT_WORK, Fault, Report, parse_standbys
+from paceline.model.postgresql.report import AT_WORK, Fault, Phase, Report, parse_standbys
 from paceline.model.values.json import Json
 from paceline.services.databases import Database, node_values, read_databases
 
@@ -112,6 +112,8 @@ def _member(database: Database, node: str, is_online: bool) -> Member:
     )
     if node == database.primary or node not in database.running:
         return member
+    if database.split_brain and report is not None and report.phase is Phase.STOPPED:
+        return member
     if report is not None and report.phase in AT_WORK:
         return replace(member, role="standby", state=report.phase, activity=activity_text(report))
     # A primary of release 0.3.0 also reports a standby that has diverged, in the state "startup".
@@ -202,7 +204,7 @@ def describe(name: str, replication: Replication) -> Details:
     lines = [f"Replication: {_mode_text(database)}", *(_row(x, width) for x in members), *warnings]
     lines.append(f"Timeouts: {timeouts_text(database.parameters)}")
     if election is not None:
-        when = datetime.fromtimestamp(election.time_s).astimezone().strftime("%Y-%m-%d %H:%M:%S")
+        when = _time_text(election.time_s)
         lines.append(f"Last election: {election.node} at {when}, timeline {election.timeline}")
         lines.append(f"  {election.reason}")
     lines += [f"Last rejoin of {m.node}: {m.last_rejoin}" for m in members if m.last_rejoin]
@@ -225,6 +227,10 @@ def describe(name: str, replication: Replication) -> Details:
         "warnings": list(warnings),
     }
     return Details(lines=tuple(lines), json=record)
+
+
+def _time_text(time_s: int) -> str:
+    return datetime.fromtimestamp(time_s).astimezone().strftime("%Y-%m-%d %H:%M:%S")
 
 
 def own_settings(database: Database) -> tuple[dict[str, str], tuple[str, ...]]:
@@ -255,6 +261,13 @@ def _row(member: Member, width: int) -> str:
 
 def _warnings(name: str, replication: Replication) -> list[str]:
     database = replication.database
+    if database.split_brain:
+        return [
+            f"Split brain: {split_brain_text(database)}.",
+            *(f"  {x.node} was elected at {_time_text(x.time_s)}." for x in database.split_brain),
+            "  To keep the data of one node, and copy it to the others, run:",
+            f"  paceline service switchover {name} NODE --accept-data-loss",
+        ]
     if database.do_commits_wait:
         needed, streaming = (
             database.standbys_per_commit,

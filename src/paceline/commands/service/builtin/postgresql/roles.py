@@ -24,6 +24,7 @@ from paceline.commands.service.builtin.postgresql.replication import (
 from paceline.commands.service.lookup import check_no_maintenance, find_job
 from paceline.commands.service.marks import check_connected, clear_mark, read_marks
 from paceline.commands.service.recipe import Job
+from paceline.display.databases import split_brain_text
 from paceline.model.errors import refusal
 from paceline.model.postgresql.attributes import MAY_DISCARD, MAY_REJOIN, REPLACE_DATA
 from paceline.model.postgresql.report import AT_WORK
@@ -37,7 +38,9 @@ MONITOR_WAIT_MS = 30_000
 def switchover(request: Request, ports: Ports) -> Outcome:
     """Make a standby the primary: `service switchover NAME [NODE]`."""
     job, replication, node = _read(request, ports, is_node_needed=request.has("accept-data-loss"))
-    if node and node == replication.primary:
+    if not request.has("accept-data-loss"):
+        _check_no_split_brain(job, replication)
+    if node and node == replication.primary and not replication.database.split_brain:
         return Outcome(text=f"{node} is already the primary of {job.name}.")
     if request.has("accept-data-loss"):
         force_promotion(job, replication.database, node)
@@ -60,9 +63,19 @@ def switchover(request: Request, ports: Ports) -> Outcome:
             return Outcome(text="\n".join(forecast).strip() or DRY_RUN_NOTICE)
     if job.steps.is_dry_run:
         return Outcome(text=DRY_RUN_NOTICE)
-    if read_replication(job).primary != node:
+    if (after := read_replication(job)).primary != node or after.database.split_brain:
         raise refusal("not-promoted", f"{node} was not promoted", advice=see_show(job))
     return Outcome(text=f"{node} is now the primary of {job.name}.")
+
+
+def _check_no_split_brain(job: Job, replication: Replication) -> None:
+    if replication.database.split_brain:
+        raise refusal(
+            "split-brain",
+            f"{job.name} has had a split brain: {split_brain_text(replication.database)}",
+            advice="  To keep the data of one node, and copy it to the others:\n"
+            f"  {job.request.program} service switchover {job.name} NODE --accept-data-loss",
+        )
 
 
 def _choose_standby(job: Job, replication: Replication, node: str) -> str:
@@ -109,6 +122,7 @@ def rejoin(request: Request, ports: Ports) -> Outcome:
     """Rebuild a node as a standby: `service rejoin NAME NODE`."""
     job, replication, node = _read(request, ports, is_node_needed=True)
     member = replication.members[node]
+    _check_no_split_brain(job, replication)
     if not replication.primary:
         message = f"{job.name} has no primary to copy from"
         raise refusal("no-primary", message, advice=see_show(job))
@@ -214,7 +228,8 @@ COMMANDS = (
         help="Make a standby the primary of a PostgreSQL service, without losing a commit.",
         details="Without a node, the standby with the least lag is chosen. --accept-data-loss is "
         "for a service without a primary: it promotes the node although the nodes that may have "
-        "later commits do not answer, and first clears the service's failures on that node.",
+        "later commits do not answer, and first clears the service's failures on that node. "
+        "After a split brain, it chooses that node's data, and the other nodes copy it.",
         needs=Needs.CLUSTER,
         right=Right.WRITE,
         arguments="<service> [<node>]",
