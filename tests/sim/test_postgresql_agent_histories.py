@@ -10,6 +10,7 @@ from paceline.agents.postgresql import (
     agent,
     candidate,
     closed_primary,
+    detachment,
     health,
     node,
     premises,
@@ -18,10 +19,12 @@ from paceline.agents.postgresql import (
 )
 from paceline.agents.postgresql.cluster import Cluster
 from paceline.cib.edit import live_records
+from paceline.model import elections
 from paceline.model.postgresql import election, primary
 from paceline.model.postgresql.guarantee import Guarantee, Mode
 from paceline.model.postgresql.sessions import Lowered
 from paceline.model.postgresql.verified import Verified
+from paceline.sim.postgresql import controller
 from paceline.sim.postgresql.cli import format_story
 from paceline.sim.postgresql.history import Options, run_history
 
@@ -61,6 +64,22 @@ def test_a_history_that_once_failed_violates_no_invariant(seed):
 )
 def test_a_shortage_that_once_failed_violates_no_invariant(seed):
     assert not run_history(seed, Options(rounds=("shortage",))).violations
+
+
+@pytest.mark.safety("0.8.0")
+@pytest.mark.parametrize(
+    ("seed", "rounds"),
+    [
+        pytest.param(61, "pause pause seesaw", id="a voter confirmed the paused primary's commits"),
+        pytest.param(131, "pause pause seesaw", id="a candidate followed the resumed primary"),
+        pytest.param(305, "pause pause seesaw", id="a paused candidate stored its old election"),
+        *((seed, "pause") for seed in range(6)),
+        *((seed, "seesaw") for seed in (0, 2, 4)),
+    ],
+)
+def test_a_node_that_counted_as_off_does_no_harm(seed, rounds):
+    result = run_history(seed, Options(rounds=tuple(rounds.split())))
+    assert not result.violations, format_story(result)
 
 
 def test_a_seed_determines_the_whole_history():
@@ -160,6 +179,22 @@ def drop_standbys_only_by_sql(patch):
     patch(closed_primary, "_lacks_standbys", lambda _node: False)
 
 
+def merge_no_elections(patch):
+    patch(elections, "find_later_records", lambda *_: {})
+
+
+def start_a_rival_copy(patch):
+    patch(Cluster, "rivals", property(lambda _self: []))
+
+
+def promote_by_score_alone(patch):
+    patch(controller, "may_be_promoted", lambda *_, **__: True)
+
+
+def keep_voters_attached(patch):
+    patch(detachment, "needs_detachment", lambda _node: False)
+
+
 class Bug(NamedTuple):
     inject: Callable
     rule: str
@@ -192,6 +227,10 @@ BUGS = (
     Bug(promote_without_fetching, "lost-commit", 3, SYNC, "absence"),
     Bug(read_only_the_catalog, "lost-commit", 2, ADAPTIVE, "pool"),
     Bug(forget_a_standbys_sessions, "lost-commit", 3, SYNC, "pool", first_seed=40),
+    Bug(merge_no_elections, "no-primary", 2, ASYNC, "seesaw"),
+    Bug(start_a_rival_copy, "own-choice", 2, ASYNC, "seesaw"),
+    Bug(promote_by_score_alone, "stale-primary", 2, ADAPTIVE, "pause"),
+    Bug(keep_voters_attached, "two-primaries", 3, SYNC, "pause"),
 )
 
 

@@ -14,7 +14,8 @@ from paceline.model.postgresql.votes import Vote
 from paceline.model.postgresql.wal import Server
 from paceline.ports.postgresql.settings import AgentError
 from paceline.ports.postgresql.storage import STANDBY_SIGNAL
-from paceline.sim.postgresql import server_ports
+from paceline.sim.postgresql import controller, server_ports
+from paceline.sim.postgresql.executor import Recovery
 from paceline.sim.postgresql.faults import FAULTS, end_all
 from paceline.sim.postgresql.node_ports import ModelJobs, ModelLink
 from paceline.sim.postgresql.server_ports import ModelInstance, ModelQueries
@@ -689,3 +690,37 @@ def test_commits_go_on_soon_after_a_drain_although_another_change_is_pending(sta
     assert not world.judge.has_served_since(settled_s - 0.5)
     primary._plan_monitor(5)
     assert kernel.wait_for(lambda: world.judge.has_served_since(settled_s), 2)
+
+
+@pytest.mark.safety("0.8.0")
+def test_a_resumed_primary_gives_up_its_role_although_no_plan_asks_for_that(start, monkeypatch):
+    world = start(2, Mode.ADAPTIVE)
+    world.membership.pause("n1")
+    assert next_primary(world, 60) == "n2"
+    monkeypatch.setattr(controller.Controller, "_transition", lambda _self: None)
+    world.membership.resume("n1", missed_s=0)
+    world.kernel.sleep(15)
+    assert world.instances["n1"].recovery is Recovery.RESTART
+    assert int(world.membership.find_working().configuration.attributes["n1", "master-db"]) < 0
+
+
+@pytest.mark.safety("0.8.0")
+@pytest.mark.parametrize("trouble", ["none", "cut off", "deposed"])
+def test_a_demotion_lets_clients_go_on_only_if_their_commits_will_be_kept(
+    start, monkeypatch, trouble
+):
+    world, checkpoints = start(3, Mode.ASYNCHRONOUS), []
+    server = world.hosts["n1"].server
+    if trouble == "deposed":
+        world.judge.resumed.add(server)
+        world.membership.pause("n1")
+        next_primary(world, 60)
+        world.kernel.sleep(10)
+    monkeypatch.setattr(ModelQueries, "checkpoint", lambda x, _: checkpoints.append(x._host.name))
+    if trouble == "deposed":
+        world.membership.resume("n1", missed_s=0)
+    else:
+        world.fence_choices_s = (60,)
+        inject(world, "isolation" if trouble == "cut off" else "node-standby", "n1")
+    assert world.kernel.wait_for(lambda: world.hosts["n1"].server is not server, 20)
+    assert ("n1" in checkpoints) == (trouble == "none")

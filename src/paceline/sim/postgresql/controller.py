@@ -4,8 +4,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from random import Random
 
+from paceline.model.elections import MAY_LOSE, may_be_promoted
 from paceline.sim.postgresql.executor import Executor, Notified, Recovery, Status
-from paceline.sim.postgresql.membership import SCORE, Membership, Partition
+from paceline.sim.postgresql.membership import RESOURCE, SCORE, Membership, Partition
 from paceline.sim.postgresql.processes import Kernel
 
 IDLE_S, ADDRESS_S = 0.5, 0.1
@@ -65,6 +66,8 @@ class Controller:
     def _choose(self) -> Executor | None:
         """Return the instance that should be the primary."""
         attributes, now_s = self.partition.configuration.attributes, self.kernel.now_s
+        elections = self.partition.configuration.read_elections()
+        permitted = [node for node, name in attributes if name == f"{RESOURCE}-{MAY_LOSE}"]
         scores = {
             each: score
             for each in self.instances
@@ -72,6 +75,9 @@ class Controller:
             and self._is_allowed(each)
             and each.recovery is not Recovery.DEMOTE
             and self.placement.target in ("", each.node)
+            and may_be_promoted(
+                each.node, elections, is_promoted=each.status is Status.PROMOTED, chosen=permitted
+            )
         }
         has_holder = any(each.status is Status.PROMOTED for each in scores)
 

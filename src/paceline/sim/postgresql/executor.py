@@ -81,7 +81,7 @@ class Executor:
             archive=NoArchive(),
             cluster=ModelLink(kernel, membership, node),
             jobs=ModelJobs(kernel, node),
-            clock=ModelClock(kernel, skew_s),
+            clock=ModelClock(kernel, node, skew_s),
             log=self._log,
         )
         self.status, self.recovery = Status.UNKNOWN, Recovery.NONE

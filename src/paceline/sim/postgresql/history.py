@@ -2,6 +2,7 @@
 
 Every round begins with a healthy database. It ends by repairing everything, and then a primary must
 appear without a command, and all standbys must follow it. The judge checks the commits throughout.
+In the last round, a node returns that the others had counted as off.
 """
 
 from collections.abc import Callable, Collection, Mapping
@@ -24,6 +25,8 @@ REPAIR_S = 300
 """This includes the expiry of a failed start."""
 REPLAY_S = 3600
 """For the promotion of a node that replays slowly. Each fault of a storm can add six minutes."""
+RETURN_S = 10
+"""For a resumed node to rejoin, and for the first plan after that."""
 _DETECTION_S = {
     # A server on a frozen disk cannot be stopped, so its node is fenced.
     "long-freeze": DEFAULTS_S["disk_timeout"] + 2 * max(FENCE_S),
@@ -83,12 +86,13 @@ class _History:
         world = self._world
         self._expect(world.find_primary, FAILOVER_S, "no-primary", "at the first start")
         self._repair()
-        for _ in range(ROUNDS):
+        named = self._options.rounds
+        for kinds in [named] * ROUNDS if named else [*[_WEIGHTED_KINDS] * ROUNDS, _RETURNS]:
             if self._judge.violations:
                 return
             self._kernel.sleep(CALM_S + self._chance.uniform(0, 6))
             world.back_up()
-            kind = self._chance.choice(self._options.rounds or _WEIGHTED_KINDS)
+            kind = self._chance.choice(kinds)
             world.log(f"ROUND {kind}, with {world.last_primary.name} as the primary")
             ROUND_KINDS[kind](self)
             self._repair()
@@ -310,6 +314,68 @@ class _History:
             self._kernel.wait_for(world.find_primary, 40)
         self._perhaps_accept_loss()
 
+    def suspension(self) -> None:
+        """A machine is paused with its watchdog, and perhaps another one dies meanwhile.
+
+        Nothing resets it when it runs on, so the agent must be safe by itself.
+        """
+        world, chance, judge, old = self._world, self._chance, self._judge, self._world.last_primary
+        if chance.random() < 0.3:  # The pause then interrupts a demotion or an election.
+            self._inject(self._pick(("switchover", "kill", "short-lag")), old)
+            self._kernel.sleep(chance.uniform(0, chance.choice((1, 3, 8))))
+        host, began_s = chance.choice([old, *world.hosts.values()]), self._kernel.now_s
+        self.faults += 1
+        world.log(f"{host.name} is paused")
+        judge.resumed.update(filter(None, [host.server]))
+        world.membership.pause(host.name)
+        self._kernel.sleep(chance.uniform(0.5, 1) * chance.choice((2, 10, 60, 60, 120)))
+        if chance.random() < 0.4:
+            others = [each for each in world.hosts.values() if each is not host]
+            is_other = world.last_primary in others
+            self._inject("power-cut", world.last_primary if is_other else chance.choice(others))
+            self._pause()
+        successor, does_jump = world.find_primary(), chance.random() < 0.5
+        world.log(f"{host.name} resumes, and its clock {'jumps' if does_jump else 'does not jump'}")
+        world.membership.resume(
+            host.name, missed_s=0 if does_jump else self._kernel.now_s - began_s
+        )
+        self._kernel.sleep(RETURN_S)
+        if successor is not None and successor.host is not old and host.has_address:
+            judge.violate("stale-primary", f"{host.name} keeps the address beside its successor")
+        self._kernel.sleep(FAILOVER_S / 2)
+        if successor is not None and successor.host is not old and not successor.can_write:
+            judge.violate("stale-primary", f"the elected primary is stopped for {host.name}")
+
+    def seesaw(self) -> None:
+        """Two nodes are each confirmed to be off while the other runs, and then they meet."""
+        world, judge, first = self._world, self._judge, self._world.last_primary
+        if len(world.hosts) > 2:
+            self.absence()
+            return
+        (second,) = world.standbys
+        self._inject("power-cut", first)
+        self._expect(world.find_primary, FAILOVER_S, "no-failover", "after a power cut")
+        self._pause()
+        self._inject("power-cut", second)
+        world.boot(first.name)
+        self._kernel.sleep(5)
+        world.log(f"{first.name} may go on alone")
+        world.membership.confirm_alone(first.name)
+        self._kernel.sleep(25)
+        if self._chance.random() < 0.5 or judge.violations:
+            return
+        if not world.accept_data_loss(first.name, REPAIR_S):
+            judge.violate("not-forced", f"--accept-data-loss on {first.name} yields no primary")
+        self._pause()
+        serving, wal = world.find_primary(), list(second.get_directory().wal)
+        world.boot(second.name)
+        self._kernel.sleep(FAILOVER_S / 2)
+        if world.find_primary() is not serving or second.get_directory().wal != wal:
+            judge.violate("own-choice", "the cluster has chosen a copy after a split brain")
+        chosen = self._chance.choice((first, second))
+        if not world.accept_data_loss(chosen.name, REPAIR_S) or world.last_primary is not chosen:
+            judge.violate("not-forced", f"the choice of {chosen.name} does not end a split brain")
+
     def shortage(self) -> None:
         """Disks fill. The primary hands over if a standby has room, and stays if none has."""
         world, judge, old = self._world, self._judge, self._world.last_primary
@@ -408,6 +474,12 @@ ROUND_KINDS: Mapping[str, Callable[[_History], None]] = {
     "pool": _History.pool,
     "shortage": _History.shortage,
     "backlog": _History.backlog,
+    "pause": _History.suspension,
+    "seesaw": _History.seesaw,
 }
-_WEIGHTED_KINDS = (*(x for x in ROUND_KINDS if x != "backlog"), *("failover", "storm") * 3)
+_RETURNS = ("pause", "pause", "pause", "seesaw")
+_WEIGHTED_KINDS = (
+    *(x for x in ROUND_KINDS if x not in ("backlog", *_RETURNS)),
+    *("failover", "storm") * 3,
+)
 """`backlog` runs only if it is named: a new kind here would change the history of every seed."""

@@ -40,6 +40,8 @@ class Judge:
         """The server that last became writable."""
         self.may_lose: set[str] = set()
         """The nodes for which an administrator has accepted data loss."""
+        self.resumed: set[Postmaster] = set()
+        """The servers that have been paused with their machines."""
         self.promotions = 0
         self.lost: list[Commit] = []
         """The acknowledged commits that a later primary lacked."""
@@ -75,6 +77,10 @@ class Judge:
         self._kernel.after(COMMIT_S, self._write)
 
     def _check_acknowledged(self, commit: Commit) -> None:
+        is_stale = commit.server in self.resumed and commit.server is not self.primary
+        if is_stale and self.mode is Mode.ASYNCHRONOUS:
+            self.lost.append(commit)  # It waits for nobody, so it cannot know of its successor.
+            return
         self.acknowledged.append((self._kernel.now_s, commit))
         node, hosts = commit.server.host.name, self._network.hosts.values()
         if commit.server is not self.primary:

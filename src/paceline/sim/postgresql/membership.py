@@ -2,12 +2,16 @@
 
 Two nodes have quorum on both sides of a split, and race to fence each other. After a boot, one of
 two waits for the other, unless an administrator confirms that it is off.
+
+A paused machine is fenced as by its watchdog: the others wait, and then count it as off, although
+it will run on. When it does, it has no quorum alone, because its witness has dropped it.
 """
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 
+from paceline.model import elections
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import Report
 from paceline.replica.log.durability import ERA
@@ -30,6 +34,19 @@ class Configuration:
     number: int = 0
     mode: Mode
     attributes: Mapping[tuple[str, str], str] = field(default_factory=dict)
+    confirmations: frozenset[float] = frozenset()
+    """When an administrator has let a node go on alone, in the history of this version."""
+
+    def with_attributes(self, values: Mapping[elections.Place, str | None]) -> "Configuration":
+        """Return it with these attributes. None removes one."""
+        merged = {**self.attributes, **values}
+        return replace(self, attributes={x: y for x, y in merged.items() if y is not None})
+
+    def read_elections(self) -> tuple[elections.Elected, ...]:
+        """Return each node's last election."""
+        name = f"{RESOURCE}-{elections.ELECTION}"
+        values = {node: value for (node, key), value in self.attributes.items() if key == name}
+        return elections.parse_elections(values)
 
 
 @dataclass(slots=True, kw_only=True, eq=False)
@@ -45,6 +62,8 @@ class Partition:
     is_confirmed_alone: bool = False
     is_broken: bool = False
     """A member has lost power, and the others have not noticed yet."""
+    is_outlived: bool = False
+    """The others have gone on without a paused member, which still has this state."""
 
 
 class Membership:
@@ -88,13 +107,13 @@ class Membership:
         old = partition.configuration
         epoch = old.epoch + (ERA if partition.is_confirmed_alone else 0)
         partition.is_confirmed_alone = False
+        wanted = replace(wanted, confirmations=old.confirmations)
         self._write(partition, replace(wanted, epoch=epoch, number=old.number + 1))
 
     def store(self, partition: Partition, node: str, values: Mapping[str, str | None]) -> None:
         """Change a node's permanent attributes."""
-        merged = {**partition.configuration.attributes, **{(node, x): values[x] for x in values}}
-        attributes = {key: value for key, value in merged.items() if value is not None}
-        self.configure(partition, replace(partition.configuration, attributes=attributes))
+        placed = {(node, name): value for name, value in values.items()}
+        self.configure(partition, partition.configuration.with_attributes(placed))
 
     def _write(self, partition: Partition, configuration: Configuration) -> None:
         partition.configuration = configuration
@@ -117,6 +136,18 @@ class Membership:
             partition.is_broken = True
         self.notice()
 
+    def pause(self, node: str) -> None:
+        """Pause a machine together with its watchdog."""
+        self._hosts[node].is_suspended = True
+        self._kernel.pause_all(node)
+        self.notice()
+
+    def resume(self, node: str, *, missed_s: float) -> None:
+        """Let it run on. Its clock has missed so much of the pause, and jumps over the rest."""
+        self._hosts[node].is_suspended = False
+        self._kernel.resume_all(node, missed_s=missed_s)
+        self.notice()
+
     def notice(self) -> None:
         """Form new memberships after the token timeout."""
         self._kernel.after(TOKEN_S, self._regroup)
@@ -130,12 +161,15 @@ class Membership:
 
     def _form(self, nodes: tuple[str, ...]) -> None:
         before = {x: self.partitions[x] for x in nodes if x in self.partitions}
-        quorate = [each for each in before.values() if each.is_quorate]
+        quorate = [each for each in before.values() if each.is_quorate and not each.is_outlived]
+        for old in before.values():
+            if any(self._hosts[x].is_suspended for x in old.nodes):
+                old.is_broken = old.is_outlived = True
         absent = self._hosts.keys() - nodes
         known_off = {x for x in absent for old in quorate if x not in (*old.nodes, *old.unclean)}
         partition = Partition(
             nodes=nodes,
-            configuration=max((self._disks[x] for x in nodes), key=lambda x: (x.epoch, x.number)),
+            configuration=self._merge([self._disks[x] for x in nodes]),
             is_quorate=len(nodes) > len(absent) or (len(self._hosts) == 2 and bool(quorate)),
             unclean=absent - known_off,
             reports={x: old.reports[x] for x, old in before.items() if x in old.reports},
@@ -154,11 +188,21 @@ class Membership:
         for observer in self.on_formed:
             observer(partition)
 
+    def _merge(self, copies: list[Configuration]) -> Configuration:
+        """Return the winner, with the elections of those that a confirmation has overruled."""
+        merged = base = max(copies, key=lambda x: (x.epoch, x.number))
+        for other in (x for x in copies if base.confirmations - x.confirmations):
+            later = elections.find_later_records(merged.attributes, other.attributes)
+            merged = merged.with_attributes(later)
+        return base if merged == base else replace(merged, number=base.number + 1)
+
     def confirm_alone(self, node: str) -> None:
         """Let one of two nodes go on without the other, as `pcs quorum unblock` does."""
         partition = self.partitions[node]
         partition.is_quorate = partition.is_confirmed_alone = True
         partition.unclean.clear()
+        confirmations = partition.configuration.confirmations | {self._kernel.now_s}
+        partition.configuration = replace(partition.configuration, confirmations=confirmations)
         self._open(partition)
 
     # ---- fencing ----
@@ -183,7 +227,8 @@ class Membership:
     def _run_fencing(self, executor: str, target: str) -> None:
         self._kernel.sleep(self.fence_s())
         self._kernel.log("cluster", f"{executor} has fenced {target}")
-        self.power_off(target)
+        if not self._hosts[target].is_suspended:
+            self.power_off(target)
         # A target that was still a member is fenced again when it has left.
         partition = self.partitions.get(executor)
         if partition is not None and target in partition.unclean:

@@ -17,7 +17,7 @@ SILENCE_S, RETRY_S, CONNECT_S = 20, 2, 5
 def reaches(one: Host, other: Host) -> bool:
     """Say whether packets pass between two machines."""
     is_cut = one is not other and (one.is_isolated or other.is_isolated)
-    return one.is_on and other.is_on and not is_cut
+    return one.is_on and other.is_on and not (is_cut or one.is_suspended or other.is_suspended)
 
 
 class Network:
@@ -45,7 +45,7 @@ class Network:
     def _step(self) -> None:
         now_s = self.kernel.now_s
         for server in self.servers():
-            if server.is_hung:
+            if server.is_hung or server.host.is_suspended:
                 continue
             if server.senders:
                 server.senders = [x for x in server.senders if _keeps_sender(x, now_s)]

@@ -109,11 +109,11 @@ class ModelJobs:
             self._kernel.sleep(REQUEST_S)
 
     def note(self, name: str, text: str = "") -> None:
-        self._notes[name] = (text, self._kernel.now_s)
+        self._notes[name] = (text, self._kernel.clock_s(self._node))
 
     def find_note(self, name: str) -> Note | None:
         found = self._notes.get(name)
-        return Note(found[0], self._kernel.now_s - found[1]) if found else None
+        return Note(found[0], self._kernel.clock_s(self._node) - found[1]) if found else None
 
     def forget(self, name: str) -> None:
         self._notes.pop(name, None)
@@ -122,11 +122,11 @@ class ModelJobs:
 class ModelClock:
     """Virtual time, on a node whose clock is wrong by `skew_s`."""
 
-    def __init__(self, kernel: Kernel, skew_s: int) -> None:
-        self._kernel, self._skew_s = kernel, skew_s
+    def __init__(self, kernel: Kernel, node: str, skew_s: int) -> None:
+        self._kernel, self._node, self._skew_s = kernel, node, skew_s
 
     def now_s(self) -> float:
-        return self._kernel.now_s + self._skew_s
+        return self._kernel.clock_s(self._node) + self._skew_s
 
     def wall_s(self) -> int:
         return _EPOCH_S + int(self.now_s())

@@ -3,6 +3,7 @@
 import contextlib
 import math
 from collections.abc import Callable, Iterator
+from functools import partial
 
 from greenlet import GreenletExit, getcurrent, greenlet
 
@@ -41,11 +42,23 @@ class Kernel:
         self._processes: dict[Process, None] = {}
         self._outside = self.current = Process("", lambda: None, self._main)
         self.story: list[tuple[float, str, str]] = []
+        self._paused: dict[str, list[Process]] = {}
+        """For each paused machine, the processes that have become due."""
+        self._behind_s: dict[str, float] = {}
+        """For how long each machine's clock has stood still."""
 
     @property
     def now_s(self) -> float:
         """The virtual time."""
         return self._clock.now_us / _US_PER_S
+
+    def clock_s(self, node: str) -> float:
+        """Return the time on a machine's clock."""
+        return self.now_s - self._behind_s.get(node, 0)
+
+    @property
+    def _own_s(self) -> float:
+        return self.clock_s(self.current.node)
 
     def log(self, who: str, text: str) -> None:
         """Add a line to the story."""
@@ -66,6 +79,9 @@ class Kernel:
     def _resume(self, process: Process) -> None:
         if process.is_killed:
             return
+        if process.node in self._paused:
+            self._paused[process.node].append(process)
+            return
         self.current = process
         try:
             process.greenlet.switch()
@@ -73,6 +89,16 @@ class Kernel:
             self.current = self._outside
         if process.greenlet.dead:
             del self._processes[process]
+
+    def pause_all(self, node: str) -> None:
+        """Run no process of a machine until `resume_all`."""
+        self._paused.setdefault(node, [])
+
+    def resume_all(self, node: str, *, missed_s: float = 0) -> None:
+        """Let the processes of a machine go on, with a clock that has missed so much time."""
+        self._behind_s[node] = self._behind_s.get(node, 0) + missed_s
+        for process in self._paused.pop(node, ()):
+            self.after(0, partial(self._resume, process))
 
     def kill_all(self, node: str) -> None:
         """Kill the processes of a machine."""
@@ -85,23 +111,26 @@ class Kernel:
         process = self.current
         if process.is_killed:
             raise GreenletExit
-        wait_s = max(0, min(wait_s, process.alarm_s - self.now_s))
+        wait_s = max(0, min(wait_s, process.alarm_s - self._own_s))
         if process is self._outside:
             self._clock.run_until_us(self._clock.now_us + math.ceil(wait_s * _US_PER_S))
         else:
+            due_s = self._own_s + wait_s
             self.after(wait_s, lambda: self._resume(process))
             self._main.switch()
-        if self.now_s >= process.alarm_s:
+            if due_s - self._own_s > 1 / _US_PER_S:  # Its clock has stood still.
+                self.sleep(due_s - self._own_s)
+        if self._own_s >= process.alarm_s:
             process.alarm_s = math.inf
             raise AgentError("the check took too long")
 
     def wait_for(self, condition: Callable[[], object], limit_s: float = math.inf) -> bool:
         """Sleep until a condition holds, and say whether it did in time."""
-        deadline_s, pause_s = self.now_s + limit_s, POLL_S_MIN
+        deadline_s, pause_s = self._own_s + limit_s, POLL_S_MIN
         while not condition():
-            if self.now_s >= deadline_s:
+            if self._own_s >= deadline_s:
                 return False
-            self.sleep(min(pause_s, deadline_s - self.now_s))
+            self.sleep(min(pause_s, deadline_s - self._own_s))
             pause_s = min(2 * pause_s, POLL_S_MAX)
         return True
 
@@ -109,7 +138,7 @@ class Kernel:
     def limit(self, limit_s: float) -> Iterator[None]:
         """Interrupt the current process if the block takes longer, as SIGALRM does."""
         process = self.current
-        process.alarm_s = self.now_s + limit_s
+        process.alarm_s = self._own_s + limit_s
         try:
             yield
         finally:

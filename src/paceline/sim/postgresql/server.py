@@ -97,6 +97,8 @@ class Host:
     directory: Directory | None = None
     server: "Postmaster | None" = None
     is_on: bool = True
+    is_suspended: bool = False
+    """The virtual machine is paused, together with its watchdog."""
     has_address: bool = False
     is_copy_unfinished: bool = False
     losses: dict[str, str] = field(default_factory=dict)
@@ -157,10 +159,11 @@ class Host:
 
     def power_off(self) -> None:
         """Cut the power. That also ends a freeze."""
-        self.is_on = self.has_address = False
+        self.is_on = self.has_address = self.is_suspended = False
         self.kill_server()
         self.thaw()
         self.kernel.kill_all(self.name)
+        self.kernel.resume_all(self.name)
 
 
 class Postmaster:
@@ -315,7 +318,7 @@ class Postmaster:
     @property
     def can_write(self) -> bool:
         """Whether a client's statement would reach the WAL now."""
-        is_stuck = self.is_hung or self.is_stopping or self.host.is_frozen
+        is_stuck = self.is_hung or self.is_stopping or self.host.is_frozen or self.host.is_suspended
         return self.role is Role.PRIMARY and not is_stuck and self.host.server is self
 
     def write(self, kind: Kind, size: int = RECORD_BYTES) -> None:

@@ -8,7 +8,8 @@ from lxml import etree
 
 from paceline.cib.edit import live_records
 from paceline.cib.tree import Element
-from paceline.model.postgresql.attributes import AGENT, MAY_LOSE, MAY_REJOIN
+from paceline.model.elections import find_rivals
+from paceline.model.postgresql.attributes import AGENT, MAY_LOSE, MAY_REJOIN, REPLACE_DATA
 from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT, MODE_VALUES, Mode
 from paceline.model.postgresql.standby import FORCED_SCORE
 from paceline.ports.postgresql.settings import read_settings
@@ -96,6 +97,12 @@ class World:
         """The other machines."""
         return [each for each in self.hosts.values() if each is not self.last_primary]
 
+    def find_rivals(self) -> list[str]:
+        """Return the nodes among which the overview asks the administrator to choose."""
+        partition = self.membership.find_working()
+        elections = partition.configuration.read_elections() if partition else ()
+        return [each.node for each in find_rivals(elections)]
+
     def is_healthy(self) -> bool:
         """Say whether commits complete, every standby streams, and the cluster has no work."""
         primary, partition = self.find_primary(), self.membership.find_working()
@@ -144,11 +151,15 @@ class World:
         self.log(f"data loss is accepted on {node}")
         self.judge.may_lose.add(node)
         self.judge.change_mode(self.membership.partitions[node].configuration.mode)
+        for each in self.hosts if self.find_rivals() else ():
+            self._store(each, {f"{RESOURCE}-{REPLACE_DATA}": None if each == node else "yes"})
         self._store(node, {f"{RESOURCE}-{MAY_LOSE}": "yes"})
         self.kernel.sleep(0.2)
         self.instances[node].clear_failures()
         self._store(node, {SCORE: str(FORCED_SCORE)})
-        has_primary = self.kernel.wait_for(self.find_primary, limit_s)
+        has_primary = self.kernel.wait_for(
+            lambda: self.find_primary() and not self.find_rivals(), limit_s
+        )
         self._store(node, {f"{RESOURCE}-{MAY_LOSE}": None})
         self.judge.may_lose.remove(node)
         return has_primary
