@@ -103,6 +103,7 @@ class Node:
         self.node_id = NodeId(node_id)
         self.boot = 1
         self.machine_id = name
+        self.is_bare_metal = False
         self.incarnation = 0
         self.checkpoint: bytes | None = None
         self.records: tuple[bytes, ...] = ()
@@ -166,6 +167,7 @@ class Node:
                 incarnation=self.incarnation,
                 version="0.1.0",
                 machine_id=self.machine_id,
+                is_bare_metal=self.is_bare_metal,
                 has_watchdog=self.watchdog_ms is not None,
             ),
             Stored(

@@ -33,6 +33,7 @@ from paceline.adapters.history.recorder import Recorder
 from paceline.adapters.host.hook_runner import HookRunner
 from paceline.adapters.host.node_files import LocalNodeFiles
 from paceline.adapters.host.own_build import full_version
+from paceline.adapters.host.platform import read_platform
 from paceline.adapters.host.reset import reset_machine
 from paceline.adapters.machine_id import read_machine_id
 from paceline.adapters.node_paths import HISTORY_FOLDER, node_paths
@@ -87,6 +88,7 @@ from paceline.daemon.tool_links import link_tools
 from paceline.daemon.upgrade import Upgrade
 from paceline.display.reasons.fencing import reset_text
 from paceline.model.client_network import VirtualAddress
+from paceline.model.corosync.platforms import BARE_METAL
 from paceline.model.errors import InvariantError, UnreachableError
 from paceline.model.health.reset import Reset
 from paceline.model.host.watchdog_devices import NO_WAY_OUT
@@ -385,6 +387,7 @@ class Daemon:
             version=f"paceline-{self._version}",
             has_watchdog=self._settings.watchdog is not None,
             machine_id=read_machine_id(),
+            is_bare_metal=(self._settings.platform or read_platform()) == BARE_METAL,
         )
 
     def _tell_watchdog_times(self, engine: CorosyncEngine, inlet: Inlet) -> None:

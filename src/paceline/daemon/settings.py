@@ -28,7 +28,7 @@ _NUMBERS = {
 """The settings that are whole numbers, each with the unit that may follow it."""
 _TEXTS = (
     "PACELINE_RUNTIME_DIR", "PACELINE_STATE_DIR", "PACELINE_LOG_DIR", "PACELINE_LOG_LEVEL",
-    "PACELINE_WATCHDOG", "PACELINE_REMOTE_PORT", *VARIABLES_WITH_EFFECT,
+    "PACELINE_WATCHDOG", "PACELINE_REMOTE_PORT", "PACELINE_PLATFORM", *VARIABLES_WITH_EFFECT,
 )  # fmt: skip
 
 
@@ -45,6 +45,8 @@ class Settings:
     """After which time it is to reset the machine; 0: after its own."""
     remote_port: str = ""
     """Where the service of a remote node listens, as it was written; "" for the usual port."""
+    platform: str = ""
+    """What the machine is said to be, in place of what is detected; else empty."""
     log_level: str = "info"
     unknown_level: str = ""
     """What was set as the level and is none; `log_level` is then the default."""
@@ -85,6 +87,7 @@ def read_settings(
         watchdog=Path(words["PACELINE_WATCHDOG"]) if words.get("PACELINE_WATCHDOG") else None,
         watchdog_seconds=clamped_int(seconds) if seconds.isdecimal() else 0,
         remote_port=words.get("PACELINE_REMOTE_PORT") or words.get("PCMK_remote_port", ""),
+        platform=words.get("PACELINE_PLATFORM", ""),
         history_days=clamped_int(days) if days.isdecimal() else defaults.history_days,
         history_mib=clamped_int(mib) if mib.isdecimal() else defaults.history_mib,
         log_level=level if level in LEVELS else defaults.log_level,

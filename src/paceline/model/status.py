@@ -314,6 +314,8 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     stack: str = "corosync"
     has_watchdog_fencing: bool = False
     """Nodes are fenced by their own watchdogs: what the scheduler counts as a way to fence."""
+    pausable: tuple[NodeName, ...] = ()
+    """The nodes that are not known to be bare metal. Only a running cluster names any."""
     is_losing_quorum: bool = False
     """There is quorum only until the members that are shutting down have left."""
     is_quorum_exclusive: bool = False

@@ -25,6 +25,8 @@ class Identity(Struct, frozen=True, gc=False, kw_only=True):
     machine_id: str = ""
     """Identifies the machine across reboots, so that a replacement with the same name is noticed.
     """
+    is_bare_metal: bool = False
+    """The machine is known not to be virtual, so nothing can pause it with its watchdog."""
 
     def is_life(self, node: NodeName, boot_id: str, incarnation: int) -> bool:
         """Return whether these values name this very incarnation."""

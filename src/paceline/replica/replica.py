@@ -279,6 +279,7 @@ class Replica:
             awaited=awaited,
             behind=self._log.behind(),
             restarting=self._restarts.nodes,
+            pausable=self._disk.find_pausable(),
             repetitions=self._progress.repetitions,
             now_ms=self._outlet.wall_ms,
             rows_of=rows_of,

@@ -95,6 +95,8 @@ class Machine:
         """The executor then keeps its records on the disk, unless that is full too."""
         self.devices: FenceDevices | None = None
         self.remotes: dict[NodeName, RemoteMachine] = {}
+        self.is_bare_metal = False
+        """What its daemons report, from their next start on."""
         self.is_on = False
         self.is_frozen = False
         self.thawed_us = -1
@@ -284,6 +286,7 @@ class Machine:
             incarnation=self._incarnation if self._wiring.names_lives else 1,
             version=NEXT_VERSION if self.is_next_release else OLDER_VERSION,
             has_watchdog=self._has_watchdog,
+            is_bare_metal=self.is_bare_metal,
         )
         release = None
         if self.is_next_release:

@@ -188,6 +188,8 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     format: int = 1
     """The newest wire format that the sender reads."""
     machine_id: str = ""
+    is_bare_metal: bool = False
+    """No rule of the log reads this. Each member remembers it for its own fencings."""
     activations: tuple[Activation, ...] = ()
     """The sender's own activation records, unless all members have them from its last view."""
     attributes: tuple[tuple[str, str], ...] = ()

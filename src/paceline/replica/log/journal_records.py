@@ -63,6 +63,8 @@ class DurableState(Struct, frozen=True, gc=False, kw_only=True, tag="state"):
     has_left: bool = False
     """This node has begun a clean leave, and has not been in an opened view since."""
     unedited: Unedited | None = None
+    bare_metal: tuple[NodeName, ...] = ()
+    """The nodes that were no virtual machines when this node last shared a view with them."""
 
 
 class EpochRecord(Struct, frozen=True, gc=False, kw_only=True, tag="epoch"):
@@ -77,6 +79,7 @@ class EpochRecord(Struct, frozen=True, gc=False, kw_only=True, tag="epoch"):
     voters: tuple[NodeId, ...] = ()
     members: tuple[NodeName, ...] = ()
     unedited: Unedited | None = None
+    bare_metal: tuple[NodeName, ...] = ()
 
 
 class SupersededState(Struct, frozen=True, gc=False, kw_only=True, tag="superseded"):

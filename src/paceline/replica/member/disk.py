@@ -36,7 +36,7 @@ from paceline.replica.log.journal_records import (
     find_left_running,
 )
 from paceline.replica.log.log import Log
-from paceline.replica.log.views import configured_nodes
+from paceline.replica.log.views import View, configured_nodes
 from paceline.replica.member.journal import RETRY_MS, JournalKeeper
 from paceline.replica.member.left_running import uses_sbd
 from paceline.replica.member.outlet import Outlet, Timer
@@ -75,6 +75,8 @@ class Disk:
         found = recovered.state
         self._has_left = found is not None and found.has_left
         """Set by `prepare_to_leave`, cleared by `mark_current`, and stored in the journal."""
+        self._bare_metal = found.bare_metal if found is not None else ()
+        """Updated from the Hellos of each view, and stored in the journal."""
         self._left_running = (found.left_running, found.left_on_remotes) if found else ((), ())
         """The activation records that each write includes: those of members, and those of remote
         nodes. Replaced by the result of `_find_left_running` when they may have changed."""
@@ -129,6 +131,20 @@ class Disk:
     def member_records(self) -> tuple[Activation, ...]:
         """The records of members that the last write of the journal includes."""
         return tuple(record for left in self._left_running[0] for record in left.records)
+
+    def find_pausable(self) -> tuple[NodeName, ...]:
+        """Return the nodes that may be virtual machines: all that are not known to be bare metal.
+
+        Remote nodes do not report their platform. They count as virtual if any member does.
+        """
+        state = self._log.state
+        members = tuple(name for name, _ in state.nodes.items() if name not in self._bare_metal)
+        return (*members, *state.remotes.keys()) if members else ()
+
+    def _note_platforms(self, view: View) -> None:
+        kept = (x for x in self._bare_metal if x in self._log.state.nodes and x not in view.nodes)
+        reported = (hello.node for hello in view.proposal.hellos if hello.is_bare_metal)
+        self._bare_metal = tuple(sorted((*kept, *reported)))
 
     def find_custody(self) -> tuple[Activation, ...]:
         """Return the records of nodes that have left or are unseen, if nodes fence themselves."""
@@ -261,6 +277,7 @@ class Disk:
         first, in a file of its own and in the journal.
         """
         self._follow_format()
+        self._note_platforms(happening.view)
         durable = self._durable_state()
         lost = happening.superseded
         if lost is not None:
@@ -340,7 +357,11 @@ class Disk:
         durable = durable_state(self._log.state)
         on_members, on_remotes = self._left_running
         return replace(
-            durable, left_running=on_members, left_on_remotes=on_remotes, has_left=self._has_left
+            durable,
+            left_running=on_members,
+            left_on_remotes=on_remotes,
+            has_left=self._has_left,
+            bare_metal=self._bare_metal,
         )
 
     def _follow_format(self) -> None:

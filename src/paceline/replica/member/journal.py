@@ -84,6 +84,7 @@ class JournalKeeper:
             voters=state.voters,
             members=members,
             unedited=state.unedited,
+            bare_metal=state.bare_metal,
         )
         return self._write(state, [record])
 

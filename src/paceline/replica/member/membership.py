@@ -227,6 +227,7 @@ class Membership:
                 number=self._hello_number,
                 version=me.version,
                 machine_id=me.machine_id,
+                is_bare_metal=me.is_bare_metal,
                 members=report.members,
                 group_changes=self._group_changes,
                 ring_id=report.ring_id,

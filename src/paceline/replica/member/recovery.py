@@ -94,6 +94,7 @@ def _read_journal(stored: Stored) -> Recovered:
                     electorate=record.electorate,
                     voters=record.voters,
                     unedited=record.unedited,
+                    bare_metal=record.bare_metal,
                 )
             case EpochRecord():
                 return Recovered(state=None, is_damaged=True, detail="an epoch record has no state")
