@@ -49,6 +49,7 @@ REASONS_MAX = 10
 SCORES = {"the highest": "999999", "a low": "1"}
 _DOOMED = "Its start would fail on every node, because of a mistake in its configuration."
 _OBSTACLES = {
+    Obstacle.PAUSABLE: "no fence device keeps a paused virtual machine off the shared disk",
     Obstacle.NO_DEVICE: "no enabled fence device can fence it",
     Obstacle.BANNED: "no remaining node is allowed to use {}",
     Obstacle.FAILED: "fence device {} has failed",
@@ -146,7 +147,7 @@ def forecast_lines(found: Forecast | None) -> list[str]:
     if found is None:
         return [NO_STATUS]
     lines = [THEN, *_bullets(found.actions)] if found.actions else [NOTHING]
-    for node, (obstacle, devices) in found.unfenced:
+    for node, (obstacle, devices, _) in found.unfenced:
         why = _OBSTACLES[obstacle].format(", ".join(devices))
         what = "resources" + ", except for stateless addresses," * found.starts_stateless
         lines.append(f"But {node} cannot be fenced, so its {what} are not recovered: {why}.")

@@ -4,6 +4,8 @@ from collections.abc import Sequence
 from functools import partial
 from typing import NamedTuple
 
+from paceline.cib.fencing.ability import Obstacle, Unfenceable
+from paceline.cib.fencing.paused_guests import find_exposure
 from paceline.cib.fencing.shared_power import devices_lost_with
 from paceline.display.overview.situation import judge_node
 from paceline.display.services import serving_nodes
@@ -80,14 +82,19 @@ def foresee_failovers(
                 found[service.name] = Failover(NO, why="no other node is online")
             elif not has_quorum and (absent := _find_passing_absence(view, holder)):
                 found[service.name] = Failover(NO, why=absent)
-            elif holder in course.unfenced:
-                found[service.name] = Failover(NO, why=f"{holder} cannot be fenced")
+            elif unfenced := course.unfenced.get(holder):
+                found[service.name] = Failover(NO, why=_why_unfenced(holder, unfenced))
             elif unfit:
                 found[service.name] = Failover(NO, why=next(iter(unfit.values())))
             else:
                 why = "no other node may run it" if has_quorum else "quorum would be lost"
                 found[service.name] = Failover(NO, why=why)
     return found
+
+
+def _why_unfenced(holder: str, found: Unfenceable) -> str:
+    while_paused = " while it is paused, which a shared disk needs"
+    return f"{holder} cannot be fenced{while_paused * (found.obstacle is Obstacle.PAUSABLE)}"
 
 
 def _find_passing_absence(view: StatusView, holder: str) -> str:
@@ -109,6 +116,7 @@ def _power_caveat(now: Snapshot, view: StatusView, holder: str) -> str:
     if node is None or node.kind == "guest" or not view.is_fencing_enabled:
         return ""
     has_watchdog = now.status.has_watchdog_fencing and node.kind == "member"
+    has_watchdog &= not find_exposure(now.configuration, now.status, node.name).disks
     lost = devices_lost_with(
         now.configuration, node.name, node.attributes, has_watchdog=has_watchdog
     )

@@ -10,7 +10,9 @@ from msgspec.structs import replace
 from paceline.cib.features.fence_tests import under_test
 from paceline.cib.fencing.ability import Obstacle, device_faults, find_unfenceable
 from paceline.cib.fencing.devices import FenceDevice, levels_for, read_devices, usable_by
+from paceline.cib.fencing.paused_guests import Exposure, find_exposure
 from paceline.cib.parse.option_names import FENCE_TESTS
+from paceline.display.paused_guests import protection_remedies, why_unprotected
 from paceline.display.problems import names_are, names_text
 from paceline.display.status.last_fenced import last_fenced_of, overdue_text
 from paceline.display.status.view import places, primitives
@@ -48,6 +50,8 @@ class FencingObstacle(NamedTuple):
     """A sentence about the configuration change just before the device failed."""
     is_mistake: bool = False
     """No device has failed: the configuration is at fault."""
+    explanation: str = ""
+    """Sentences on why the node's present fencing does not count."""
 
 
 def fencing_problems(known: Known) -> Iterator[Problem]:
@@ -115,7 +119,7 @@ def _unfenceable(known: Known) -> Iterator[Problem]:
                 subject=node(name),
                 title=f"{who} cannot be fenced ({obstacle.why})",
                 cause=f"If {name} fails, its services stay down until you intervene."
-                f" {obstacle.change * is_first}".rstrip(),
+                f" {obstacle.explanation or obstacle.change * is_first}".rstrip(),
                 evidence=obstacle.evidence,
                 remedies=obstacle.remedies,
                 affected=tuple(_at_risk(known, name)),
@@ -205,6 +209,8 @@ def cannot_be_fenced(known: Known, target: NodeState) -> FencingObstacle | None:
         return None
     if found.obstacle is Obstacle.NO_DEVICE:
         return _without_device(known, target)._replace(is_mistake=True)
+    if found.obstacle is Obstacle.PAUSABLE:
+        return _pausable(known, target, found.exposure)
     if found.obstacle is Obstacle.BANNED:
         return _banned(known, target.name, found.devices)._replace(is_mistake=True)
     for device in found.devices:
@@ -242,12 +248,29 @@ def _banned(known: Known, target: str, names: Sequence[str]) -> FencingObstacle:
     return FencingObstacle(why, (Remedy(text="Allow it on another node", command=allow),))
 
 
-def _without_device(known: Known, target: NodeState) -> FencingObstacle:
+def _pausable(known: Known, target: NodeState, exposure: Exposure) -> FencingObstacle:
+    found = _find_disabled(known, target) or FencingObstacle(
+        "nothing keeps a paused virtual machine off the shared disk",
+        protection_remedies(known.snapshot.configuration, target.name, exposure),
+    )
+    waits = "So the cluster waits until the node has rebooted, or you confirm that it is off."
+    return found._replace(explanation=f"{why_unprotected(exposure)} {waits}")
+
+
+def _find_disabled(known: Known, target: NodeState) -> FencingObstacle | None:
     configuration, name = known.snapshot.configuration, target.name
-    if level := next(iter(levels_for(_all_enabled(configuration), name, target.attributes)), ()):
+    levels = levels_for(_all_enabled(configuration), name, target.attributes)
+    for level in find_exposure(configuration, known.snapshot.status, name).reaching_levels(levels):
         names = tuple(each.id for each in level)
         enable = Remedy(text="Enable it", command=join(("pcs", "stonith", "enable", *names)))
         return FencingObstacle(f"{names_are(names)} disabled", (enable,))
+    return None
+
+
+def _without_device(known: Known, target: NodeState) -> FencingObstacle:
+    configuration, name = known.snapshot.configuration, target.name
+    if disabled := _find_disabled(known, target):
+        return disabled
     nodes = [each.name for each in known.view.nodes]
     strangers = {
         host: device

@@ -6,6 +6,7 @@ from shlex import join
 from msgspec.structs import replace
 
 from paceline.cib.features.fence_tests import is_fencing_a_test
+from paceline.cib.fencing.paused_guests import find_exposure
 from paceline.cib.options.node_attributes import PATCH_PROGRESS
 from paceline.cib.parse.option_names import HOLD
 from paceline.display.diagnosis.fencing import confirm_remedy, diagnose_fencing
@@ -343,8 +344,9 @@ def _unclean(known: Known, state: NodeState) -> Problem:
             title=f"{found.title}, and cannot be fenced",
             remedies=(confirm_remedy(name, is_first=True), wait),
         )
-    last = _last_fencing(known, name)
-    if last is not None and last.state == "failed" and not _has_joined_since(known, last):
+    last, obstacle = _last_fencing(known, name), cannot_be_fenced(known, state)
+    has_failed = last is not None and last.state == "failed" and not _has_joined_since(known, last)
+    if last is not None and has_failed and not (obstacle and obstacle.explanation):
         diagnosis = diagnose_fencing(
             last,
             known.snapshot.configuration,
@@ -360,14 +362,17 @@ def _unclean(known: Known, state: NodeState) -> Problem:
             # After a power cut no repair of the device helps, and the services are down meanwhile.
             remedies=(confirm_remedy(name, is_first=True), *diagnosis.remedies),
         )
-    if (obstacle := cannot_be_fenced(known, state)) is not None:
+    if obstacle is not None:
         remedies = (*obstacle.remedies, confirm_remedy(name))
-        if not obstacle.is_mistake and not state.is_online:  # Its device may be dead with it.
+        if obstacle.explanation:  # New fencing can be set up only when the node is back.
+            reset = Remedy(text=f"Or reset {name}: the cluster goes on when it has joined again")
+            remedies = (confirm_remedy(name, is_first=True), reset)
+        elif not obstacle.is_mistake and not state.is_online:  # Its device may be dead with it.
             remedies = (confirm_remedy(name, is_first=True), *obstacle.remedies)
         return replace(
             found,
             title=f"{found.title}, and cannot be fenced ({obstacle.why})",
-            cause=f"{found.cause} {obstacle.change}".strip(),
+            cause=f"{found.cause} {obstacle.explanation or obstacle.change}".strip(),
             evidence=obstacle.evidence,
             remedies=remedies,
         )
@@ -377,7 +382,9 @@ def _unclean(known: Known, state: NodeState) -> Problem:
         )
     wait = Remedy(text="Wait: the cluster recovers by itself once the fencing succeeds")
     # A device that has lost power with its node takes a minute to fail.
-    may_hang = code == "node-lost" and state.kind == "member" and not known.view.has_watchdogs
+    exposure = find_exposure(known.snapshot.configuration, known.snapshot.status, name)
+    has_watchdog = known.view.has_watchdogs and not exposure.disks
+    may_hang = code == "node-lost" and state.kind == "member" and not has_watchdog
     return replace(
         found,
         title=found.title if state.is_online else f"{found.title}, and is being fenced",

@@ -151,7 +151,7 @@ class Replica:
             self._execution.lone,
             self_fencing,
         )
-        self._fencing = FenceOrders(identity, log, outlet, settings)
+        self._fencing = FenceOrders(identity, log, outlet, settings, disk.find_pausable)
         self._answering = Answering(identity, log, outlet, settings, disk)
         self._waits = waits = NodeWaits(identity, log, outlet, settings)
         self._coordinator = Coordinator(identity, log, outlet, settings, waits, self.status)

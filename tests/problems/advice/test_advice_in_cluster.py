@@ -23,6 +23,9 @@ from paceline.sim.planner import Planner
 NEW = "pcs resource create x ocf:heartbeat:Dummy"
 NO_FENCING = "pcs property set stonith-enabled=false --force"
 PAIR = {"nodes": 2, "is_empty": True}
+GUESTS = {"is_empty": True, "has_watchdogs": True}
+MOUNT = "pcs resource create x ocf:heartbeat:Filesystem device=/dev/vdb --force"
+ON_THREE = "pcmk_host_list=node1,node2,node3 --force"
 
 
 class Cluster(CalmCluster):
@@ -240,6 +243,22 @@ CASES = {
     ),
     "stateless without an address": Case(
         "stateless-ignored", [f"{NEW} meta paceline-stateless=true --force"]
+    ),
+    "shared disk of a guest has no reservations": Case(
+        "unfenceable",
+        [f"pcs stonith create scsi fence_scsi devices=/dev/vdc {ON_THREE}", MOUNT],
+        options=GUESTS,
+    ),
+    "hypervisor of a guest with a shared disk is disabled": Case(
+        "unfenceable",
+        [f"pcs stonith create kvm fence_virsh {ON_THREE} --disabled", MOUNT],
+        options=GUESTS,
+    ),
+    "guest with a shared disk is lost": Case(
+        "node-lost",
+        [f"{MOUNT} --disabled", *X_ON_NODE2[1:], unplug("node2"), waits(60)],
+        then="node-fenced unfenceable",
+        options=GUESTS,
     ),
     "partner cannot be fenced": Case(
         "node-lost", [*X_ON_NODE2, unplug("node2"), waits(60)], then="node-fenced", options=PAIR

@@ -9,6 +9,7 @@ from enum import StrEnum
 from typing import NamedTuple
 
 from paceline.cib.fencing.devices import levels_for
+from paceline.cib.fencing.paused_guests import NOTHING_EXPOSED, Exposure, find_exposure
 from paceline.model.configuration import Configuration
 from paceline.model.health.node_report import DeviceFault
 from paceline.model.identifiers import NodeName, base_name
@@ -35,6 +36,9 @@ class Obstacle(StrEnum):
 
     NO_DEVICE = "no-device"
     """No enabled device has the node in its host list."""
+    PAUSABLE = "pausable"
+    """It may be a virtual machine with a shared disk, and no device reaches it while it is paused.
+    """
     BANNED = "banned"
     """Constraints keep all other online members from using its devices."""
     FAILED = "failed"
@@ -46,6 +50,8 @@ class Unfenceable(NamedTuple):
 
     obstacle: Obstacle
     devices: tuple[str, ...] = ()
+    exposure: Exposure = NOTHING_EXPOSED
+    """The disks of a node that is `PAUSABLE`."""
 
 
 def find_unfenceable(
@@ -66,15 +72,20 @@ def find_unfenceable(
     members = [node for node in status.nodes if node.kind is NodeKind.MEMBER]
     if fencers is None:
         fencers = [node.name for node in members if node.is_online and node.name != target]
-    if not fencers or (status.has_watchdog_fencing and any(n.name == target for n in members)):
+    exposure = find_exposure(configuration, status, target)
+    has_watchdog = status.has_watchdog_fencing and any(n.name == target for n in members)
+    if not fencers or (has_watchdog and not exposure.disks):
         return None
-    levels = levels_for(configuration, target, attributes)
-    if not levels:
+    configured = levels_for(configuration, target, attributes)
+    if not configured and not has_watchdog:
         return Unfenceable(Obstacle.NO_DEVICE)
+    if not (levels := exposure.reaching_levels(configured)):
+        return Unfenceable(Obstacle.PAUSABLE, exposure=exposure)
     failures = device_failures(status, target) if failures is None else failures
     failed: list[str] = []
     for member in fencers:
-        for level in levels_for(configuration, target, attributes, executor=member):
+        usable = levels_for(configuration, target, attributes, executor=member)
+        for level in exposure.reaching_levels(usable):
             broken = [each.id for each in level if (each.id, member) in failures]
             if not broken:
                 return None

@@ -87,4 +87,9 @@ def _unfenceable(configuration: Configuration, status: ClusterStatus) -> dict[st
 def _reason(found: Unfenceable) -> str:
     if found.obstacle is Obstacle.BANNED:
         return f"no other node is allowed to use {', '.join(found.devices)}"
+    if found.obstacle is Obstacle.PAUSABLE:
+        return (
+            f"a paused virtual machine can write to {found.exposure.text} when it resumes, and "
+            "only the hypervisor's fence device or reservations on that disk prevent that"
+        )
     return "no enabled fence device can do it"

@@ -9,6 +9,7 @@ from shlex import quote
 
 from paceline.cib.edit.option_messages import quoted
 from paceline.cib.edit.resources import agent_of, find_resource, is_stonith
+from paceline.cib.fencing.paused_guests import RESERVATION_AGENTS
 from paceline.cib.nvsets import set_values, update_first_set
 from paceline.cib.tree import Element
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
@@ -17,7 +18,6 @@ from paceline.commands.request.places import places_of, states_of
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 
-AGENTS = ("fence_mpath", "fence_scsi")
 DEVICES = "devices"
 UNFENCE_MS_MAX = 300_000
 HINT = (
@@ -80,11 +80,11 @@ def _get_device(root: Element, name: str) -> Element:
     if element is None:
         raise refusal("id-unknown", f"resource '{name}' does not exist")
     agent = agent_of(element).type if element.tag == "primitive" else element.tag
-    if element.tag != "primitive" or not is_stonith(element) or agent not in AGENTS:
+    if element.tag != "primitive" or not is_stonith(element) or agent not in RESERVATION_AGENTS:
         raise refusal(
             "not-scsi",
             f"Resource '{name}' is not a stonith resource or its type '{agent}' is not supported "
-            f"for devices update. Supported types: {quoted(AGENTS)}",
+            f"for devices update. Supported types: {quoted(RESERVATION_AGENTS)}",
         )
     if not _devices_of(element):
         raise refusal(

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from paceline.cib.features.fence_tests import PROBLEM_ATTRIBUTE
 from paceline.cib.fencing.ability import device_faults
 from paceline.cib.fencing.devices import HostCheck, levels_for, read_devices
+from paceline.cib.fencing.paused_guests import find_exposure
 from paceline.cib.parse.option_names import FENCE_TESTS
 from paceline.display.dates import length_text
 from paceline.display.paragraphs import columns
@@ -75,7 +76,7 @@ def coverage_of(
     is_partial: bool = False,
 ) -> Coverage:
     """Return the coverage. `kept` has the times of fencings that only the history remembers."""
-    nodes = tuple(_targets(configuration, view, kept))
+    nodes = tuple(_targets(configuration, view, kept, status))
     faulty = {x.device for each in nodes for _, x in device_faults(status, each.name)}
     devices = _devices(configuration, view, nodes)
     needing = find_needing_fencing(configuration)
@@ -93,7 +94,7 @@ def coverage_of(
 
 
 def _targets(
-    configuration: Configuration, view: StatusView, kept: Mapping[str, int]
+    configuration: Configuration, view: StatusView, kept: Mapping[str, int], status: ClusterStatus
 ) -> Iterator[Target]:
     last = {each.node: each for each in last_fenced_of(view, kept)}
     for node in view.nodes:
@@ -104,18 +105,23 @@ def _targets(
                 name=node.name,
                 is_member=node.kind == "member",
                 levels=tuple(tuple(device.id for device in level) for level in levels),
-                problem=_problem(configuration, view, node),
+                problem=_problem(configuration, view, node, status),
                 last_fenced_ms=fenced.time_ms if fenced else kept.get(node.name),
                 is_overdue=fenced is not None and fenced.is_overdue,
                 test_problem=dict(node.attributes).get(PROBLEM_ATTRIBUTE, ""),
             )
 
 
-def _problem(configuration: Configuration, view: StatusView, node: NodeState) -> str:
+def _problem(
+    configuration: Configuration, view: StatusView, node: NodeState, status: ClusterStatus
+) -> str:
     if not view.is_fencing_enabled:
         return "fencing is disabled"
     others = (each.name for each in view.nodes if each.kind == "member" and each is not node)
-    ways = (levels_for(configuration, node.name, node.attributes, executor=each) for each in others)
+    ways = [levels_for(configuration, node.name, node.attributes, executor=each) for each in others]
+    exposure = find_exposure(configuration, status, node.name)
+    if exposure.disks and ways and not any(map(exposure.reaching_levels, ways)):
+        return "no device keeps it off the shared disk after a pause"
     return "" if view.has_watchdogs or any(ways) else "no other node has a device for it"
 
 

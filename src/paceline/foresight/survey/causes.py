@@ -9,6 +9,7 @@ from paceline.cib.fencing.devices import levels_for, read_devices
 from paceline.cib.fencing.shared_power import is_bmc
 from paceline.cib.names import BY_HAND
 from paceline.display.dates import length_text
+from paceline.display.paused_guests import HYPERVISOR_CHOICE, hypervisor_command
 from paceline.display.reasons.causes import HELD, cause_text, leaving_text
 from paceline.display.reasons.explanation import why_text
 from paceline.display.reasons.scores import contribution_text
@@ -298,7 +299,8 @@ def _not_fenced(steady: Steady, played: Played, fencing: Fencing) -> Reason:
             is_mistake=is_mistake,
         )
     attributes = tuple(steady.attributes.get(node, {}).items())
-    if levels := levels_for(steady.snapshot.configuration, NodeName(node), attributes):
+    configured = levels_for(steady.snapshot.configuration, NodeName(node), attributes)
+    if levels := fencing.exposure.reaching_levels(configured):
         device = levels[0][0].id
         return Reason(
             code="fence-device-banned",
@@ -307,6 +309,16 @@ def _not_fenced(steady: Steady, played: Played, fencing: Fencing) -> Reason:
             advice=f"Allow the other nodes to use the device. `pcs constraint ref {quote(device)}`"
             " lists its constraints.",
             is_mistake=True if len(played.survivors[0].left) == len(steady.online) - 1 else None,
+        )
+    if fencing.exposure.disks:
+        return Reason(
+            code="shared-disk-unfenced",
+            why=f"{waits}. It may be a paused virtual machine, which would write to"
+            f" {fencing.exposure.text} when it resumes, and no fence device can prevent that.",
+            advice="Add the hypervisor as a fence device:"
+            f" `{hypervisor_command(steady.ring.votes)}` ({HYPERVISOR_CHOICE})."
+            " Or use SCSI reservations on that disk.",
+            is_mistake=True,
         )
     return Reason(
         code="no-fence-device",

@@ -3,6 +3,7 @@
 from msgspec import Struct
 
 from paceline.cib.fencing.devices import FenceDevice, levels_for
+from paceline.cib.fencing.paused_guests import NOTHING_EXPOSED, Exposure
 from paceline.cib.fencing.shared_power import needs_power_of_target
 from paceline.cib.parse.attributes import duration_ms_or
 from paceline.foresight.survey.faults import FaultKind, Faults
@@ -25,10 +26,18 @@ class Fencing(Struct, frozen=True, kw_only=True):
     wait_ms: int = 0
     is_by_watchdog: bool = False
     tried: tuple[str, ...] = ()
+    exposure: Exposure = NOTHING_EXPOSED
+    """The shared disks because of which only a device outside the target counts."""
 
 
 def fence(
-    steady: Steady, faults: Faults, action: PlannedAction, side: Side, *, has_majority: bool
+    steady: Steady,
+    faults: Faults,
+    action: PlannedAction,
+    side: Side,
+    *,
+    has_majority: bool,
+    exposure: Exposure,
 ) -> Fencing:
     """Return what comes of a planned fencing, when the members of `side` try."""
     target, configuration = action.node, steady.snapshot.configuration
@@ -36,7 +45,8 @@ def fence(
     wait_ms, tried = action.fencing_delay_ms, list[str]()
     failed = steady.device_failures.get(target, frozenset())
     for member in action.fencers:
-        for level in levels_for(configuration, target, attributes, executor=member):
+        usable = levels_for(configuration, target, attributes, executor=member)
+        for level in exposure.reaching_levels(usable):
             dead = [d for d in level if _is_dead(d, target, faults) or (d.id, member) in failed]
             if dead and dead[0].id not in tried:
                 wait_ms += _failing_ms(steady, dead[0], action.task, faults)
@@ -44,7 +54,8 @@ def fence(
             if not dead:
                 wait_ms += _delay_ms(steady, level, target, member, side)
                 return Fencing(target=target, is_done=True, wait_ms=wait_ms, tried=tuple(tried))
-    reset_ms = watchdog_ms(steady.options) if steady.snapshot.status.has_watchdog_fencing else 0
+    has_watchdog = steady.snapshot.status.has_watchdog_fencing and not exposure.disks
+    reset_ms = watchdog_ms(steady.options) if has_watchdog else 0
     is_reset = bool(reset_ms) and has_majority and target in steady.ring.votes
     return Fencing(
         target=target,
@@ -52,6 +63,7 @@ def fence(
         wait_ms=reset_ms if is_reset else wait_ms + reset_ms,
         is_by_watchdog=is_reset,
         tried=tuple(tried),
+        exposure=exposure,
     )
 
 

@@ -4,6 +4,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from paceline.cib.fencing.paused_guests import find_exposure
 from paceline.foresight.events import (
     RC_NOT_RUNNING,
     Events,
@@ -193,7 +194,11 @@ class Partition(Rounds):
 
     def _fence(self, action: PlannedAction) -> bool:
         has_majority = self._steady.ring.has_majority(self.left, has_device=self._has_device)
-        fencing = fence(self._steady, self._faults, action, self.left, has_majority=has_majority)
+        exposure = find_exposure(self.snapshot.configuration, self.snapshot.status, action.node)
+        fencing = fence(
+            self._steady, self._faults, action, self.left,
+            has_majority=has_majority, exposure=exposure,
+        )  # fmt: skip
         self.needed.update(fencing.tried)
         self._fencings[action.id] = fencing
         return fencing.is_done

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from paceline.cib.fencing.paused_guests import find_exposure
 from paceline.model.explanation import Cause, NodeExplanation
 from paceline.scheduler.explain.causes import cause
 from paceline.scheduler.explain.failure_facts import failure_facts
@@ -51,9 +52,10 @@ def _of_unclean(work: Work, node: Node) -> NodeExplanation:
     if fence is not None and is_by_watchdog and not node.is_guest:
         timeout = work.options.values.get("fencing-watchdog-timeout", "the configured timeout")
         is_unknown = (node.is_unseen or node.name in work.snapshot.status.awaited) and work.is_live
-        causes.append(
-            cause("watchdog-unknown") if is_unknown else cause("by-watchdog", timeout=timeout)
-        )
+        if is_unknown:
+            causes.append(cause("watchdog-unknown"))
+        elif not find_exposure(work.snapshot.configuration, work.snapshot.status, node.name).disks:
+            causes.append(cause("by-watchdog", timeout=timeout))
     if fence is not None and fence.fence_delay_ms:
         causes.append(cause("delayed", delay_ms=str(fence.fence_delay_ms)))
     if not task:

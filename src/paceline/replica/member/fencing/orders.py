@@ -10,6 +10,7 @@ Timers and agents' results are not acted on at once. They are queued until the i
 is back. So each command is sent with the latest knowledge that this member can have.
 """
 
+from collections.abc import Callable
 from shlex import quote
 
 from paceline.cib.features.fence_tests import TEST_CLIENT
@@ -21,6 +22,7 @@ from paceline.cib.fencing.devices import (
     levels_for,
     unfencing_level,
 )
+from paceline.cib.fencing.paused_guests import NOTHING_EXPOSED, Exposure, exposure_of
 from paceline.cib.fencing.unfencing_marks import say_marks
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.plan import ActionKind, PlannedAction
@@ -34,7 +36,7 @@ from paceline.replica.events import (
     NodesConfigured,
 )
 from paceline.replica.identity import Identity
-from paceline.replica.log.apply_activations import activations_on
+from paceline.replica.log.apply_activations import activations_on, is_reachable
 from paceline.replica.log.apply_fencing import NO_NODE_ID, OFF_TASKS, find_present
 from paceline.replica.log.entries import AttributesSet, FenceReported, Flight
 from paceline.replica.log.happenings import FlightBegan, PlanBegan, ViewEstablished
@@ -61,9 +63,15 @@ class FenceOrders:
     """The fencings that this member is executing, or whose results it has yet to report."""
 
     def __init__(
-        self, identity: Identity, log: Log, outlet: Outlet, settings: SettingsReader
+        self,
+        identity: Identity,
+        log: Log,
+        outlet: Outlet,
+        settings: SettingsReader,
+        find_pausable: Callable[[], tuple[NodeName, ...]],
     ) -> None:
-        """Start with no fencing in progress."""
+        """Start with no fencing in progress. `find_pausable` names the possible guests."""
+        self._find_pausable = find_pausable
         self._identity = identity
         self._log = log
         self._state = log.state
@@ -137,8 +145,13 @@ class FenceOrders:
         target = flight.action.node
         row = self._state.nodes.get(target)
         settings = self._settings.read()
-        why_no_reset = self._why_no_reset(flight, view, settings)
-        is_explained = settings.watchdog_timeout_ms or self._has_left_resources(flight.action)
+        exposure = self._find_exposure(flight.action)
+        why_no_reset = self._why_no_reset(flight, view, settings, exposure)
+        is_explained = (
+            settings.watchdog_timeout_ms
+            or exposure.disks
+            or self._has_left_resources(flight.action)
+        )
         self._run_count += 1
         life = Life(
             boot_id=row.boot_id if row is not None else "",
@@ -158,6 +171,7 @@ class FenceOrders:
             is_for_loss=is_lost and not is_manual(flight.action),
             reset_ms=0 if why_no_reset else self._timing.reset_ms(target),
             why_no_reset=why_no_reset if is_explained else "",
+            exposure=exposure,
             delay_of=lambda device: self._timing.device_delay_ms(flight.action, device),
             now_ms=lambda: self._outlet.now_ms,
         )
@@ -217,9 +231,10 @@ class FenceOrders:
     def _levels(self, run: FenceRun) -> Levels:
         """Return the fencing levels that this member can use for the run now, in order.
 
-        Levels that rely on sbd or a watchdog are left out if the target has stopped those. For
-        `on`, a device that controls access to storage or network can be used only while the target
-        is running, normally by the target itself.
+        Levels that rely on sbd or a watchdog are left out if the target has stopped those, and
+        so are all that would leave its shared disks exposed. For `on`, a device that controls
+        access to storage or network can be used only while the target is running, normally by the
+        target itself.
         """
         configuration = self._settings.whole()
         if configuration is None:
@@ -228,6 +243,7 @@ class FenceOrders:
         row, me = self._state.nodes.get(target), self._identity.node
         attributes = self._state.attributes.get(target) or ()
         levels = levels_for(configuration, target, attributes, executor=me)
+        levels = run.exposure.safe_levels(levels)
         if self._has_left_resources(action):
             return tuple(
                 level
@@ -252,6 +268,27 @@ class FenceOrders:
         devices = devices_for(configuration, run.target)
         unknown = (each for each in devices if each.agent_type not in run.agents)
         return next((each for each in unknown if not each.is_unfencing), None)
+
+    def _find_exposure(self, action: PlannedAction) -> Exposure:
+        """Return the shared disks that the target may write to if it is only paused."""
+        state, target, configuration = self._state, action.node, self._settings.whole()
+        is_pausable = action.task in OFF_TASKS and target in self._find_pausable()
+        if not is_pausable or configuration is None:
+            return NOTHING_EXPOSED
+        held_elsewhere = {
+            each.resource
+            for records in state.activations.values()
+            for each in records
+            if each.node != target and not each.is_stranded and is_reachable(state, each.node)
+        }
+        return exposure_of(configuration, target, activations_on(state, target), held_elsewhere)
+
+    def _revise_exposure(self, run: FenceRun, view: View) -> None:
+        """Look again if a member has joined: it may have had quorum with the target meanwhile."""
+        if any(each.last_view != self._last_view for each in view.proposal.hellos):
+            exposure = self._find_exposure(run.flight.action)
+            if not {*exposure.disks} <= {*run.exposure.disks}:
+                run.expose(exposure, _why_exposed(run.target, exposure))
 
     def _has_left_resources(self, action: PlannedAction) -> bool:
         """Return whether the node to be fenced has left the cluster with resources running.
@@ -283,7 +320,9 @@ class FenceOrders:
                 effects.extend(self._timing.begin(run, levels))
         return tuple(effects)
 
-    def _why_no_reset(self, flight: Flight, view: View, settings: Settings) -> str:
+    def _why_no_reset(
+        self, flight: Flight, view: View, settings: Settings, exposure: Exposure
+    ) -> str:
         """Return why the target's watchdog does not count as its fencing, or "" if it does."""
         if flight.action.task not in OFF_TASKS or flight.action.node == self._identity.node:
             return "it counts only when another node requests a reboot or power-off"
@@ -293,6 +332,8 @@ class FenceOrders:
                 "resources running; switch it off, then run  "
                 f"pcs stonith confirm {quote(flight.action.node)}"
             )
+        if exposure.disks:
+            return _why_exposed(flight.action.node, exposure)
         return why_not_counted(self._state, view, settings, flight.action.node)
 
     def queue_event(self, event: FenceEvent) -> None:
@@ -482,7 +523,10 @@ class FenceOrders:
         for ref, run in list(self._runs.items()):
             if ref not in self._state.flights and (run.is_delayed or not run.has_sent_command):
                 del self._runs[ref]
-            elif run.outcome is None and run.reset_ms:
+                continue
+            if run.outcome is None and not self._has_booted(run):
+                self._revise_exposure(run, view)
+            if run.outcome is None and run.reset_ms:
                 self._outlet.emit(*self._revise_reset_wait(run, view))
         self._last_view = view.id
         self._outlet.want(Turn.FENCINGS)
@@ -528,6 +572,13 @@ class FenceOrders:
                     time_ms=ended_ms,
                 )
             )
+
+
+def _why_exposed(target: NodeName, exposure: Exposure) -> str:
+    return (
+        f"{target} may be a paused virtual machine, which would write to {exposure.text} when it "
+        "resumes"
+    )
 
 
 def _marks_of(run: FenceRun, view: View) -> AttributesSet:

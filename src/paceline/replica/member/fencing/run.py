@@ -39,6 +39,7 @@ from paceline.cib.agents.metadata import AgentMetadata
 from paceline.cib.fencing.ability import UNANSWERED
 from paceline.cib.fencing.agents import Levels, read_fence_agent
 from paceline.cib.fencing.devices import FenceDevice, HostCheck
+from paceline.cib.fencing.paused_guests import NOTHING_EXPOSED, Exposure
 from paceline.model.identifiers import NodeId, NodeName, OperationId
 from paceline.model.operation import FenceOperation, FenceResult
 from paceline.model.status import WATCHDOG, OperationOutcome
@@ -94,6 +95,7 @@ class FenceRun:
         is_for_loss: bool = False,
         reset_ms: int = 0,
         why_no_reset: str = "",
+        exposure: Exposure = NOTHING_EXPOSED,
         delay_of: Callable[[FenceDevice], int] = lambda _device: 0,
         now_ms: Callable[[], int] = lambda: 0,
     ) -> None:
@@ -106,6 +108,7 @@ class FenceRun:
         - `reset_ms` is the time after which the target's watchdog has certainly reset it, or 0 if
           that watchdog does not count. `why_no_reset` then gives the reason, if the administrator
           might expect it to count.
+        - `exposure` has the shared disks that the target may write to after a pause.
         - `delay_of` returns a device's configured delay, in milliseconds.
         """
         self.flight = flight
@@ -128,6 +131,7 @@ class FenceRun:
         self.is_reset_due = False
         """The watchdog's timer has expired. Cleared if that timer is restarted or cancelled."""
         self.reset_ms = reset_ms
+        self.exposure = exposure
         self.outcome: FenceOutcome | None = None
         """Set when the run ends."""
         self.owed: tuple[Owed, ...] = ()
@@ -247,6 +251,13 @@ class FenceRun:
         """Let only a device end this run, because the target's watchdog may not reset it."""
         self.cancel_reset_timer()
         self.reset_ms, self._why_no_reset = 0, why
+
+    def expose(self, exposure: Exposure, why: str) -> None:
+        """Rely on nothing further that a paused target defeats, because it may use shared disks."""
+        self.exposure = exposure
+        self.stop_relying_on_reset(why)
+        if self.is_resetting:
+            self.abandon(why)
 
     def take_reset_timer(self, operation_id: str) -> bool:
         """Record that the watchdog's timer has expired. Return False if the id is not its id."""
@@ -524,6 +535,9 @@ class FenceRun:
         )
 
     def _succeed(self) -> tuple[Effect, ...]:
+        level = tuple({x.id: x for one in self.levels for x in one if x.id in self._used}.values())
+        if not self.exposure.safe_levels((level,)):  # It began before `expose`.
+            return self._fail(self._why_no_reset)
         used = ",".join(dict.fromkeys(self._used))
         summary = account(self._answers, self.incident.remarks(self.target))
         self.outcome = FenceOutcome(is_done=True, device=used, exit_reason=summary)

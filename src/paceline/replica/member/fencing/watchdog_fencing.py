@@ -3,6 +3,9 @@
 With a `Guarded` entry, a node promises to feed its watchdog only on proof of quorum (`watchdog`).
 It is then reset within twice the watchdog's timeout after it has lost quorum. So the others may
 treat it as fenced after `stonith-watchdog-timeout`, if it cannot have had quorum in that time.
+
+A paused virtual machine breaks that promise. So `orders` does not rely on it for a node that may
+have a shared disk in use (`cib.fencing.paused_guests`).
 """
 
 from paceline.model.identifiers import NodeName

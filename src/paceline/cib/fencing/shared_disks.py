@@ -1,0 +1,120 @@
+"""Find the resources that write to a disk which other nodes can write to as well.
+
+Only the configuration is read. A block device counts as shared unless it is known to be DRBD, or
+each node's own.
+"""
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from paceline.model.configuration import (
+    Clone,
+    ColocationConstraint,
+    Configuration,
+    ConfiguredResource,
+    Primitive,
+    find_effective_primitive,
+)
+from paceline.model.plan import Agent
+from paceline.model.resource_tree import primitives_in, with_inner
+from paceline.model.values.scores import INFINITY
+
+_DEVICE_PARAMETERS: Mapping[str, str] = {
+    "Filesystem": "device",
+    "crypt": "encrypted_dev",
+    "iSCSILogicalUnit": "path",
+    "nvmet-namespace": "backing_path",
+    "AoEtarget": "device",
+    "sfex": "device",
+    "LVM": "",
+    "LVM-activate": "",
+    "ZFS": "",
+    "Raid1": "",
+    "mdraid": "",
+    "vdo-vol": "",
+}
+"""The OCF agents that write to block devices, each with the parameter that names one, if any."""
+_WITHOUT_DISK = frozenset({
+    "nfs", "nfs4", "efs", "smbfs", "cifs", "glusterfs", "ceph", "rozofs", "lustre", "tmpfs",
+    "overlay", "overlayfs", "none", "zfs",
+})  # fmt: skip
+"""File systems that mount no block device. The resource of its pool stands for ZFS."""
+_CLUSTER_FILE_SYSTEMS = ("gfs2", "ocfs2", "cvfs")
+_PLAIN_DISK = re.compile(
+    r"/dev/((sd|vd|xvd|dasd)[a-z]+\d*|(nvme|rbd)\d\w*|mapper/(mpath[a-z]+|[0-9a-f]{17,})(-?\w+)?"
+    r"|disk/by-(path/.+|id/(?!dm-name-|dm-uuid-(?!(part\d+-)?mpath)|md-|lvm-).+))"
+)
+"""A disk or its partition. Any other name, such as that of a logical volume, hides the disks."""
+
+
+class SharedDisk(NamedTuple):
+    """A resource on shared storage. `device` is "" if the configuration does not name the disk."""
+
+    resource: str
+    device: str = ""
+
+
+def find_shared_disks(configuration: Configuration) -> Iterator[SharedDisk]:
+    """Yield the configured resources that are on shared storage."""
+    for top in configuration.resources:
+        for each in filter(_may_use_disk, primitives_in((top,))):
+            primitive = find_effective_primitive(configuration, each.id) or each
+            # Each set may be the one in force, because of its rule.
+            usual = {k: v for one in reversed(primitive.parameters) for k, v in one.pairs}
+            variants = (usual, *(usual | dict(x.pairs) for x in primitive.parameters if x.rule))
+            found = (find_disk(configuration, top, each.id, each.agent, x) for x in variants)
+            yield from dict.fromkeys(filter(None, found))
+
+
+def find_disk(
+    configuration: Configuration,
+    top: ConfiguredResource | None,
+    resource: str,
+    agent: Agent,
+    parameters: Mapping[str, str],
+) -> SharedDisk | None:
+    """Return the shared disk of a resource with this definition. `top` is what it is a part of."""
+    if agent.agent_class != "ocf" or agent.agent_type not in _DEVICE_PARAMETERS:
+        return None
+    device = parameters.get(_DEVICE_PARAMETERS[agent.agent_type], "").strip()
+    is_path = device.startswith("/") and not device.startswith("/dev/")
+    if is_path or device.startswith("/dev/drbd"):
+        return None  # The resource that mounts a file's or folder's disk stands for it.
+    if agent.agent_type == "Filesystem" and not _mounts_shared_disk(top, device, parameters):
+        return None
+    if _PLAIN_DISK.fullmatch(device):
+        return SharedDisk(resource, device)
+    return None if top and _follows_drbd(configuration, top) else SharedDisk(resource)
+
+
+def _may_use_disk(primitive: Primitive) -> bool:
+    return primitive.agent.agent_type in _DEVICE_PARAMETERS
+
+
+def _mounts_shared_disk(
+    top: ConfiguredResource | None, device: str, parameters: Mapping[str, str]
+) -> bool:
+    """A clone of an ordinary file system mounts each node's own disk, or only reads."""
+    fstype = parameters.get("fstype", "")
+    is_remote = ":/" in device or fstype.startswith("fuse")
+    is_own = isinstance(top, Clone) and fstype not in _CLUSTER_FILE_SYSTEMS
+    return not (is_remote or is_own or fstype in _WITHOUT_DISK)
+
+
+def _follows_drbd(configuration: Configuration, top: ConfiguredResource) -> bool:
+    """Say whether mandatory colocations keep a resource with DRBD, as for LVM on top of DRBD."""
+    tops = {str(x.id): one for one in configuration.resources for x in with_inner((one,))}
+    joined = [
+        {tops[name].id for name in names if name in tops} for names in _colocated(configuration)
+    ]
+    reached = {top.id}
+    while more := {name for each in joined if each & reached for name in each} - reached:
+        reached |= more
+    return any(x.agent.agent_type == "drbd" for x in primitives_in(tops[name] for name in reached))
+
+
+def _colocated(configuration: Configuration) -> Iterator[tuple[str, ...]]:
+    for each in configuration.constraints:
+        if isinstance(each, ColocationConstraint) and each.score >= INFINITY:
+            yield (each.dependent, each.primary, *(x for one in each.sets for x in one.resources))
