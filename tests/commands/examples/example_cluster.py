@@ -8,7 +8,7 @@ Corosync, and what agents do. Stopping a host's services does not stop its repli
 import asyncio
 import json
 import shlex
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, cached_property
 from pathlib import Path
@@ -45,6 +45,7 @@ from paceline.commands.tools.table import TOOLS, load_tool
 from paceline.daemon.answers import Answerer, Peer
 from paceline.daemon.checking import check_configuration
 from paceline.model.corosync.corosync_conf import read_names
+from paceline.model.corosync.platforms import BARE_METAL
 from paceline.model.corosync.ring_record import DAY_MS, Seen
 from paceline.model.errors import UnreachableError
 from paceline.model.values.agent_name import AgentName
@@ -115,6 +116,15 @@ AGENTS = Agents()
 
 class Replicas(KeptCluster):
     """Replicas on the test bus, and the driver and clock of the first one's daemon."""
+
+    def __init__(self, folder: Path, hosts: Mapping[str, MemoryNode]) -> None:
+        self._hosts = hosts
+        super().__init__(folder, names=tuple(hosts))
+
+    def start(self, *names: str) -> None:
+        for name in names:
+            self[name].is_bare_metal = self._hosts[name].platform == BARE_METAL
+        super().start(*names)
 
     def configure(self) -> None:
         self.local = next(iter(self.nodes))
@@ -280,7 +290,9 @@ class ExampleCluster(Daemon):
     @cached_property
     def replicas(self) -> Replicas:
         """The replicas with the resources running. They are started when first needed."""
-        replicas = Replicas(self.folder / "history", names=self._nodes)
+        replicas = Replicas(
+            self.folder / "history", {x: self.network.nodes[x] for x in self._nodes}
+        )
         before = replicas.pcs.read()
         replicas.pcs.push(_configured(before.document, self._resources), based_on=before.version)
         return replicas

@@ -19,6 +19,7 @@ from paceline.commands.request.waiting import check_wait
 from paceline.commands.service.absent_nodes import for_adding, warn_of_units
 from paceline.commands.service.addresses import with_interfaces
 from paceline.commands.service.answers import NEEDS, all_options, declaration, read_answers
+from paceline.commands.service.disk_fencing import check_disk_fencing
 from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import (
     BUILT_IN,
@@ -248,6 +249,7 @@ def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
     )
     result = job.steps.check_configure((*render(*plan.parts), *settings))
     plan.check_result(result)
+    check_disk_fencing(job, plan, result, job.members)
     check_can_finish(job.ports, job.request.waits, [configuring(parse_cib(result))])
     found = agree_on_units(job, dict.fromkeys(job.nodes, (*plan.units, *plan.timers)))
     offer_ports(job, plan)

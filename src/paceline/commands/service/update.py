@@ -46,6 +46,7 @@ from paceline.commands.service.differences import (
     idle_interval_changes,
     resource_changes,
 )
+from paceline.commands.service.disk_fencing import check_disk_fencing, has_new_disk
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import (
@@ -151,6 +152,8 @@ def update(request: Request, ports: Ports, *, announces_outage: bool = False) ->
     )
     result = job.steps.check_configure(commands)
     plan.check_result(result)
+    nodes = job.members if has_new_disk(job, result) else {*job.members} - {*before.members}
+    check_disk_fencing(job, plan, result, sorted(nodes))
     check_can_finish(job.ports, job.request.waits, [configuring(parse_cib(result))])
     timers = tuple(each for each in plan.timers if each not in old.timers)
     found = agree_on_units(

@@ -12,6 +12,7 @@ from paceline.commands.request.snapshots import cluster_of, status_of
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.absent_nodes import without_absent
 from paceline.commands.service.answers import plan_recorded
+from paceline.commands.service.disk_fencing import disk_fencing_lines
 from paceline.commands.service.examination_round import examine_services
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.kinds import find_recipe_of, get_recipe_of, why_unavailable
@@ -78,13 +79,14 @@ def verify(request: Request, ports: Ports) -> Outcome:
             {"results": msgspec.json.decode(msgspec.json.encode(results))}, status=status
         )
     lines: list[str] = []
-    for service, _ in services:
+    for service, job in services:
         main = service.resources[0]
         own = [each for each in results if each.resource == main]
         lines += _lines(service, own, known, ports.now_ms())
         timeouts = [x for each in own for x in each.unit_timeouts]
         for problem in unit_timeout_problems(now.configuration, main, timeouts):
             lines += (f"  warning: {problem.title}", f"    -> {remedy_text(problem.remedies[0])}")
+        lines += disk_fencing_lines(now, service, job.members)
         lines += (f"  {each}" for each in caveat_lines(now, main))
     return Outcome(text="\n".join(lines) if asked else "No services.", status=status)
 

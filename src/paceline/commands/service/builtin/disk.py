@@ -42,7 +42,8 @@ OPTIONS = (
     Option(
         name="device",
         label="Shared disk",
-        help="Shared disk, preferably as /dev/disk/by-id/...",
+        help="Shared disk, preferably as /dev/disk/by-id/... Virtual machines need the "
+        "hypervisor as a fence device, or reservations on this disk",
         type=OptionType.PATH,
     ),
     Option(
