@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from tests.commands.init.test_init import INIT, IPMI, LOGIN, Bare, Typist, steps
 from tests.commands.init.test_init import pytestmark as needs_agents
 from tests.commands.nodes_in_memory import MemoryNode
+from tests.commands.setup_in_memory import FENCE_PASSWORD
 from tests.sim.admins.calm_cluster import calm_cluster
 
 from paceline.commands.dispatch.run import Session, run_words
@@ -84,7 +85,7 @@ def test_witness_alone_leads_to_watchdogs(bare, has):
     line = f"{INIT} --qdevice arbiter"
     bare.give(**has)
     assert "stonith-watchdog-timeout" in bare(f"{line} --dry-run")
-    if "has_bmc" not in has:
+    if not has:
         assert "stonith-watchdog-timeout" in type_in(bare, line, "")
     bare.give("node2", watchdog="")
     assert "with --softdog" in bare(line, 1)
@@ -194,10 +195,47 @@ def test_softdog_needs_consent_and_is_loaded_at_boot_where_no_watchdog_is(bare):
     assert sorted(bare.guarded) == ["node1", "node2"]
 
 
-def test_virtual_machine_is_warned_not_to_pause(bare):
-    assert "paused" not in bare(f"{WITH_DEVICE} {FALLBACK}")
-    bare.hosts["node2"].platform = "virtual"
-    assert "A paused virtual machine defeats its watchdog (node2)" in bare(WITH_DEVICE)
+def as_guests(bare):
+    bare.make_guests()
+    for host in bare.hosts.values():
+        host.platform = "virtual"
+
+
+@pytest.mark.safety("0.8.0")
+def test_dialogue_proposes_the_hypervisor_with_the_watchdogs_behind_it(bare):
+    as_guests(bare)
+    screen = type_in(bare, f"{INIT} --qdevice arbiter", "", "vcenter", "admin", FENCE_PASSWORD, "")
+    assert "pcs stonith create fence-vmware fence_vmware_rest" in screen
+    assert "stonith-watchdog-timeout" in screen
+
+
+@pytest.mark.safety("0.8.0")
+def test_script_is_given_the_command_that_adds_the_hypervisor(bare):
+    as_guests(bare)
+    screen = bare(f"{INIT} --qdevice arbiter")
+    assert "No service can use a shared disk on node1, node2" in screen
+    assert "until it is reset" not in " ".join(screen.split())
+    (command,) = re.findall(r"hypervisor as a fence device:  paceline (.*)", screen)
+    line = f"{command} --password-file pw --fence-address vcenter {LOGIN}"
+    screen = bare(line)
+    assert [each.split()[:5] for each in steps(screen)][-1:] == [
+        ["pcs", "stonith", "create", "fence-vmware", "fence_vmware_rest"]
+    ]
+    assert "shared disk" not in screen
+    assert steps(bare(line)) == []
+
+
+def test_bare_metal_hears_nothing_of_pauses(bare):
+    assert "paused" not in bare(f"{INIT} --qdevice arbiter")
+
+
+def test_hypervisor_gets_watchdogs_behind_it_only_on_request(bare):
+    as_guests(bare)
+    line = f"{INIT} --qdevice arbiter --fence-address vcenter {LOGIN}"
+    bare(line)
+    assert bare.guarded == []
+    bare(f"{line} {FALLBACK}")
+    assert sorted(bare.guarded) == ["node1", "node2"]
 
 
 @pytest.mark.parametrize(
@@ -208,7 +246,7 @@ def test_virtual_machine_is_warned_not_to_pause(bare):
         (f"{WITH_DEVICE} --watchdog /dev/watchdog", f"--watchdog needs {FALLBACK}"),
         (f"{WITH_DEVICE} --softdog", f"--softdog needs {FALLBACK}"),
         (f"{WITH_DEVICE} {FALLBACK}=maybe", "neither yes nor no"),
-        (f"{WITH_DEVICE.replace('ipmi', 'vmware')} {FALLBACK}", "cannot be used with --fencing"),
+        (f"{INIT} --fencing sbd {FALLBACK}", "cannot be used with --fencing"),
     ],
 )
 def test_fallback_that_cannot_work_leaves_no_cluster(bare, line, error):

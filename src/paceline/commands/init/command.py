@@ -369,7 +369,9 @@ COMMANDS = (
         "--qdevice sets up a witness for a third vote, also for a running cluster or in place of "
         "a dead one; with ssh, that host needs only corosync-qnetd. With "
         "three nodes or a quorum device, --watchdog-fallback lets the cluster recover when a node "
-        "loses power together with its BMC. --softdog gives a node without a watchdog the kernel's "
+        "loses power together with its BMC or hypervisor. On virtual machines, a service on a "
+        "shared disk needs the hypervisor, which --fencing also adds to a running cluster. "
+        "--softdog gives a node without a watchdog the kernel's "
         "software one. It prints each command that it runs, and can be "
         "repeated: it continues where it stopped.",
     ),

@@ -3,15 +3,18 @@
 import json
 from collections.abc import Iterator, Sequence
 
-from paceline.cib.fencing.devices import read_devices
+from paceline.cib.fencing.devices import devices_for, read_devices
+from paceline.cib.fencing.paused_guests import RESERVATION_AGENTS, cuts_off_all_disks
 from paceline.cib.fencing.shared_power import devices_lost_with
 from paceline.cib.parse.document import read_configuration
 from paceline.commands.corosync.single_link import find_single_link
 from paceline.commands.init.fencing.fallback import WITNESS_PAGE, fallback_advice
+from paceline.commands.init.fencing.kinds import find_hypervisor
 from paceline.commands.init.fencing.plan import Site
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.problems.gather import Depth, gather
 from paceline.display.paragraphs import paragraph
+from paceline.display.paused_guests import hypervisor_command
 from paceline.foresight.survey.survey import Level
 from paceline.model.corosync.platforms import BARE_METAL
 from paceline.model.health.problem import Severity
@@ -39,7 +42,7 @@ def summary(site: Site, untested: Sequence[str]) -> str:
         *single_link,
         *foreseen,
         *_limits_of_devices(site),
-        *_limit_of_watchdogs(site),
+        *_limit_of_guests(site),
         *_untested(site, untested),
     ]
     lines = [
@@ -140,15 +143,31 @@ def _limits_of_devices(site: Site) -> Iterator[str]:
         )
 
 
-def _limit_of_watchdogs(site: Site) -> Iterator[str]:
-    settings = read_settings(site.ports.cib.read().document, site.ports.now_ms())
-    guests = [name for name, each in site.machines.items() if each.facts.platform != BARE_METAL]
-    if guests and settings.is_fencing_on and settings.watchdog_timeout_ms:
-        yield _item(
-            f"A paused virtual machine defeats its watchdog ({', '.join(guests)}). The others take "
-            "its services over, and when it is resumed, they run twice until it is reset.",
-            "Put a node in standby mode before you pause or suspend it:  pcs node standby NODE",
+def _limit_of_guests(site: Site) -> Iterator[str]:
+    """Propose the hypervisor for the virtual machines that only fence themselves."""
+    document = site.ports.cib.read().document
+    configuration = read_configuration(document)
+    guests = {
+        name: each
+        for name, each in site.machines.items()
+        if each.facts.platform != BARE_METAL
+        if not any(
+            cuts_off_all_disks(device) or device.agent_type in RESERVATION_AGENTS
+            for device in devices_for(configuration, NodeName(name))
         )
+    }
+    if not guests or not read_settings(document, site.ports.now_ms()).is_fencing_on:
+        return
+    fix = "Add the hypervisor as a fence device"
+    if kind := find_hypervisor(each.has.vendor for each in guests.values()):
+        fix += f":  {hypervisor_command(site.nodes, kind)}"
+    else:
+        fix += ", with one of these agents:  pcs stonith list"
+    yield _item(
+        f"No service can use a shared disk on {', '.join(guests)}: a paused virtual machine is not "
+        "reset by its watchdog or by sbd, and would write to that disk when it resumes.",
+        fix,
+    )
 
 
 def _untested(site: Site, nodes: Sequence[str]) -> Iterator[str]:

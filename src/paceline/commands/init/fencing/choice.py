@@ -3,13 +3,14 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from paceline.cib.fencing.devices import levels_for, read_devices
+from paceline.cib.fencing.devices import devices_for, levels_for, read_devices
+from paceline.cib.fencing.paused_guests import cuts_off_all_disks
 from paceline.cib.fencing.shared_power import devices_lost_with
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.cib.xml_text import EMPTY_CIB
-from paceline.commands.init.fencing.fallback import FALLBACK_OPTIONS, with_fallback
-from paceline.commands.init.fencing.kinds import HYPERVISOR_SIGNS, POWER_KINDS
+from paceline.commands.init.fencing.fallback import FALLBACK_OPTIONS, OPTION, with_fallback
+from paceline.commands.init.fencing.kinds import POWER_KINDS, find_hypervisor
 from paceline.commands.init.fencing.plan import FencingPlan, Site, Words
 from paceline.commands.init.fencing.power import plan_power
 from paceline.commands.init.fencing.sbd import find_shared_disks, plan_sbd
@@ -25,7 +26,7 @@ from paceline.replica.member.settings import read_settings
 _POWER_OPTIONS = ("fence-address", "fence-user", "fence-password-file", "fence-delay")
 METHODS: Mapping[str, tuple[str, ...]] = {
     **{
-        name: (*_POWER_OPTIONS, *kind.options, *FALLBACK_OPTIONS * kind.is_bmc)
+        name: (*_POWER_OPTIONS, *kind.options, *FALLBACK_OPTIONS)
         for name, kind in POWER_KINDS.items()
     },
     "sbd": ("sbd-disks", "overwrite-disks", "watchdog", "fence-delay"),
@@ -43,7 +44,9 @@ Fencing makes sure that a node which stops responding is off, before its service
   sbd       any machines that have a shared disk and a watchdog
   watchdog  each node resets itself when it loses quorum; needs three nodes or a quorum device
   none      a choice for production while every service is stateless (service add --stateless);
-            any other service can run on two nodes after a network failure"""
+            any other service can run on two nodes after a network failure
+On virtual machines, a service on a shared disk needs the hypervisor: sbd and watchdogs do not stop
+a guest that is paused."""
 _OPTIONS = tuple(dict.fromkeys(option for options in METHODS.values() for option in options))
 
 
@@ -66,7 +69,11 @@ def with_cluster(site: Site, document: bytes) -> Site:
     watchdog_ms = read_settings(document, site.ports.now_ms()).watchdog_timeout_ms
     watched = watched_nodes(site.ports.daemon) if watchdog_ms else ()
 
+    wanted = POWER_KINDS.get(site.request.value("fencing") or "")
+
     def is_covered(node: str) -> bool:
+        if wanted is not None and not wanted.is_bmc:  # It is added to a watchdog or to sbd.
+            return any(map(cuts_off_all_disks, devices_for(configuration, NodeName(node))))
         return node in watched or bool(levels_for(configuration, NodeName(node), ()))
 
     def is_power_bound(node: str) -> bool:
@@ -99,7 +106,8 @@ def plan_fencing(
         return _nothing(request, "Fencing is switched off; --fencing sets it up."), []
     if not site.targets:
         turn_on = not is_enabled and request.value("fencing") not in (None, "none")
-        if (is_enabled or turn_on) and any(node in site.power_bound for node in nodes):
+        is_requested = request.has(OPTION) and _method_in_use(site) in POWER_KINDS
+        if (is_enabled or turn_on) and (is_requested or any(x in site.power_bound for x in nodes)):
             plan = _nothing(request, "Fencing is already configured.", FALLBACK_OPTIONS)
             plan = with_fallback(site, plan, nodes)
         else:
@@ -115,7 +123,9 @@ def plan_fencing(
         return FencingPlan(), [("property", "set", "stonith-enabled=false")] * is_enabled
     if method in POWER_KINDS:
         plan = plan_power(site, method, POWER_KINDS[method])
-        plan = with_fallback(site, plan, nodes) if POWER_KINDS[method].is_bmc else plan
+        # A witness alone is there for the watchdogs, which also cover the loss of a host.
+        is_offered = POWER_KINDS[method].is_bmc or (request.has("qdevice") and _is_open(request))
+        plan = with_fallback(site, plan, nodes, is_offered=is_offered)
     else:
         plan = plan_sbd(site) if method == "sbd" else plan_watchdog(site)
     for words in plan.commands:
@@ -130,9 +140,13 @@ def _nothing(request: Request, why: str, used: Sequence[str] = ()) -> FencingPla
     return FencingPlan()
 
 
+def _is_open(request: Request) -> bool:
+    """Say whether no option has anything to do with the method."""
+    return not any(map(request.has, ("fencing", *_OPTIONS)))
+
+
 def _choose(site: Site) -> str:
-    request = site.request
-    is_open = not any(map(request.has, ("fencing", *_OPTIONS)))
+    request, is_open = site.request, _is_open(site.request)
     if not request.has("fencing"):
         if in_use := _method_in_use(site):
             return in_use
@@ -160,19 +174,15 @@ def _method_in_use(site: Site) -> str:
 def _describe(machine: Machine) -> str:
     has = machine.has
     bmc = f"a BMC at {has.bmc_address}" if has.bmc_address else "a BMC" * has.has_bmc
-    hypervisor = f"a hypervisor ({has.vendor})" if _hypervisor(machine) else ""
+    hypervisor = f"a hypervisor ({has.vendor})" if find_hypervisor((has.vendor,)) else ""
     found = (bmc, hypervisor, has.watchdog and f"the watchdog {has.watchdog}")
     return "found " + (", ".join(filter(None, found)) or "no BMC, known hypervisor or watchdog")
 
 
-def _hypervisor(machine: Machine) -> str:
-    return next((kind for sign, kind in HYPERVISOR_SIGNS if sign in machine.has.vendor.lower()), "")
-
-
 def _suggest(site: Site) -> str | None:
-    """Prefer a power switch: it also works for a node whose kernel hangs.
+    """Prefer a power switch: it also works for a node whose kernel hangs, or that is paused.
 
-    A witness needs none. Only a BMC can have watchdogs behind it, and only with a login.
+    It needs a login, though. So without a terminal, a witness alone leads to watchdogs.
     """
     request = site.request
     machines: Sequence[Machine] = [site.machines[node] for node in site.targets]
@@ -180,11 +190,12 @@ def _suggest(site: Site) -> str | None:
     is_witness_alone = request.has("qdevice") and not names_device
     if all(each.has.has_bmc for each in machines) and (request.is_terminal or not is_witness_alone):
         return "ipmi"
-    if is_witness_alone or request.has("softdog"):
+    hypervisor = find_hypervisor(each.has.vendor for each in machines)
+    is_proposed = hypervisor and request.is_terminal and _is_open(request)
+    if not is_proposed and (is_witness_alone or request.has("softdog")):
         return "watchdog"
-    hypervisors = {_hypervisor(machine) for machine in machines}
-    if len(hypervisors) == 1 and "" not in hypervisors:
-        return hypervisors.pop()
+    if hypervisor:
+        return hypervisor
     if site.is_adding or not all(machine.has.watchdog for machine in machines):
         return None
     if find_shared_disks(site):

@@ -1,4 +1,4 @@
-"""Offer the watchdog as a fallback behind BMCs, which lose power together with their nodes.
+"""Offer the watchdog as a fallback behind a BMC or a hypervisor, which can fail with its node.
 
 No fencing level is needed: a watchdog counts as fencing if no device answers in time (ADR 0014).
 """
@@ -16,21 +16,25 @@ OPTION = "watchdog-fallback"
 WITNESS_PAGE = "see the manual's page 'Two machines and a witness'"
 FALLBACK_OPTIONS = (OPTION, "watchdog", "softdog")
 _EXPLANATION = """
-A server that loses power takes its BMC with it, so it cannot be fenced. With a watchdog as the
-fallback, its services recover all the same, after a wait. In return, a node resets itself if it
-loses quorum while it runs resources, or if its Paceline daemon hangs."""
+A server that loses power takes its BMC or its hypervisor with it, so it cannot be fenced. With a
+watchdog as the fallback, its services recover all the same, after a wait; on virtual machines, only
+while it has no shared disk in use. In return, a node resets itself if it loses quorum while it runs
+resources, or if its Paceline daemon hangs."""
 
 
-def with_fallback(site: Site, plan: FencingPlan, nodes: tuple[str, ...]) -> FencingPlan:
+def with_fallback(
+    site: Site, plan: FencingPlan, nodes: tuple[str, ...], *, is_offered: bool = True
+) -> FencingPlan:
     """Return the plan, with watchdogs on those of `nodes` that lack one if that is wanted.
 
+    Unless it `is_offered`, only its option or the other nodes' watchdogs lead to it.
     Raises InvalidRequestError.
     """
     site = replace(site, targets=tuple(node for node in nodes if node not in site.watched))
     if not site.targets:
         _mention_unused(site)
         return plan
-    if not _is_wanted(site):
+    if not _is_wanted(site, is_offered=is_offered):
         for option in filter(site.request.has, ("watchdog", "softdog")):
             raise refusal("invalid-answer", f"--{option} needs --{OPTION}, or another --fencing")
         return plan
@@ -62,7 +66,7 @@ def _mention_unused(site: Site) -> None:
         site.request.progress(f"The watchdogs are already set up. Not used: {', '.join(unused)}.")
 
 
-def _is_wanted(site: Site) -> bool:
+def _is_wanted(site: Site, *, is_offered: bool) -> bool:
     request = site.request
     is_named = request.has("watchdog") or request.has("softdog")
     has_watchdogs = is_named or all(site.machines[node].has.watchdog for node in site.targets)
@@ -76,11 +80,11 @@ def _is_wanted(site: Site) -> bool:
             request.findings.warn(
                 "watchdog-missing",
                 f"{', '.join(site.targets)} has no watchdog, unlike the other nodes: it cannot be "
-                "fenced if it loses power together with its BMC",
+                "fenced if it loses power together with its BMC or hypervisor",
             )
         return bool(site.watched) and has_watchdogs
-    is_set_otherwise = site.watchdog_fencing_ms > 0
-    if site.has_fence_race or is_set_otherwise or not (has_watchdogs or request.has("qdevice")):
+    is_left_out = not is_offered or site.watchdog_fencing_ms > 0
+    if site.has_fence_race or is_left_out or not (has_watchdogs or request.has("qdevice")):
         return False
     if is_in_dialogue(request):
         request.progress(_EXPLANATION)

@@ -3,7 +3,7 @@
 To add one: give it a row here and a `PowerAgent`, and list its plugs in `adapters.setup`.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from paceline.ports.setup_calls import Parameters, PowerAgent
@@ -56,10 +56,19 @@ POWER_KINDS: Mapping[str, PowerKind] = {
     ),
 }  # fmt: skip
 
-HYPERVISOR_SIGNS = (
+_HYPERVISOR_SIGNS = (
     ("vmware", "vmware"),
     ("proxmox", "proxmox"),
     ("qemu", "libvirt"),
     ("kvm", "libvirt"),
 )
 """A word in a guest's SMBIOS names, and the kind. With SeaBIOS, Proxmox looks like any QEMU."""
+
+
+def find_hypervisor(vendors: Iterable[str]) -> str:
+    """Return the kind that suits all guests with these SMBIOS names; "" if there is none."""
+    kinds = {
+        next((kind for sign, kind in _HYPERVISOR_SIGNS if sign in each.lower()), "")
+        for each in vendors
+    }
+    return kinds.pop() if len(kinds) == 1 else ""
