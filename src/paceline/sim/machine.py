@@ -286,8 +286,9 @@ class Machine:
             incarnation=self._incarnation if self._wiring.names_lives else 1,
             version=NEXT_VERSION if self.is_next_release else OLDER_VERSION,
             has_watchdog=self._has_watchdog,
-            is_bare_metal=self.is_bare_metal,
         )
+        if hasattr(identity, "is_bare_metal"):  # Not in 0.7.0.
+            identity = structs.replace(identity, is_bare_metal=self.is_bare_metal)
         release = None
         if self.is_next_release:
             release = NextRelease(waits_for_the_upgrade=self._wiring.waits_for_the_upgrade)

@@ -19,6 +19,11 @@ def run(*faults, fencing=Fencing.WATCHDOG, service=Service.DATA, **setup):
     return played
 
 
+def platform(is_virtual):
+    """Virtual machines with only watchdogs cannot have a shared disk."""
+    return {"is_virtual": is_virtual, "service": Service.WARM if is_virtual else Service.DATA}
+
+
 def warned_of_reset(played):
     return {node for _, node, text in played.lines if "will reset this node" in text}
 
@@ -89,15 +94,15 @@ def test_stateless_site_that_would_never_stop_is_no_reason_for_a_reset():
 
 
 @pytest.mark.parametrize(("is_virtual", "limit_s"), [(False, 20), (True, 35)])
-def test_data_is_served_again_in_time_after_a_pulled_plug(is_virtual, limit_s):
-    played = run(fault(Kind.UNPLUG, "node1", lasts_s=60), is_virtual=is_virtual)
+def test_site_is_served_again_in_time_after_a_pulled_plug(is_virtual, limit_s):
+    played = run(fault(Kind.UNPLUG, "node1", lasts_s=60), **platform(is_virtual))
     assert 0 < played.harms[Harm.DOWN_S] <= limit_s
 
 
 @pytest.mark.parametrize("is_virtual", [False, True])
 @pytest.mark.parametrize("lasts_s", [3, 5, 9, 12, 13, 15, 19, 60])
 def test_switch_outage_resets_no_node_whose_services_stop_within_ten_seconds(is_virtual, lasts_s):
-    played = run(fault(Kind.SWITCH, lasts_s=lasts_s), is_virtual=is_virtual, slower_stop_ms=8700)
+    played = run(fault(Kind.SWITCH, lasts_s=lasts_s), slower_stop_ms=8700, **platform(is_virtual))
     assert played.record.resets == ()
 
 
@@ -108,7 +113,7 @@ def test_node_that_cannot_stop_is_reset_before_the_other_one_writes():
 
 
 def test_node_that_boots_is_not_warned_of_a_watchdog_that_is_still_closed():
-    played = run(fault(Kind.UNPLUG, "node2", lasts_s=40), is_virtual=True)
+    played = run(fault(Kind.UNPLUG, "node2", lasts_s=40), **platform(is_virtual=True))
     assert warned_of_reset(played) == set()
 
 

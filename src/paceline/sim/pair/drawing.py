@@ -57,10 +57,13 @@ def _draw_setup(chance: Chance, fencings: Sequence[Fencing], services: Sequence[
         if fencing is not Fencing.NONE or service is Service.STATELESS
     ]
     fencing, service = chance.weighted(supported)
+    is_virtual = chance.percent(50)
+    if is_virtual and (fencing, service) == (Fencing.WATCHDOG, Service.DATA):
+        service = Service.WARM  # `service add` refuses a shared disk there.
     return Setup(
         fencing=fencing,
         service=service,
-        is_virtual=chance.percent(50),
+        is_virtual=is_virtual,
         has_direct_link=chance.percent(25),
         has_commands=chance.percent(35),
         preferred=chance.pick(list(NODES)) if chance.percent(30) else "",

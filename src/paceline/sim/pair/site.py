@@ -98,6 +98,7 @@ class Site:
         )
         reset_ms, ring_ms = self.cluster.watchdog_ms, configured_ring_ms(self.conf)
         machine.set_watchdog(WatchdogArmed(reset_ms=reset_ms, token_ms=token_ms, ring_ms=ring_ms))
+        machine.is_bare_metal = not self.setup.is_virtual
         machine.boot_us = self.setup.boot_ms * MS
         machine.on_power_loss = partial(self._note_power_loss, machine)
         return machine
