@@ -46,7 +46,8 @@ FEATURE_LEVEL = 9
     7: no new entries; all members know the kinds and options of services that came after 0.5.0.
     8: no new entries; a node that was fenced without quorum is still awaited for its journal, and a
        demotion counts as interrupted as soon as its daemon is gone.
-    9: no view forms with a node that was counted as off while it ran resources.
+    9: no view forms with a node that was counted as off while it ran resources, and a merge keeps
+       each node's later election.
 """
 COMPRESSED = 1
 """The flag of a frame whose body is compressed with zlib."""
