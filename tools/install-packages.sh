@@ -105,6 +105,8 @@ missing_programs() {
     have ipmitool || say ipmitool ipmitool "its fence agent calls it"
     have fence_ipmilan || say fence-agents fence-agents-all "the fence agents that the guide names"
     missing_witness
+    [ -n "$(find /usr/lib /usr/lib64 -maxdepth 3 -name libfaketimeMT.so.1 2>/dev/null)" ] || is_dnf_system ||
+        say libfaketime - "it stops the clock of a paused node"
     have sshd || say openssh-server openssh-server "paceline init and fence_virsh log in with ssh"
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || have initdb ||
         say postgresql postgresql-server "a replicated database as a resource"

@@ -73,7 +73,7 @@ class Checked:
 class CheckedLab(Lab, Checked):
     """A lab for a `with`, in a test or a fixture. `name` has at most 8 characters.
 
-    A test that crashes, freezes or isolates a node has asked for its loss and its fencing.
+    A test that crashes, freezes, pauses or isolates a node has asked for its loss and its fencing.
     A fenced plain node stays down until `boot_fenced`. Machines boot as slowly as servers anyway.
     """
 
@@ -123,6 +123,12 @@ class CheckedLab(Lab, Checked):
     def hang(self, name: str) -> None:
         self._strike(name)
         super().hang(name)
+
+    def pause(self, name: str, *, stops_clock: bool = False, is_tolerated: bool = False) -> None:
+        """`is_tolerated`: the pause will be so short that it explains no loss of the node."""
+        if not is_tolerated:
+            self._strike(name)
+        super().pause(name, stops_clock=stops_clock)
 
     def panic(self, name: str) -> None:
         self._strike(name)

@@ -29,9 +29,15 @@ systemctl enable --now softdog"""
 """The lab's machines do not read modules-load.d."""
 
 
-def machines(nodes: int = 2, *, is_installed: bool = True) -> Lab:
+def machines(nodes: int = 2, *, is_installed: bool = True, stoppable_clocks: bool = False) -> Lab:
     """Return machines without a cluster, for a `with`."""
-    return CheckedLab("m", nodes=nodes, machines=True, is_installed=is_installed)
+    return CheckedLab(
+        "m",
+        nodes=nodes,
+        machines=True,
+        is_installed=is_installed,
+        stoppable_clocks=stoppable_clocks,
+    )
 
 
 @contextmanager

@@ -4,6 +4,7 @@ import os
 import re
 import resource
 import signal
+import time
 from collections.abc import Iterator
 
 import pytest
@@ -25,7 +26,7 @@ def lab() -> Iterator[Lab]:
     """Made with the limit of open files that a login has."""
     limits = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (1024, limits[1]))
-    with machines(is_installed=False) as made:
+    with machines(is_installed=False, stoppable_clocks=True) as made:
         resource.setrlimit(resource.RLIMIT_NOFILE, limits)
         yield made
 
@@ -99,6 +100,23 @@ def test_a_frozen_machine_answers_pings_and_one_that_hangs_does_not(lab: Lab) ->
     assert not answers_ping(lab)
     lab.thaw(ONE)
     wait_for(lab.node(ONE), "systemctl is-system-running", "running")
+
+
+@pytest.mark.parametrize("stops_clock", [False, True], ids=["jump", "stopped"])
+def test_a_pause_outlasts_the_watchdog_and_the_clock_jumps_unless_it_is_stopped(
+    lab: Lab, stops_clock: bool
+) -> None:
+    node, before, pause_s = lab.node(ONE), boots(lab, ONE), 12
+    done(node, FEED_THE_WATCHDOG)
+    began_s, uptime_s = time.monotonic(), float(node.read_text("/proc/uptime").split()[0])
+    lab.pause(ONE, stops_clock=stops_clock)
+    assert not answers_ping(lab)
+    time.sleep(pause_s)
+    lab.thaw(ONE)
+    counted_s = float(node.read_text("/proc/uptime").split()[0]) - uptime_s
+    assert (time.monotonic() - began_s - counted_s > pause_s) == stops_clock
+    done(node, "systemctl stop 'run-*.service'; rm /run/fed")
+    assert (answers_ping(lab), boots(lab, ONE)) == (True, before)
 
 
 def test_a_machine_that_panicked_stays_on_and_dead(lab: Lab) -> None:

@@ -3,7 +3,8 @@
 off --boot--> booting --init is ready--> on --freeze--> frozen --thaw--> on
 on or frozen --crash, power off, or its init leaves--> off --and it left to reboot--> booting
 
-A machine is on as soon as its kernel is started. It may also hang (until thaw), or have panicked.
+A machine is on as soon as its kernel is started. It may also have panicked. Any member may
+hang or be paused, until thaw.
 """
 
 import asyncio
@@ -19,10 +20,10 @@ from enum import StrEnum
 from pathlib import Path
 
 from paceline.adapters.host.path_access import closed_folders
-from paceline.lab import enclosure, network, wire
+from paceline.lab import clocks, enclosure, network, wire
 from paceline.lab.disks import Disk
 from paceline.lab.enclosure import Enclosure
-from paceline.lab.layout import MACHINE_PARTS, NODE_RUN, LabPaths
+from paceline.lab.layout import CLOCK_OFFSET, MACHINE_PARTS, NODE_RUN, PAUSED, LabPaths
 from paceline.lab.machines import kernel, system
 from paceline.lab.netadmin import ip_batch
 from paceline.lab.programs import compiled_launchers
@@ -48,6 +49,7 @@ class PowerState(StrEnum):
     ON = "on"
     FROZEN = "frozen"
     HUNG = "hung"
+    PAUSED = "paused"
     PANICKED = "panicked"
 
 
@@ -70,13 +72,22 @@ class Chassis:
     is_machine = False
 
     def __init__(
-        self, name: str, paths: LabPaths, disk: Disk, shared_device: str, processors: frozenset[int]
+        self,
+        name: str,
+        paths: LabPaths,
+        disk: Disk,
+        shared_device: str,
+        processors: frozenset[int],
+        *,
+        has_stoppable_clock: bool = False,
     ) -> None:
         """Describe a member that is off, and the processors that it will have."""
         self.name = name
         self.state = PowerState.OFF
         self.boots = 0
         self.power_losses = 0
+        self.self_resets = 0
+        self.has_stoppable_clock = has_stoppable_clock
         self.is_held = False
         """It has power again but is still `OFF`, like a server that counts its memory."""
         self.lock = asyncio.Lock()
@@ -86,6 +97,8 @@ class Chassis:
         self._shared_device = shared_device
         self._processors = processors
         self._init_pid = 0
+        self._clock_stopped_at_s: float | None = None
+        self._clock_behind_s = 0.0
         self._gone = asyncio.Event()
         self._gone.set()
 
@@ -100,6 +113,10 @@ class Chassis:
         run = self._paths.run(self.name)
         run.mkdir(parents=True, exist_ok=True)
         (run / "boot-id").write_text(f"{uuid.uuid4()}\n")
+        (run / PAUSED).unlink(missing_ok=True)
+        self._clock_stopped_at_s, self._clock_behind_s = None, 0.0
+        if self.has_stoppable_clock:
+            clocks.write_offset(run / CLOCK_OFFSET, 0.0)
         info_in, info_out = os.pipe()
         block_in, block_out = os.pipe()
         ready_in, ready_out = os.pipe()
@@ -191,7 +208,30 @@ class Chassis:
         ip_batch(network.unplug_commands(self.name), is_forced=True)
         self._gone.set()
 
-    # ---- frozen ----
+    def has_reset_itself(self) -> None:
+        """Take note that a program has called reboot(2), which flushes nothing."""
+        self.self_resets += 1
+        try:
+            self._disk.cut_power()
+            self._disk.restore_power()
+        except OSError as error:
+            raise ChassisError(f"the reset of {self.name}'s disk failed: {error}") from error
+
+    # ---- frozen or paused ----
+
+    async def pause(self, *, stops_clock: bool) -> None:
+        """Stop every process of the member, and perhaps its clock, until `resume`."""
+        self._stop_processes()
+        self._clock_stopped_at_s = time.monotonic() if stops_clock else None
+        self.state = PowerState.PAUSED
+
+    async def resume(self) -> None:
+        """End a pause."""
+        if (since_s := self._clock_stopped_at_s) is not None:
+            await asyncio.sleep(max(0.0, since_s + clocks.STOP_S_MIN - time.monotonic()))
+            self._clock_behind_s += time.monotonic() - since_s
+            clocks.write_offset(self._paths.run(self.name) / CLOCK_OFFSET, self._clock_behind_s)
+        await self.thaw()
 
     async def freeze(self) -> None:
         """Stop every process of the member."""
@@ -253,6 +293,25 @@ class Machine(Chassis):
         await self._ask("thaw")
         self.state = PowerState.ON
         await self._apply_faults()
+
+    async def pause(self, *, stops_clock: bool) -> None:
+        """Stop the kernel and its watchdog, and perhaps its clock, until `resume`."""
+        if stops_clock:
+            await self._ask("exec", "sh", "-c", kernel.use_clock_script(is_stoppable=True))
+        await self._ask("hang")
+        (self._paths.run(self.name) / PAUSED).touch()
+        self._clock_stopped_at_s = time.monotonic() if stops_clock else None
+        self.state = PowerState.PAUSED
+
+    async def resume(self) -> None:
+        """End a pause."""
+        (self._paths.run(self.name) / PAUSED).unlink()
+        await self._ask("resume")
+        self.state = PowerState.ON
+        with contextlib.suppress(ChassisError):  # It may reset itself at once.
+            if self._clock_stopped_at_s is not None:
+                await self._ask("exec", "sh", "-c", kernel.use_clock_script(is_stoppable=False))
+            await self._apply_faults()
 
     async def panic(self) -> None:
         """Make the kernel panic."""

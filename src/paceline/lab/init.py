@@ -22,7 +22,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import assert_never
 
-from paceline.lab import booting, layout, services, units, wire
+from paceline.lab import booting, clocks, layout, services, units, wire
 from paceline.lab.enabling import change_enabled, enabled_units, link_enabled, say_enabled
 from paceline.lab.layout import EXIT_OFF, EXIT_REBOOT
 from paceline.lab.machines import controller
@@ -186,7 +186,7 @@ class Init:
                     assert_never(effect)
 
     def _start_service(self, unit: Unit) -> None:
-        environment = base_environment()
+        environment = base_environment() | (clocks.environment() if unit.is_clock_preloaded else {})
         if unit.is_notifying:
             environment["NOTIFY_SOCKET"] = str(_notify_path(unit))
         if unit.watchdog_ms:
@@ -505,6 +505,7 @@ def main() -> int:
     os.environ.update(base_environment())
     os.umask(0o022)
     booting.prepare()
+    clocks.prepare()
     if len(sys.argv) > 4:
         booting.make_shared_disk(int(sys.argv[3]), int(sys.argv[4]))
     booting.set_up_network(member, base_environment())

@@ -35,7 +35,8 @@ from paceline.model.errors import InvariantError
 
 _SHARED_DISK_MIB = 64
 # Exit codes of bwrap that mean "boot again": init's own word, and reboot(2) in the namespace.
-_REBOOT_CODES = (layout.EXIT_REBOOT, 128 + signal.SIGHUP)
+_EXIT_RESET = 128 + signal.SIGHUP
+_REBOOT_CODES = (layout.EXIT_REBOOT, _EXIT_RESET)
 
 
 class RefusedError(Exception):
@@ -77,15 +78,23 @@ class Keeper:
         names, available = self._spec.member_names, sorted(os.sched_getaffinity(0))
         for place, name in enumerate(names):
             disk = self._disks[name]
+            can_stop = self._spec.has_stoppable_clocks and layout.is_node(name)
             if self._spec.is_machine(name):
                 # Each system call goes from a process to the kernel and back: on one processor
                 # that takes half the time.
                 own = frozenset({available[place % len(available)]})
-                self._members[name] = Machine(name, self._paths, disk, "", own)
+                self._members[name] = Machine(
+                    name, self._paths, disk, "", own, has_stoppable_clock=can_stop
+                )
             else:
                 processors = processors_of(place, self._spec.nodes + 1, available)
                 self._members[name] = Chassis(
-                    name, self._paths, disk, self._shared_device, processors
+                    name,
+                    self._paths,
+                    disk,
+                    self._shared_device,
+                    processors,
+                    has_stoppable_clock=can_stop,
                 )
             self._paths.run(name).mkdir(parents=True, exist_ok=True)
         for name in self._spec.node_names if self._spec.has_watchdogs else ():
@@ -108,7 +117,9 @@ class Keeper:
         mount_memory(paths.disks, "64m")
         mount_readable_copies(needed_paths(), paths.copies)
         fresh_install.copy_template(Path("/etc"), paths.template)
-        programs.write_programs(paths.programs)
+        programs.write_programs(
+            paths.programs, has_stoppable_clocks=self._spec.has_stoppable_clocks
+        )
         paths.sbin.mkdir()
         lower = f"lowerdir={paths.programs}:{Path('/usr/sbin').resolve()}"
         run_checked(["mount", "-t", "overlay", "-o", lower, "paceline-lab", str(paths.sbin)])
@@ -183,12 +194,14 @@ class Keeper:
             watchdog.power_off()
         print(f"{member.name} is off (was {was}, exit {code})", flush=True)
         if code in _REBOOT_CODES:
-            self._later(self._boot_again(member, member.power_losses))
+            self._later(self._boot_again(member, member.power_losses, code))
 
-    async def _boot_again(self, member: Chassis, power_losses: int) -> None:
+    async def _boot_again(self, member: Chassis, power_losses: int, code: int) -> None:
         """Boot a machine that went down to reboot, unless its power was taken meanwhile."""
         async with member.lock:
             if member.state is PowerState.OFF and member.power_losses == power_losses:
+                if code == _EXIT_RESET:
+                    member.has_reset_itself()
                 await self._boot((member.name,))
 
     def _later(self, work: Awaitable[None]) -> None:
@@ -235,6 +248,8 @@ class Keeper:
                 return Answer(out=str(await self._crash(self._member(name))))
             case "freeze" | "thaw" | "hang" | "panic", (name,):
                 await self._halt_or_thaw(verb, self._member(name))
+            case "pause", (name, "stop-clock" | "jump" as clock):
+                await self._pause(self._member(name), stops_clock=clock == "stop-clock")
             case "cut", (first, second, device, ways):
                 self._cut(first, second, device, is_one_way=ways == "one-way")
             case "spoil" | "spoil-one-way", (name, loss, delay, jitter):
@@ -262,8 +277,8 @@ class Keeper:
         has_shared_disk = self._shared_device or self._spec.has_machines
         return {
             "members": {
-                name: {"state": str(member.state), "boots": member.boots}
-                for name, member in self._members.items()
+                name: {"state": str(x.state), "boots": x.boots, "self_resets": x.self_resets}
+                for name, x in self._members.items()
             },
             "held": [name for name, member in self._members.items() if member.is_held],
             "cuts": [[cut.first, cut.second, *cut.devices] for cut in self._faults.cuts],
@@ -310,6 +325,11 @@ class Keeper:
                 case "thaw", PowerState.FROZEN | PowerState.HUNG:
                     self._silence(member.name, is_silent=False)
                     await member.thaw()
+                case "thaw", PowerState.PAUSED:
+                    self._silence(member.name, is_silent=False)
+                    if watchdog := self._watchdogs.get(member.name):
+                        watchdog.resume()
+                    await member.resume()
                 case "freeze", PowerState.ON | PowerState.FROZEN:
                     await member.freeze()
                 case "hang", PowerState.ON | PowerState.FROZEN if isinstance(member, Machine):
@@ -322,6 +342,21 @@ class Keeper:
                     await self._machine(member.name, verb).panic()
                 case _:
                     raise RefusedError(layout.why_silent(member.name, member.state))
+
+    async def _pause(self, member: Chassis, *, stops_clock: bool) -> None:
+        if stops_clock and not member.has_stoppable_clock:
+            raise RefusedError(
+                f"the clock of {member.name} cannot be stopped; that requires a node of a lab that"
+                " was created with 'paceline lab up --stoppable-clocks'"
+            )
+        async with member.lock:
+            if member.state is not PowerState.ON:
+                raise RefusedError(layout.why_silent(member.name, member.state))
+            await member.pause(stops_clock=stops_clock)
+            if watchdog := self._watchdogs.get(member.name):
+                watchdog.pause()
+            # A plain node's kernel would answer, and a machine's cards would queue the packets.
+            self._silence(member.name, is_silent=True)
 
     # ---- faults ----
 
@@ -374,7 +409,7 @@ class Keeper:
         self._set_faults(reduce(Faults.healed, self._spec.on_network_of(name), self._faults))
 
     def _silence(self, name: str, *, is_silent: bool) -> None:
-        """Drop all packets of a plain node that hangs, or stop that. `heal` does not end it."""
+        """Drop all packets of a node that hangs or is paused, or stop that. `heal` leaves it."""
         if is_silent != (name in self._silent):
             self._silent ^= {name}
             self._set_faults(self._faults)

@@ -82,13 +82,15 @@ class Lab:
         is_installed: bool = True,
         bmcs: BmcSpec | None = None,
         watchdogs: bool = False,
+        stoppable_clocks: bool = False,
     ) -> None:
         """Describe the lab; one that is up already is what it was made as.
 
         With `machines` each node has a kernel of its own. Without `is_installed` the nodes have
         nothing of Paceline, and a package can be installed in them. With `controllers` plain nodes
         are switched by IPMI, as machines are. `bmcs` says how the BMCs of either kind behave.
-        With `watchdogs` each plain node has a /dev/watchdog.
+        With `watchdogs` each plain node has a /dev/watchdog. With `stoppable_clocks`, `pause` can
+        stop a node's clock.
         """
         if token_ms is None:
             token_ms = TOKEN_MS_OF_MACHINES if machines else TOKEN_MS_DEFAULT
@@ -101,6 +103,7 @@ class Lab:
             has_machines=machines,
             has_controllers=controllers,
             has_watchdogs=watchdogs,
+            has_stoppable_clocks=stoppable_clocks,
             has_own_system=not (is_installed or machines),
             bmcs=bmcs or BmcSpec(),
         )
@@ -143,6 +146,8 @@ class Lab:
                 for_machines=self._wanted.has_machines, for_controllers=self._wanted.has_controllers
             )
             launching.check_disks(self._wanted.disk_folder)
+            if self._wanted.has_stoppable_clocks and not self._wanted.has_machines:
+                launching.check_clocks()
             self._launch()
         except LaunchError as error:
             raise LabError(str(error)) from error
@@ -274,8 +279,15 @@ class Lab:
         self._ask("freeze", name)
 
     def thaw(self, name: str) -> None:
-        """Let a node that is frozen or hangs go on."""
+        """Let a node that is frozen, hangs or is paused go on."""
         self._ask("thaw", name)
+
+    def pause(self, name: str, *, stops_clock: bool = False) -> None:
+        """Stop a node as a hypervisor does: its processes, its packets and its watchdog.
+
+        At `thaw` its clock jumps, or with `stops_clock` goes on where it has stopped.
+        """
+        self._ask("pause", name, "stop-clock" if stops_clock else "jump")
 
     def hang(self, name: str) -> None:
         """Make a node do and answer nothing; its power stays on, and its watchdog counts on."""
@@ -380,6 +392,7 @@ class LabState:
 
     `shared_disk` is the device that all nodes share, as they see it; "" if there is none.
     `held` are the nodes that have power and wait for `Lab.boot`.
+    `self_resets` says how often a program of each plain node has called reboot(2).
     """
 
     members: tuple[tuple[str, str], ...]
@@ -389,6 +402,7 @@ class LabState:
     full: tuple[str, ...]
     shared_disk: str
     held: tuple[str, ...] = ()
+    self_resets: tuple[tuple[str, int], ...] = ()
 
     @classmethod
     def parse(cls, text: str) -> "LabState":
@@ -402,10 +416,11 @@ class LabState:
             full=tuple(told["full"]),
             shared_disk=told["shared_disk"],
             held=tuple(told.get("held", ())),
+            self_resets=tuple((x, y.get("self_resets", 0)) for x, y in told["members"].items()),
         )
 
     def power(self, name: str) -> str:
-        """Return a member's power state: off, booting, on, frozen, hung, panicked."""
+        """Return a member's power state: off, booting, on, frozen, hung, paused, panicked."""
         return dict(self.members)[name]
 
 

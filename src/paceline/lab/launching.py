@@ -10,7 +10,7 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from paceline.lab import disk_image
+from paceline.lab import clocks, disk_image
 from paceline.lab.layout import LabPaths
 from paceline.lab.machines.system import has_amx
 from paceline.lab.programs import LAUNCHERS_VARIABLE
@@ -66,6 +66,15 @@ def check_machine(*, for_machines: bool = False, for_controllers: bool = False) 
         )
     if is_user:
         _check_user_namespaces()
+
+
+def check_clocks() -> None:
+    """Raise LaunchError if the clocks of plain nodes cannot be stopped here."""
+    if clocks.find_library() is None:
+        raise LaunchError(
+            "stoppable clocks need libfaketime, which is missing\n"
+            "Install it with: sudo apt-get install --no-install-recommends libfaketime"
+        )
 
 
 def check_disks(folder: str) -> None:

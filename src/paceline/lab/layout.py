@@ -35,6 +35,10 @@ NODE_RUN = Path("/run/paceline-lab")
 BROKEN = "broken"
 # Also in there: the seconds added to each call of a fence agent (`Lab.slow_fencing`).
 FENCE_CALL_S = "fence-call-seconds"
+# Also in there, if the node's clock can stop: how long a plain node's has stood still (`clocks`).
+CLOCK_OFFSET = "clock-offset"
+# Also in there, while a machine is paused: a file that stops its watchdog (`machines/watchdog.sh`).
+PAUSED = "paused"
 OCF_AGENTS = Path("/usr/lib/ocf/resource.d")
 NODE_ENABLED = Path("/var/lib/paceline-lab/enabled")
 NODE_LOG = Path("/var/log/lab")
@@ -94,6 +98,7 @@ class LabSpec:
     `has_machines`: each node has a kernel of its own, and disks of fixed sizes (`machines`).
     `has_controllers`: plain nodes have baseboard controllers too, in place of `fence_lab`.
     `has_watchdogs`: plain nodes have a watchdog too, as machines always do.
+    `has_stoppable_clocks`: a node's clock can stand still while the node is paused.
     `has_own_system`: plain nodes start without Paceline, and can install packages (root only).
     """
 
@@ -105,6 +110,7 @@ class LabSpec:
     has_machines: bool = False
     has_controllers: bool = False
     has_watchdogs: bool = False
+    has_stoppable_clocks: bool = False
     has_own_system: bool = False
     bmcs: BmcSpec = BmcSpec()
 
@@ -133,6 +139,8 @@ class LabSpec:
             found.append("this lab would have no BMCs to configure: add --bmcs or --machines")
         if self.has_watchdogs and self.has_machines:
             found.append("machines have their kernel's watchdogs: leave out --watchdogs")
+        if self.has_stoppable_clocks and self.has_own_system:
+            found.append("plain nodes that install packages cannot have stoppable clocks")
         if self.disk_folder and self.has_own_system:
             found.append("plain nodes that install packages cannot have disk images")
         return tuple(found)
@@ -194,6 +202,7 @@ def why_silent(member: str, power: str) -> str:
         "off": f"{member} is off; boot it first",
         "frozen": f"{member} is frozen; thaw it first",
         "hung": f"{member} is hung; thaw it first",
+        "paused": f"{member} is paused; thaw it first",
         "panicked": f"the kernel of {member} panicked; crash and boot it first",
     }.get(power, "")
 

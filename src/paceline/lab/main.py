@@ -79,6 +79,10 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
                 help="give each plain node a /dev/watchdog, which resets it when it is not fed",
             )  # fmt: skip
             one.add_argument(
+                "--stoppable-clocks", action="store_true",
+                help="allow 'pause --stop-clock' (plain nodes require libfaketime)",
+            )  # fmt: skip
+            one.add_argument(
                 "--token",
                 type=int,
                 metavar="MS",
@@ -92,6 +96,12 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
         case "exec":
             one.add_argument("node")
             one.add_argument("command", nargs="*", help="the command to run, after --")
+        case "pause":
+            one.add_argument("node")
+            one.add_argument(
+                "--stop-clock", action="store_true",
+                help="let the node's clock go on where it stopped; by default it jumps at thaw",
+            )  # fmt: skip
         case "cut":
             one.add_argument("node")
             one.add_argument(
@@ -199,6 +209,7 @@ def _up(words: Words) -> int:
         machines=words.machines,
         controllers=words.bmcs,
         watchdogs=words.watchdogs,
+        stoppable_clocks=words.stoppable_clocks,
         bmcs=BmcSpec(
             delay_ms=words.bmc_delay,
             shares_network=words.bmc_shares_network,
@@ -284,6 +295,11 @@ def _exec(words: Words) -> int:
     member = _member(words)
     run = terminal.run_on_terminal if terminal.is_terminal() else terminal.run_plain
     return run(member, words.command, {})
+
+
+def _pause(words: Words) -> int:
+    _lab(words).pause(words.node, stops_clock=words.stop_clock)
+    return 0
 
 
 def _cut(words: Words) -> int:
@@ -375,7 +391,8 @@ _VERBS: Mapping[str, tuple[Callable[[Words], int], str]] = {
         _to_node(Lab.hang),
         "hang a node: it answers no packet, and its watchdog keeps running",
     ),
-    "thaw": (_to_node(Lab.thaw), "resume a frozen or hung node"),
+    "pause": (_pause, "pause a node as a hypervisor does: its processes, packets and watchdog"),
+    "thaw": (_to_node(Lab.thaw), "resume a frozen, hung or paused node"),
     "panic": (_to_node(Lab.panic), "cause a kernel panic on a machine; its power stays on"),
     "console": (_console, "show a machine's console output"),
     "spoil": (_spoil, "add packet loss and delay to a node's network"),

@@ -58,6 +58,7 @@ class Record:
             "disk_mib": self.spec.disk_mib, "disk_folder": self.spec.disk_folder,
             "has_machines": self.spec.has_machines, "has_controllers": self.spec.has_controllers,
             "has_watchdogs": self.spec.has_watchdogs,
+            "has_stoppable_clocks": self.spec.has_stoppable_clocks,
             "has_own_system": self.spec.has_own_system, "bmcs": asdict(self.spec.bmcs),
             "pid": self.pid, "started": self.started, "boot": self.boot,
         }  # fmt: skip
@@ -76,6 +77,7 @@ def read_record(paths: LabPaths) -> Record | None:
             has_machines=told.get("has_machines", False),
             has_controllers=told.get("has_controllers", False),
             has_watchdogs=told.get("has_watchdogs", False),
+            has_stoppable_clocks=told.get("has_stoppable_clocks", False),
             has_own_system=told.get("has_own_system", False), bmcs=BmcSpec(**told.get("bmcs", {})),
         )  # fmt: skip
         return Record(spec=spec, pid=told["pid"], started=told["started"], boot=told["boot"])

@@ -20,6 +20,7 @@ _AGENTS = {
     "StandIn": "stand_in_agent.sh",
 }
 """The lab's own OCF agents: name to file beside this module."""
+_FOLLOW_CLOCK = "from paceline.lab import clocks\nclocks.follow()\n"
 
 # name -> module with a `main() -> int`. Standard library only: they start without site packages.
 _LAB_PROGRAMS = {
@@ -51,13 +52,14 @@ def product_programs() -> dict[str, str]:
     return {point.name: point.value for point in points if point.group == "console_scripts"}
 
 
-def write_programs(folder: Path) -> None:
+def write_programs(folder: Path, *, has_stoppable_clocks: bool = False) -> None:
     """Write every program into `folder`, which is made."""
     folder.mkdir(parents=True)
     write_lab_programs(folder)
     for name, target in product_programs().items():
         module, _, function = target.partition(":")
-        _write(folder / name, flags="-I", module=module, function=function)
+        first = _FOLLOW_CLOCK if has_stoppable_clocks and name == "paceline-daemon" else ""
+        _write(folder / name, flags="-I", module=module, function=function, first=first)
     for launcher in compiled_launchers():
         shutil.copy(launcher, folder)
 
@@ -94,12 +96,12 @@ def write_agents(folder: Path) -> None:
     (folder / "own").symlink_to(USERS_AGENTS)
 
 
-def _write(file: Path, *, flags: str, module: str, function: str) -> None:
+def _write(file: Path, *, flags: str, module: str, function: str, first: str = "") -> None:
     file.write_text(
         f"#!{sys.executable} {flags}\n"
         "import sys\n"
         f"sys.path.insert(0, {str(_SOURCE)!r})\n"
-        f"from {module} import {function}\n"
+        f"{first}from {module} import {function}\n"
         f"sys.exit({function}())\n"
     )
     file.chmod(0o755)

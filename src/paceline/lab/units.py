@@ -24,6 +24,7 @@ class Unit:
     leaves behind is killed with it (a cluster daemon's services must run on, so not there).
     `watchdog_ms`: it must say WATCHDOG=1 at least so often, else it is killed (and restarted); 0
     for never. `niceness`: before or after others. `good_codes`: exit codes that are no failure.
+    `is_clock_preloaded`: it gets a stoppable clock through libfaketime (`clocks`).
     """
 
     name: str
@@ -34,6 +35,7 @@ class Unit:
     is_restarted: bool = False
     is_reloadable: bool = False
     ends_group: bool = False
+    is_clock_preloaded: bool = False
     start_ms: int = _START_MS
     stop_ms: int = _STOP_MS
     watchdog_ms: int = 0
@@ -45,6 +47,7 @@ COROSYNC = Unit(
     name="corosync",
     description="Corosync Cluster Engine",
     command=("corosync", "-f"),
+    is_clock_preloaded=True,
     is_notifying=True,
     niceness=-20,  # before the daemon, as on a real machine, where it runs in real time
 )
@@ -81,6 +84,7 @@ QDEVICE = Unit(
     name="corosync-qdevice",
     description="Corosync Qdevice daemon",
     command=("corosync-qdevice", "-f"),
+    is_clock_preloaded=True,
     requires=("corosync",),
     is_notifying=True,
     is_restarted=True,
@@ -89,6 +93,7 @@ QNETD = Unit(
     name="corosync-qnetd",
     description="Corosync Qdevice Network daemon",
     command=("corosync-qnetd", "-f"),
+    is_clock_preloaded=True,
     is_notifying=True,
     is_restarted=True,
 )

@@ -45,8 +45,10 @@ class Board:
         self._has_panicked = threading.Event()
         library = str(kernel.REGISTERS_LIBRARY)
         preload = {"LD_PRELOAD": library} if os.path.exists(library) else {}
+        is_stoppable = (layout.NODE_RUN / layout.CLOCK_OFFSET).exists()
+        arguments = kernel.arguments(member, has_stoppable_clock=is_stoppable)
         self._kernel = os.posix_spawn(
-            kernel.PROGRAM, kernel.arguments(member), kernel.ENVIRONMENT | preload, setsid=True
+            kernel.PROGRAM, arguments, kernel.ENVIRONMENT | preload, setsid=True
         )
         set_niceness(self._kernel, _NICENESS)
 
@@ -78,8 +80,8 @@ class Board:
             asker.send(answer.line())
 
     def _answer(self, asker: Channel, request: Request, files: list[int]) -> Answer:
-        if request.verb == "hang":
-            os.kill(self._kernel, signal.SIGSTOP)
+        if request.verb in ("hang", "resume"):
+            os.kill(self._kernel, signal.SIGSTOP if request.verb == "hang" else signal.SIGCONT)
             return Answer()
         if request.verb == "thaw":
             os.kill(self._kernel, signal.SIGCONT)

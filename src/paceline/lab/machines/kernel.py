@@ -20,6 +20,9 @@ MEMORY_MIB = 1024
 _LINE_HARDWARE_ADDRESS = "02:00:00:00:00:01"
 _SMALL_PACKETS = "gso_max_segs 1"
 """The host hands large packets on uncut, and three of them fill a card's socket."""
+_PERIODIC_TICKS = ("nohz=off", "highres=off")
+"""Only a kernel with a periodic timer interrupt can count those as its clock."""
+_CLOCK_SOURCE = "/sys/devices/system/clocksource/clocksource0/current_clocksource"
 CARD_FILTER = b"".join(
     struct.pack("HBBi", *instruction)
     for instruction in (
@@ -32,7 +35,7 @@ CARD_FILTER = b"".join(
 """Without it a card hears all that it sends. Source: Documentation/networking/filter.rst."""
 
 
-def arguments(member: str) -> list[str]:
+def arguments(member: str, *, has_stoppable_clock: bool = False) -> list[str]:
     """Return the kernel's command line."""
     cards = [(each.device, layout.hardware_address(member, each)) for each in NETWORKS]
     return [
@@ -42,6 +45,7 @@ def arguments(member: str) -> list[str]:
         "con=null", "con0=null,fd:1", "ssl=null",
         # Measuring the processor's speed takes time, and goes wrong on a busy host.
         "lpj=40000000", "initcall_blacklist=raid6_select_algo,init_btrfs_fs",
+        *(_PERIODIC_TICKS if has_stoppable_clock else ()),
         "audit=0", "selinux=0", "net.ifnames=0", "loglevel=5",
         "root=/dev/root", "rootfstype=hostfs", "rootflags=/", "ro",
         f"init={MACHINE_PARTS / 'first.sh'}",
@@ -54,6 +58,18 @@ def arguments(member: str) -> list[str]:
             for number, (device, hardware) in enumerate([*cards, ("line", _LINE_HARDWARE_ADDRESS)])
         ),
     ]  # fmt: skip
+
+
+def use_clock_script(*, is_stoppable: bool) -> str:
+    """Return the script that makes a machine count its own timer interrupts, or read the host.
+
+    A stopped kernel gets no interrupts. It also misses some on a busy host, so it counts them only
+    for a pause. The kernel ignores a source that it cannot use.
+    """
+    source = "jiffies" if is_stoppable else "timer"
+    return (
+        f"echo {source} >{_CLOCK_SOURCE} && read -r used <{_CLOCK_SOURCE} && [ $used = {source} ]"
+    )
 
 
 def board_commands() -> str:
