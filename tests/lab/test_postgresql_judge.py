@@ -1,8 +1,14 @@
 """The PostgreSQL campaign's judge and its choice of faults, without real nodes."""
 
-from paceline.lab.postgresql.faults import TASKS, Kind, Task, draw_faults, draw_steps
-from paceline.lab.postgresql.judge import find_silent, find_terms, find_violations
-from paceline.lab.postgresql.witness_faults import WITNESS_FAULTS
+from paceline.lab.postgresql.faults import NEED_WITNESS, TASKS, Kind, Task, draw_faults, draw_steps
+from paceline.lab.postgresql.judge import (
+    STALE_S_MAX,
+    Resumption,
+    find_silent,
+    find_terms,
+    find_violations,
+)
+from paceline.lab.postgresql.pauses import PAUSES
 
 HANDOVER = ["a|boot1|1.0|t", "b|boot1|1.5|f", "a|boot1|2.0|t", "b|boot1|3.0|t", "b|boot1|4.0|t"]
 
@@ -35,9 +41,22 @@ def test_seed_decides_the_faults_and_every_kind_is_equally_frequent() -> None:
 
 def test_forty_steps_hold_every_chore_and_power_cut() -> None:
     drawn = {step.chore for step in draw_steps(1, 45) if isinstance(step, Task)}
-    assert drawn == TASKS.keys() - WITNESS_FAULTS.keys()
+    assert drawn == TASKS.keys() - NEED_WITNESS
 
 
-def test_forty_steps_with_a_witness_hold_all_of_its_faults() -> None:
+def test_long_run_with_a_witness_has_all_of_its_faults() -> None:
+    drawn = {step.chore for step in draw_steps(1, 56, has_witness=True) if isinstance(step, Task)}
+    assert drawn > NEED_WITNESS
+
+
+def test_forty_steps_with_a_witness_have_every_pause() -> None:
     drawn = {step.chore for step in draw_steps(1, 40, has_witness=True) if isinstance(step, Task)}
-    assert drawn > WITNESS_FAULTS.keys()
+    assert drawn > PAUSES.keys()
+
+
+def test_paused_primary_must_be_gone_soon_after_its_resumption() -> None:
+    resumed = [Resumption(node="a", at_s=50.0)]
+    samples = ["a|boot1|1.0|t", "b|boot1|30.0|t", "a|boot1|52.0|t", "b|boot1|200.0|t"]
+    assert find_violations([], {}, find_terms(samples, resumed)) == []
+    late = f"a|boot1|{51.0 + STALE_S_MAX}|t"
+    assert len(find_violations([], {}, find_terms([*samples, late], resumed))) == 1

@@ -23,7 +23,6 @@ from paceline.lab.upgrade import main as upgrade
 
 Words = argparse.Namespace
 CAMPAIGN_NAME = "campaign"
-POSTGRESQL_NAME = "postgresql"
 REHEARSAL_NAME = "rehearsal"
 UPGRADE_NAME = "upgrade"
 
@@ -121,7 +120,7 @@ def _add_arguments(verb: str, one: argparse.ArgumentParser) -> None:
             one.set_defaults(name=CAMPAIGN_NAME)
         case "postgresql":
             postgresql.add_arguments(one)
-            one.set_defaults(name=POSTGRESQL_NAME)
+            one.set_defaults(name="")  # A new one for each run, so that several can run at once.
         case "upgrade":
             upgrade.add_arguments(one)
             one.set_defaults(name=UPGRADE_NAME)

@@ -7,6 +7,7 @@ power_cuts  power cuts of all nodes, and within a promotion, a rewind or a base 
 full_disks  full disks on the primary, on a standby and on all nodes
 tripwire    runs in a node, and stops PostgreSQL in the middle of those
 witness_faults  the loss of the witness, alone or with a node, and of the switch
+pauses      pauses of a node with its watchdog
 database    the service in a lab, and the clients that write to it and watch every server
 judge       lost commits and simultaneous primaries, from what the servers said (pure)
 """

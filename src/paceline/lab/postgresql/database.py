@@ -3,15 +3,16 @@
 import json
 import shlex
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from typing import TypeVar
 
 from paceline.display.problems import ALL_IS_WELL
 from paceline.lab import cluster
-from paceline.lab.lab import Lab, LabError
+from paceline.lab.lab import Lab, LabError, Running
 from paceline.lab.layout import NETWORKS, PUBLIC, address
-from paceline.lab.postgresql.judge import Term, find_silent, find_terms, find_violations
+from paceline.lab.postgresql.judge import Resumption, Term, find_silent, find_terms, find_violations
 
 SERVICE = "db"
 ADDRESS = "192.168.222.30"
@@ -75,6 +76,7 @@ class Database:
         self.mode = "synchronous"
         self.may_lose = False
         """Since the last verdict, a primary was lost with its data or its power."""
+        self.resumptions: list[Resumption] = []
         self._forgiven: set[str] = set()
 
     def set_up_cluster(self) -> None:
@@ -124,8 +126,15 @@ class Database:
 
     def postmasters(self, data: str = DATA) -> dict[str, str]:
         """Return the pid of each node's server, or ""."""
-        line = f"head -n 1 {data}/postmaster.pid 2>/dev/null || true"
-        return {node: self.shell(node, line).strip() for node in self.names}
+        return {node: self.postmaster(node, data) for node in self.names}
+
+    def postmaster(self, node: str, data: str = DATA) -> str:
+        """Return the pid of a node's server, or ""."""
+        return self.shell(node, f"head -n 1 {data}/postmaster.pid 2>/dev/null || true").strip()
+
+    def resets(self) -> Counter[str]:
+        """Return how often each node was reset by its watchdog or by itself."""
+        return Counter(self.lab.watchdog_resets()) + Counter(dict(self.lab.state.self_resets))
 
     def strike(self, fault: Callable[[], object]) -> None:
         """Inject a fault, wait until a node is fenced, and repair the network.
@@ -135,14 +144,14 @@ class Database:
         known, self.may_lose = len(self.lab.ledger()), True
         fault()
         if self.witness:
-            wait_for("a fencing", lambda: any(map(self._is_left_alone, self.names)))
+            wait_for("a fencing", lambda: any(map(self.is_left_alone, self.names)))
         else:
             wait_for("a fencing", lambda: any(each.is_done for each in self.lab.ledger()[known:]))
         self.lab.heal()
         for node in self.names if self.witness else ():
             self.boot(node)
 
-    def _is_left_alone(self, node: str) -> bool:
+    def is_left_alone(self, node: str) -> bool:
         """Say whether a node has quorum, and counts its partner as off."""
         with suppress(LabError):
             shown = self.shell(node, "crm_mon -1")
@@ -222,12 +231,13 @@ class Database:
         if len(names) != standbys:
             return None
         others = [node for node in self.nodes if node.name not in names]
-        primaries = [node.name for node in others if self._is_primary(node.address)]
+        primaries = [node.name for node in others if self.is_primary(node.name)]
         return primaries[0] if len(primaries) == 1 else None
 
-    def _is_primary(self, host: str) -> bool:
+    def is_primary(self, node: str) -> bool:
+        """Say whether a node's server answers the client as a primary."""
         with suppress(LabError):
-            return self.ask("select pg_is_in_recovery()", host) == "f"
+            return self.ask("select pg_is_in_recovery()", self.lab.node(node).address) == "f"
         return False
 
     def wait_until_whole(self) -> str:
@@ -245,14 +255,20 @@ class Database:
     @contextmanager
     def clients(self) -> Iterator[None]:
         """Write through the address, and ask every server for its role, until the block ends."""
-        jobs = [(ADDRESS, _WRITE, "acknowledged")]
-        jobs += [(n.address, _WATCH.format(node=n.name), f"role-{n.name}") for n in self.nodes]
         with ExitStack() as stack:
-            for host, sql, name in jobs:
-                once = f"{shlex.join(_psql(host))} <<<{shlex.quote(sql)} >>/root/{name} 2>/dev/null"
-                loop = f"while true; do {once}; sleep 0.5; done"
-                stack.enter_context(self.lab.client.start(["bash", "-c", loop]))
+            stack.enter_context(self.writer(ADDRESS))
+            for node in self.nodes:
+                sql = _WATCH.format(node=node.name)
+                stack.enter_context(self._repeat(node.address, sql, f"role-{node.name}"))
             yield
+
+    def writer(self, host: str) -> Running:
+        """Start a client that commits at this host, for a `with`."""
+        return self._repeat(host, _WRITE, "acknowledged")
+
+    def _repeat(self, host: str, sql: str, file: str) -> Running:
+        once = f"{shlex.join(_psql(host))} <<<{shlex.quote(sql)} >>/root/{file} 2>/dev/null"
+        return self.lab.client.start(["bash", "-c", f"while true; do {once}; sleep 0.5; done"])
 
     def acknowledged(self) -> list[str]:
         """Return the ids of the rows that the client saw committed."""
@@ -265,7 +281,7 @@ class Database:
 
     def terms(self) -> list[Term]:
         """Return when each server was a primary."""
-        return find_terms(self._roles())
+        return find_terms(self._roles(), self.resumptions)
 
     def judge(self, lag_bytes_max: int = 0) -> list[str]:
         """Return all violations so far. Every node must be up, and the client must be writing.
@@ -290,6 +306,11 @@ class Database:
             self._forgiven |= lost
         self.may_lose = False
         return find_violations(set(acknowledged) - self._forgiven, stored, self.terms())
+
+    def judge_primary(self, acknowledged: set[str]) -> list[str]:
+        """Return a violation if the server at the address lacks any of these commits."""
+        stored = wait_for("the primary's rows", lambda: self.ask("select id from commits").split())
+        return find_violations(acknowledged - self._forgiven, {"the primary": set(stored)}, ())
 
     @property
     def lost_count(self) -> int:

@@ -10,10 +10,12 @@ from paceline.lab.layout import PUBLIC
 from paceline.lab.postgresql.chores import CHORES
 from paceline.lab.postgresql.database import SERVICE, WAIT_S, Database
 from paceline.lab.postgresql.full_disks import FULL_DISKS
+from paceline.lab.postgresql.pauses import PAUSES
 from paceline.lab.postgresql.power_cuts import POWER_CUTS
 from paceline.lab.postgresql.witness_faults import WITNESS_FAULTS
 
-TASKS = {**CHORES, **POWER_CUTS, **FULL_DISKS, **WITNESS_FAULTS}
+TASKS = {**CHORES, **POWER_CUTS, **FULL_DISKS, **WITNESS_FAULTS, **PAUSES}
+NEED_WITNESS = frozenset({*WITNESS_FAULTS, *PAUSES})
 LAG_S = 2
 """How long the client writes while a standby receives nothing."""
 
@@ -66,13 +68,16 @@ def draw_faults(seed: int, count: int) -> list[Fault]:
 def draw_steps(seed: int, count: int, *, has_witness: bool = False) -> list[Fault | Task]:
     """Return in turn a fault, a chore, one of the `POWER_CUTS`, a chore and a full disk.
 
-    With a witness, one of its faults takes the place of the second chore.
+    With a witness, one of its faults takes the place of the second chore, and two of the `PAUSES`
+    are added to each turn. So 40 steps have all of those.
     """
     random = Random(seed)
     chores, cuts = _draw_tasks(random, CHORES), _draw_tasks(random, POWER_CUTS)
     faults, disks = iter(draw_faults(seed, count)), _draw_tasks(random, FULL_DISKS)
-    others = _draw_tasks(random, WITNESS_FAULTS) if has_witness else chores
-    turns: list[Iterator[Fault | Task]] = [faults, chores, cuts, others, disks]
+    turns: list[Iterator[Fault | Task]] = [faults, chores, cuts, chores, disks]
+    if has_witness:
+        pauses, others = _draw_tasks(random, PAUSES), _draw_tasks(random, WITNESS_FAULTS)
+        turns = [faults, pauses, chores, cuts, pauses, others, disks]
     return [next(turns[number % len(turns)]) for number in range(count)]
 
 

@@ -1,8 +1,20 @@
 """Find violations in what the database servers told their clients. It knows nothing of Paceline."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import combinations
+
+STALE_S_MAX = 30
+"""A primary that was paused and replaced must be gone this long after its resumption. Nothing can
+end it before it runs again. Commits that it acknowledges meanwhile count like all others."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Resumption:
+    """The end of a pause during which a node was replaced, in seconds since 1970."""
+
+    node: str
+    at_s: float
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -14,19 +26,23 @@ class Term:
     last_s: float
 
 
-def find_terms(samples: Iterable[str]) -> list[Term]:
+def find_terms(samples: Iterable[str], resumptions: Sequence[Resumption] = ()) -> list[Term]:
     """Return the terms in lines of the form `node|start of the postmaster|time|is primary`.
 
     A primary becomes a standby only by a restart. So one postmaster was a primary all the time
-    between two such answers, also while it could not be asked. All nodes share one clock.
+    between two such answers, also while it could not be asked, unless it was paused. All
+    nodes share one clock.
     """
-    times: dict[tuple[str, str], list[float]] = {}
+    times: dict[tuple[str, str, int], list[float]] = {}
     for sample in samples:
         if sample.endswith("|t"):
             node, started, time_s, _ = sample.split("|")
-            times.setdefault((node, started), []).append(float(time_s))
+            ages_s = [float(time_s) - x.at_s for x in resumptions if x.node == node]
+            ages_s = [age_s for age_s in ages_s if age_s >= 0]
+            if all(age_s > STALE_S_MAX for age_s in ages_s):
+                times.setdefault((node, started, len(ages_s)), []).append(float(time_s))
     return [
-        Term(node=node, first_s=min(seen), last_s=max(seen)) for (node, _), seen in times.items()
+        Term(node=node, first_s=min(seen), last_s=max(seen)) for (node, *_), seen in times.items()
     ]
 
 

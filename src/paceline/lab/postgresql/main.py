@@ -1,6 +1,7 @@
 """`paceline lab postgresql`: faults under a replicated database, while a client writes."""
 
 import argparse
+import os
 import tempfile
 import time
 from collections.abc import Callable, Sequence
@@ -12,8 +13,15 @@ from paceline.lab import disk_image
 from paceline.lab.lab import Lab, LabError
 from paceline.lab.postgresql.chores import Scene
 from paceline.lab.postgresql.database import DISK_MIB, SERVICE, TOKEN_MS, Database, wait_for
-from paceline.lab.postgresql.faults import TASKS, Fault, Task, draw_steps, inject, standbys_of
-from paceline.lab.postgresql.witness_faults import WITNESS_FAULTS
+from paceline.lab.postgresql.faults import (
+    NEED_WITNESS,
+    TASKS,
+    Fault,
+    Task,
+    draw_steps,
+    inject,
+    standbys_of,
+)
 from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT
 
 SEED_MAX = 1_000_000
@@ -32,7 +40,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--nodes", type=int, choices=(2, 3), help="default: 3; with a witness, 2")
     parser.add_argument(
         "--witness", action="store_true",
-        help="fence by a witness and watchdogs, and add faults of the witness and the switch",
+        help="fence by a witness and watchdogs; add pauses, and faults of witness and switch",
     )  # fmt: skip
     parser.add_argument(
         "--mode", choices=("synchronous", "adaptive", "asynchronous"), default="synchronous",
@@ -77,12 +85,13 @@ def run(words: argparse.Namespace) -> int:
     _say(f"seed {seed}: {machines}, {mode}, {len(steps)} steps, logs in {folder}")
     disks = _choose_disk_folder()
     with Lab(
-        words.name,
+        words.name or f"pg-{os.getpid()}",
         nodes=nodes + words.witness,
         token_ms=TOKEN_MS,
         disk_mib=DISK_MIB,
         disk_folder=disks,
         watchdogs=words.witness,
+        stoppable_clocks=words.witness,
     ) as lab:
         database = Database(lab, has_witness=words.witness)
         try:
@@ -105,7 +114,7 @@ def run(words: argparse.Namespace) -> int:
 def _choose_steps(words: argparse.Namespace, seed: int) -> Sequence[Fault | Task]:
     if not words.only:
         return draw_steps(seed, words.steps, has_witness=words.witness)
-    names = [each for each in TASKS if words.witness or each not in WITNESS_FAULTS]
+    names = [each for each in TASKS if words.witness or each not in NEED_WITNESS]
     if steps := [Task(chore=name) for name in names if words.only in name]:
         return steps
     raise LabError(f"no chore has '{words.only}' in its name: {'; '.join(names)}")
@@ -144,6 +153,9 @@ def play(
         else:
             text, standby = step.chore, standbys_of(database, primary, step.standby)[0]
             violations = TASKS[text](Scene(database=database, primary=primary, standby=standby))
+        if violations:  # The cluster may never recover from them.
+            say(f"{number:>3}. {text}")
+            return violations
         # Only commits from now on show that the cluster has recovered.
         database.wait_for_commits()
         writing_s = time.monotonic() - began_s
@@ -152,7 +164,7 @@ def play(
             f"{number:>3}. {text}: writing after {writing_s:.0f} s; green with {primary} as the"
             f" primary after {time.monotonic() - began_s:.0f} s"
         )
-        violations += database.judge_overview(primary) + database.judge(lag_bytes_max)
+        violations = database.judge_overview(primary) + database.judge(lag_bytes_max)
         if (latest := _read_rejoins(database, primary)) != rejoins:
             rejoins = latest
             violations += database.judge_isolated(primary)

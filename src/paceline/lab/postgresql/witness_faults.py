@@ -16,14 +16,14 @@ SWITCH_RESTART_S = 15
 
 
 @contextmanager
-def _without_resets(scene: Scene, found: list[str]) -> Iterator[None]:
+def without_resets(scene: Scene, found: list[str]) -> Iterator[None]:
     """Add to `found` each node that is reset before the database and the votes are whole again."""
-    database, known = scene.database, len(scene.database.lab.watchdog_resets())
+    database, known = scene.database, scene.database.resets()
     yield
     for node in database.names:
         wait_for(f"three votes on {node}", partial(_has_all_votes, scene, node))
     database.wait_until_whole()
-    found += [f"{x} was reset by its watchdog" for x in database.lab.watchdog_resets()[known:]]
+    found += [f"{node} was reset" for node in database.resets() - known]
 
 
 def _has_all_votes(scene: Scene, node: str) -> bool:
@@ -41,7 +41,7 @@ def _lose_witness(lose: Callable[[Scene], object]) -> Chore:
 
     def chore(scene: Scene) -> list[str]:
         found: list[str] = []
-        with _without_resets(scene, found), scene.undisturbed(found):
+        with without_resets(scene, found), scene.undisturbed(found):
             lose(scene)
             time.sleep(OUTAGE_S)
             scene.database.wait_for_commits()
@@ -53,7 +53,7 @@ def _lose_witness(lose: Callable[[Scene], object]) -> Chore:
 
 def _stop_switch(scene: Scene, *, outage_s: int) -> list[str]:
     lab, found = scene.database.lab, list[str]()
-    with _without_resets(scene, found):
+    with without_resets(scene, found):
         for node in scene.database.names:
             lab.cut(node)
         time.sleep(outage_s)
@@ -64,7 +64,7 @@ def _stop_switch(scene: Scene, *, outage_s: int) -> list[str]:
 def _part_nodes(scene: Scene) -> list[str]:
     """Both still reach the witness, which has to choose one."""
     found: list[str] = []
-    with _without_resets(scene, found):
+    with without_resets(scene, found):
         scene.database.strike(lambda: scene.database.lab.cut(scene.primary, scene.standby))
     return found
 
@@ -72,7 +72,7 @@ def _part_nodes(scene: Scene) -> list[str]:
 def _cut_all_power(scene: Scene) -> list[str]:
     """The witness returns last."""
     database, found = scene.database, list[str]()
-    with _without_resets(scene, found):
+    with without_resets(scene, found):
         database.lab.freeze(database.witness)
         cut_all(database)
         database.lab.crash(database.witness)
@@ -90,7 +90,7 @@ def _lose_witness_and_node(scene: Scene, *, is_primary: bool) -> list[str]:
     database, found = scene.database, list[str]()
     victim = scene.primary if is_primary else scene.standby
     database.may_lose = True
-    with _without_resets(scene, found):
+    with without_resets(scene, found):
         database.lab.crash(database.witness)
         database.lab.crash(victim)
         time.sleep(OUTAGE_S)
