@@ -6,11 +6,13 @@ from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
+from tests.guide_pages import section
 from tests.harness import waiting
 from tests.harness.labs import CheckedLab
 
 from paceline.lab import cluster
 from paceline.lab.lab import Lab, Member
+from paceline.lab.ssh import allow_ssh
 
 PATIENCE_S = 420.0
 POLL_S = 1.0
@@ -27,6 +29,13 @@ Before=resource-agents-deps.target sbd.service
 END
 systemctl enable --now softdog"""
 """The lab's machines do not read modules-load.d."""
+WITNESS = """corosync-qnetd-certutil -i -G
+chgrp -R coroqnetd /etc/corosync/qnetd/nssdb
+systemctl enable --now corosync-qnetd"""
+"""As Debian's package leaves it."""
+QUICK_RESYNC = "common { disk { c-plan-ahead 0; c-min-rate 0; resync-rate 20M; } }"
+"""Beside a client's writes, DRBD's defaults need minutes after each reset."""
+SOFTDOG_FIRES = "softdog: Initiating system reboot"
 
 
 def machines(nodes: int = 2, *, is_installed: bool = True, stoppable_clocks: bool = False) -> Lab:
@@ -47,6 +56,23 @@ def cluster_of_machines(nodes: int = 2, *, has_ipmi: bool = True) -> Iterator[La
         cluster.set_up(lab, print)
         for name in lab.spec.node_names if has_ipmi else ():
             done(lab.nodes[0], cluster.fence_device_command(name))
+        yield lab
+
+
+@contextmanager
+def pair_with_witness(prepare: str, *, stoppable_clocks: bool = False) -> Iterator[Lab]:
+    """The guide's cluster with a witness, after this script has run on both nodes.
+
+    The machines' own /dev/watchdog cannot report its timeout, so they use `softdog`.
+    """
+    with machines(3, stoppable_clocks=stoppable_clocks) as lab:
+        *pair, witness = lab.nodes
+        done(witness, WITNESS)
+        for node in pair:
+            done(node, f"{prepare}\nsystemctl enable --now paceline-watchdog@softdog")
+        allow_ssh(pair[0], lab.nodes[1:])
+        (init,) = section("witness", "Two machines and a witness")
+        print(done(pair[0], f"{init.text.strip()} --watchdog {SOFTDOG} 2>&1"))
         yield lab
 
 

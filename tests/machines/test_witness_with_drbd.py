@@ -1,7 +1,4 @@
-"""MariaDB on DRBD, with a witness and the kernel's `softdog` and no fence device, by the guide.
-
-The machines' own /dev/watchdog cannot report its timeout, so it does not count as fencing.
-"""
+"""MariaDB on DRBD, with a witness and the kernel's `softdog` and no fence device, by the guide."""
 
 import re
 from collections.abc import Iterator
@@ -10,21 +7,22 @@ from pathlib import Path
 
 import pytest
 from mariadb_on_drbd import INSTALL_MARIADB, PACKAGES, SLOW_DOWN, active_node, follow
-from on_machines import SOFTDOG, Writer, boots, done, machines, wait_for, wait_until
+from on_machines import (
+    QUICK_RESYNC,
+    SOFTDOG_FIRES,
+    Writer,
+    boots,
+    done,
+    pair_with_witness,
+    wait_for,
+    wait_until,
+)
 from tests.guide_pages import section
 
 from paceline.lab.lab import Lab, LabError, Member
-from paceline.lab.ssh import allow_ssh
 
 pytestmark = [pytest.mark.machines, pytest.mark.long, pytest.mark.timeout(3600)]
 
-WITNESS = """corosync-qnetd-certutil -i -G
-chgrp -R coroqnetd /etc/corosync/qnetd/nssdb
-systemctl enable --now corosync-qnetd"""
-"""As Debian's package leaves it."""
-QUICK_RESYNC = "common { disk { c-plan-ahead 0; c-min-rate 0; resync-rate 20M; } }"
-"""Beside a client's writes, DRBD's defaults need minutes after each reset."""
-SOFTDOG_FIRES = "softdog: Initiating system reboot"
 SQL = (
     f"timeout 20 {PACKAGES}/usr/bin/mariadb --no-defaults --connect-timeout=2 -N"
     " -h 192.168.222.40 -u wordpress -pchange-me wordpress -e"
@@ -35,15 +33,9 @@ SQL = (
 def lab() -> Iterator[Lab]:
     if not PACKAGES.is_dir():
         pytest.skip("needs: sh tools/install-packages.sh --more-machines")
-    with machines(3) as lab:
-        *pair, witness = lab.nodes
-        done(witness, WITNESS)
-        for node in pair:
-            done(node, f"{INSTALL_MARIADB}systemctl enable --now paceline-watchdog@softdog")
-            done(node, f"echo '{QUICK_RESYNC}' >>/etc/drbd.d/global_common.conf")
-        allow_ssh(pair[0], lab.nodes[1:])
-        (init,) = section("witness", "Two machines and a witness")
-        print(done(pair[0], f"{init.text.strip()} --watchdog {SOFTDOG} 2>&1"))
+    resync = f"echo '{QUICK_RESYNC}' >>/etc/drbd.d/global_common.conf"
+    with pair_with_witness(INSTALL_MARIADB + resync) as lab:
+        pair = lab.nodes[:2]
         follow(pair, section("wordpress", "Replicate two disks"), pair[0])
         follow(pair, section("wordpress", "Add the database"), pair[0])
         done(pair[0], SLOW_DOWN.replace("{service}", "db"))
