@@ -130,7 +130,7 @@ class Replica:
         self._settings = settings = SettingsReader(self._state, lambda: outlet.wall_ms)
         self._notes = Notes(identity, log, outlet)
         self._progress = ProgressWatch(log, outlet)
-        self._disk = disk = Disk(identity.node, log, outlet, settings, stored, recovered)
+        self._disk = disk = Disk(identity, log, outlet, settings, stored, recovered)
         inherited = InheritedFailures(identity, self._state, kept_rows)
         self._execution = Execution(identity, log, outlet, settings, stored.started, inherited)
         own = self._execution.activations
@@ -529,6 +529,7 @@ class Replica:
             progress.view_changed,
             disk.view_established,
             disk.keep_left_running,
+            disk.keep_counted_off,
             notes.view_established,
             execution.view_established,
             fencing.view_established,
@@ -581,7 +582,9 @@ class Replica:
             happened.FencingEnded, notes.fencing_ended, disk.keep_left_running, vote.fencing_ended
         )
         # Nodes and requests
-        subscribe(happened.NodeChanged, notes.node_changed, leaving.node_changed)
+        subscribe(
+            happened.NodeChanged, disk.keep_counted_off, notes.node_changed, leaving.node_changed
+        )
         subscribe(
             happened.RemoteChanged,
             notes.remote_changed,

@@ -141,6 +141,32 @@ def test_lone_survivor_that_was_confirmed_off_during_its_pause_resets_itself():
         assert cluster.events("R") == ["start R node1", "start R node2", "power lost R node1"]
 
 
+def test_three_nodes_still_know_after_the_survivors_have_rebooted():
+    with service_on("node1", nodes=3) as cluster:
+        pause(cluster, "node1")
+        cluster.machine("node3").power_off("a reboot")
+        cluster.machine("node3").power_on()
+        reboot(cluster, "node2")
+        resume(cluster, "node1")
+        assert "power lost R node1" in cluster.events("R")
+        assert len(cluster.nodes_of("R")) == 1
+
+
+@either_node
+def test_confirmation_decides_between_nodes_that_have_counted_each_other_off(one, other):
+    with service_on(one) as cluster:
+        cluster.world.engine.cut([frozenset({cluster.machine(other).node_id})])
+        pause(cluster, other)
+        resume(cluster, other, seconds=30)
+        pause(cluster, one)
+        cluster.world.engine.heal()
+        cluster.wait(40)
+        confirm(cluster, one, on=other)
+        cluster.machine(one).agents.troubles["R", "stop"] = Trouble("hang", 1)
+        resume(cluster, one, seconds=4)
+        assert cluster.events("R") == [f"start R {one}", f"start R {other}", f"power lost R {one}"]
+
+
 # No needless reset
 
 

@@ -87,6 +87,15 @@ class Unedited(Struct, frozen=True, gc=False, kw_only=True):
     """The nodes that have been members since."""
 
 
+class CountedOff(Struct, frozen=True, gc=False, kw_only=True):
+    """A node that a member has seen fenced or confirmed to be off (`stale_nodes`)."""
+
+    node: NodeName
+    boot_id: str
+    own_boot_id: str
+    """The member's own boot at that time."""
+
+
 class Flight(Struct, frozen=True, gc=False, kw_only=True):
     """An action in flight: it has been released, and its result has not been delivered yet."""
 
@@ -203,8 +212,8 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     """The records of absent nodes that may have disarmed their watchdog or sbd (`custody`)."""
     has_stayed: bool = False
     """The sender was in an opened view during its present boot, and has not left since."""
-    counted_off: tuple[tuple[NodeId, str], ...] = ()
-    """The nodes that are off in the sender's state, with their boot ids (`stale_nodes`)."""
+    counted_off: tuple[CountedOff, ...] = ()
+    """The nodes that the sender has counted as off, and has not shared a view with since."""
     needs_fencing: bool = False
     """The sender has stayed, and may run a resource that others recover only after its fencing. It
     is reported only together with `owned`."""

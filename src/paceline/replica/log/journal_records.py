@@ -24,7 +24,7 @@ from paceline.replica.log.apply_activations import (
     WITH_ACTIVATIONS,
     load_activation,
 )
-from paceline.replica.log.entries import BODY_BYTES_MAX, Lineage, Unedited
+from paceline.replica.log.entries import BODY_BYTES_MAX, CountedOff, Lineage, Unedited
 from paceline.replica.log.tables import ANSWERS_MAX, Answered, NodeRow, Presence, RemoteRow, State
 
 DURABLE_ANSWERS_MAX = 50
@@ -65,6 +65,8 @@ class DurableState(Struct, frozen=True, gc=False, kw_only=True, tag="state"):
     unedited: Unedited | None = None
     bare_metal: tuple[NodeName, ...] = ()
     """The nodes that were no virtual machines when this node last shared a view with them."""
+    counted_off: tuple[CountedOff, ...] = ()
+    """The nodes that this one has counted as off, and has not shared a view with since."""
 
 
 class EpochRecord(Struct, frozen=True, gc=False, kw_only=True, tag="epoch"):

@@ -4,13 +4,15 @@ Such a *stale* node was paused with its watchdog, or its fencing did not end it.
 recovered its resources since. If its records entered the state, the scheduler would see two copies,
 and might keep the stale one or stop it cleanly, which writes old data over new. So no view forms
 while it is a member. It finds that in the same Hellos, and resets itself (`member.fencing`).
+
+Each member keeps in its journal whom it has counted as off, until it shares a view with that node.
 """
 
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 
-from paceline.model.identifiers import NodeId, NodeName
+from paceline.model.identifiers import NodeName
 from paceline.replica.log.durability import ERA
-from paceline.replica.log.entries import Hello
+from paceline.replica.log.entries import CountedOff, Hello
 from paceline.replica.log.tables import Presence, State
 
 WITH_STALE_NODES = 9
@@ -19,9 +21,23 @@ ANY_BOOT = ""
 """The boot id of a node that was counted as off without having been seen."""
 
 
-def list_counted_off(state: State) -> tuple[tuple[NodeId, str], ...]:
-    """Return the id and the boot of each node that was fenced or confirmed to be off."""
-    return tuple((x.node_id, x.boot_id) for x in state.nodes.values() if x.presence is Presence.OFF)
+def follow_counted_off(
+    known: Sequence[CountedOff], state: State, members: Container[NodeName], own_boot_id: str
+) -> tuple[CountedOff, ...]:
+    """Return what a member knew, with the nodes that are off now, and without those that are back.
+
+    A node is also back if the state of another member shows that it has taken part since.
+    """
+    found = {(each.node, each.boot_id == ANY_BOOT): each for each in known}
+    absent = set()
+    for row in state.nodes.values():
+        if row.presence is Presence.OFF:
+            counted = CountedOff(node=row.name, boot_id=row.boot_id, own_boot_id=own_boot_id)
+            found[row.name, row.boot_id == ANY_BOOT] = counted
+        is_silent = row.presence in (Presence.OFF, Presence.UNSEEN) or not row.boot_id
+        if is_silent and row.name not in members:
+            absent.add(row.name)
+    return tuple(each for _, each in sorted(found.items()) if each.node in absent)
 
 
 def find_stale(hellos: Sequence[Hello]) -> dict[NodeName, NodeName]:
@@ -33,7 +49,7 @@ def find_stale(hellos: Sequence[Hello]) -> dict[NodeName, NodeName]:
         for hello in hellos
         if hello.needs_fencing
         for other in hellos
-        if other.node_id != hello.node_id and _is_stale_for(hello, other)
+        if _is_stale_for(hello, other)
     }
 
 
@@ -41,29 +57,23 @@ def _is_stale_for(hello: Hello, other: Hello) -> bool:
     """Return whether `other` has counted `hello` as off, and that is the last word.
 
     A node that ran nothing is not reset when it is counted as off, and may take over later. Then it
-    has counted the other as off too, or has been in a later view.
+    has been in a later view, or has counted the other as off too. Between two such nodes only an
+    administrator's confirmation decides, which skips an era.
     """
-    if _has_counted_off(hello, other) or _rank(hello) > _rank(other):
+    counted = _find_count(other, hello.node, hello.boot_id)
+    if counted is None:
         return False
-    return _has_counted_off(other, hello) or _has_gone_on_alone(other, hello)
+    own_era, other_era = hello.promised // ERA, other.promised // ERA
+    if own_era != other_era:
+        return own_era < other_era
+    is_mutual = any(_find_count(hello, other.node, x) for x in (counted.own_boot_id, other.boot_id))
+    return not is_mutual and hello.lineage.epoch <= other.lineage.epoch
 
 
-def _has_counted_off(hello: Hello, target: Hello) -> bool:
-    return dict(hello.counted_off).get(target.node_id) in (target.boot_id, ANY_BOOT)
-
-
-def _has_gone_on_alone(hello: Hello, partner: Hello) -> bool:
-    """Return whether the journal of one of two nodes shows that its partner was counted as off.
-
-    Unlike the state of the nodes, that outlasts a reboot. A partner that has left cleanly looks the
-    same there, but does not report `needs_fencing`.
-    """
-    is_alone = len(hello.voters) == 2 and hello.electorate == (hello.node_id,)
-    is_awaited = hello.node_id in partner.electorate
-    has_lost_it = hello.node_id in dict(partner.counted_off)
-    return is_alone and is_awaited and not (has_lost_it or hello.is_damaged)
-
-
-def _rank(hello: Hello) -> tuple[int, int]:
-    """Return how recent a member's knowledge is. An administrator's confirmation counts first."""
-    return hello.promised // ERA, hello.lineage.epoch
+def _find_count(hello: Hello, node: NodeName, boot_id: str) -> CountedOff | None:
+    """`ANY_BOOT` does not outlast the member's boot, because the node may have gone on since."""
+    for each in hello.counted_off:
+        is_any = each.boot_id == ANY_BOOT and each.own_boot_id == hello.boot_id
+        if each.node == node and (each.boot_id == boot_id or is_any):
+            return each
+    return None

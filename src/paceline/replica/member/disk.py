@@ -25,7 +25,7 @@ from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeName
 from paceline.replica.effects import KeepCib, KeepStanding, WriteCib, WriteJournal
 from paceline.replica.events import JournalFailed, JournalWritten
-from paceline.replica.identity import Stored
+from paceline.replica.identity import Identity, Stored
 from paceline.replica.log.entries import Durable, ViewEntry
 from paceline.replica.log.happenings import EpochRaised, Happening, StateTaken, ViewEstablished
 from paceline.replica.log.journal_records import (
@@ -36,6 +36,7 @@ from paceline.replica.log.journal_records import (
     find_left_running,
 )
 from paceline.replica.log.log import Log
+from paceline.replica.log.stale_nodes import follow_counted_off
 from paceline.replica.log.views import View, configured_nodes
 from paceline.replica.member.journal import RETRY_MS, JournalKeeper
 from paceline.replica.member.left_running import uses_sbd
@@ -50,7 +51,7 @@ class Disk:
 
     def __init__(
         self,
-        node: NodeName,
+        identity: Identity,
         log: Log,
         outlet: Outlet,
         settings: SettingsReader,
@@ -58,7 +59,7 @@ class Disk:
         recovered: Recovered,
     ) -> None:
         """Begin with what was found on the disk and in /run."""
-        self._node = node
+        self._node, self._boot_id = identity.node, identity.boot_id
         self._log = log
         self._outlet = outlet
         self._settings = settings
@@ -77,6 +78,8 @@ class Disk:
         """Set by `prepare_to_leave`, cleared by `mark_current`, and stored in the journal."""
         self._bare_metal = found.bare_metal if found is not None else ()
         """Updated from the Hellos of each view, and stored in the journal."""
+        self.counted_off = found.counted_off if found is not None else ()
+        """Updated by `keep_counted_off`, and stored in the journal."""
         self._left_running = (found.left_running, found.left_on_remotes) if found else ((), ())
         """The activation records that each write includes: those of members, and those of remote
         nodes. Replaced by the result of `_find_left_running` when they may have changed."""
@@ -320,6 +323,15 @@ class Disk:
             self._left_running = left_running
             self._write_state()
 
+    def keep_counted_off(self, _: Happening) -> None:
+        """Write the state again if a node has been counted as off, or such a node is back."""
+        view = self._log.view
+        members = view.nodes if view is not None else ()
+        counted_off = follow_counted_off(self.counted_off, self._log.state, members, self._boot_id)
+        if counted_off != self.counted_off:
+            self.counted_off = counted_off
+            self._write_state()
+
     def keep_remote_records(self, happening: Happening) -> None:
         """Journal each start and stop on a remote node, while this state may be outdated.
 
@@ -362,6 +374,7 @@ class Disk:
             left_on_remotes=on_remotes,
             has_left=self._has_left,
             bare_metal=self._bare_metal,
+            counted_off=self.counted_off,
         )
 
     def _follow_format(self) -> None:

@@ -47,7 +47,6 @@ from paceline.replica.log.happenings import (
     ViewEstablished,
 )
 from paceline.replica.log.log import Log
-from paceline.replica.log.stale_nodes import list_counted_off
 from paceline.replica.log.tables import decode_photograph, encode_photograph
 from paceline.replica.log.unheard_migrations import find_arrivals, without_arrivals
 from paceline.replica.log.views import View
@@ -270,7 +269,7 @@ class Membership:
                 on_remotes=self._disk.unshared_remote_records,
                 left_running=self._disk.find_custody(),
                 has_stayed=self._disk.has_stayed,
-                counted_off=list_counted_off(state),
+                counted_off=self._disk.counted_off,
                 needs_fencing=must_send_owned
                 and self._disk.has_stayed
                 and bool(self._self_fencing.find_needing_fencing()),
