@@ -172,3 +172,5 @@ def test_tco_chip_needs_a_second_device_only_in_a_guest(tmp_path: Path) -> None:
     tco, soft, esb = read_watchdogs(tmp_path)
     assert tco.may_be_dead
     assert [find_backup(x) for x in ([tco], [tco, soft], [tco, soft, esb])] == [None, soft, esb]
+    write(tmp_path, "sys/class/watchdog/watchdog1", state="active")
+    assert find_backup(read_watchdogs(tmp_path)).path == soft.path, "an earlier daemon's choice"

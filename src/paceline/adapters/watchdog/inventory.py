@@ -43,11 +43,12 @@ def read_watchdogs(root: Path = Path("/")) -> tuple[WatchdogFacts, ...]:
 
 def _describe(root: Path, folder: Path) -> WatchdogFacts:
     identity, path = read_value(folder / "identity"), f"dev/{folder.name}"
-    is_idle = read_value(folder / "state") == "inactive"
+    state = read_value(folder / "state")
     return WatchdogFacts(
         path=f"/{path}",
         identity=identity,
-        holder="" if is_idle else find_other_holder(root / path),
+        holder="" if state == "inactive" else find_other_holder(root / path),
+        is_armed=state == "active",
         can_be_disarmed=read_value(folder / "nowayout") != "1",
         may_be_dead=driver_of(identity).may_be_dead_in_guest and is_guest(root),
     )

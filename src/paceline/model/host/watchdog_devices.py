@@ -21,6 +21,8 @@ class WatchdogFacts(Struct, frozen=True, kw_only=True, omit_defaults=True):
     holder: str = ""
     """Another program that has it open, with its pid."""
     can_be_disarmed: bool = True
+    is_armed: bool = False
+    """It is counting. Without a `holder`, an earlier daemon has left it so."""
     may_be_dead: bool = False
     """It is a virtual machine's, and may never reset it. The daemon then feeds a second one."""
     why_unfit: str = ""
@@ -41,6 +43,9 @@ def find_device(devices: Sequence[WatchdogFacts], path: str) -> WatchdogFacts | 
 
 
 def find_backup(devices: Sequence[WatchdogFacts]) -> WatchdogFacts | None:
-    """Return a free device that is known to fire; softdog only if there is no other."""
+    """Return a free device that is known to fire; softdog only if there is no other.
+
+    One that an earlier daemon has armed comes first, because it must still be fed.
+    """
     fit = (each for each in devices if not (each.may_be_dead or each.obstacle))
-    return min(fit, key=lambda each: driver_of(each.identity) == SOFTDOG, default=None)
+    return min(fit, key=lambda x: (not x.is_armed, driver_of(x.identity) == SOFTDOG), default=None)
