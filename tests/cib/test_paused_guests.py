@@ -58,9 +58,11 @@ def device(kind, disks=""):
         ("ZFS", {"pool": "tank"}, True),
         ("iSCSILogicalUnit", {"path": "/dev/sdb"}, True),
         ("Filesystem", {"device": "/dev/drbd/by-res/r0/0", "fstype": "ext4"}, False),
-        ("Filesystem", {"device": "nas:/export"}, False),
-        ("Filesystem", {"device": "//nas/share", "fstype": "cifs"}, False),
-        ("Filesystem", {"device": "host:volume", "fstype": "glusterfs"}, False),
+        ("Filesystem", {"device": "nas:/export"}, True),
+        ("Filesystem", {"device": "//nas/share", "fstype": "cifs"}, True),
+        ("Filesystem", {"device": "host:volume", "fstype": "glusterfs"}, True),
+        ("Filesystem", {"device": "/dev/mapper/mpatha", "fstype": "lustre"}, True),
+        ("Filesystem", {"device": "/dev/sdb1", "fstype": "fuseblk"}, True),
         ("Filesystem", {"device": "/srv/a", "fstype": "none", "options": "bind"}, False),
         ("pgsql", {"pgdata": "/var/lib/pgsql"}, False),
     ],
@@ -98,7 +100,7 @@ def test_ban_spares_a_node_only_without_a_record():
 
 def test_record_counts_with_the_definition_that_was_started():
     record = Activation(resource="r", agent=agent("Filesystem"), parameters=(("device", WWN),))
-    assert exposed(resource("r", device="nas:/export"), records=[record]) == ["r"]
+    assert exposed(resource("r", device="/dev/drbd0"), records=[record]) == ["r"]
 
 
 @pytest.mark.parametrize(

@@ -48,3 +48,14 @@ def test_guest_that_reservations_have_fenced_unfences_itself_only_after_a_reset(
         resume(pair, "node2")
         assert unfenced == [("node2", 2)]
         assert pair.events("fs") == ["start fs node2", "start fs node1", "power lost fs node2"]
+
+
+def test_ban_during_the_pause_does_not_let_sbd_count_after_a_cold_start():
+    with disk_on("node3", device("sbd"), nodes=3) as cluster:
+        pause(cluster, "node3")
+        cluster.do("pcs constraint location fs avoids node3")
+        for name in ("node1", "node2"):
+            cluster.machine(name).power_off("a reboot")
+            cluster.machine(name).power_on()
+        cluster.wait(120)
+        assert cluster.events("fs") == ["start fs node3"]

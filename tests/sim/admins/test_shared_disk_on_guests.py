@@ -172,7 +172,7 @@ def test_only_a_device_that_reaches_a_paused_guest_counts(devices, expected):
 
 
 @pytest.mark.parametrize(
-    "parameters", ["device=/dev/drbd0 fstype=ext4", "device=nas:/export fstype=nfs"]
+    "parameters", ["device=/dev/drbd0 fstype=ext4", "device=tmpfs fstype=tmpfs"]
 )
 def test_other_storage_fails_over_by_watchdog(parameters):
     with disk_on("node2", parameters=parameters) as cluster:

@@ -94,16 +94,24 @@ def exposure_of(
     target: NodeName,
     records: Iterable[Activation],
     held_elsewhere: Collection[str],
+    *,
+    is_seen: bool = True,
 ) -> Exposure:
     """Return the disks that a virtual machine may have in use.
 
     `records` are its activation records. They may be incomplete, because a lost node may have acted
     on entries that the others never got. But it cannot have started a resource that is
-    `held_elsewhere`, which is one with a record on a node that still takes part.
+    `held_elsewhere`, which is one with a record on a node that still takes part. Unless it
+    `is_seen` since the cluster started, it may have run with any earlier configuration.
     """
     configured = tuple(find_shared_disks(configuration))
     active = tuple(x for each in records for x in _disks_of(configuration, configured, each))
-    starting = (x for x in configured if _may_start(configuration, x, target, held_elsewhere))
+    starting = (
+        each
+        for each in configured
+        if not _is_taken(configuration, each, held_elsewhere)
+        and (not is_seen or _may_start(configuration, each, target))
+    )
     return Exposure(
         disks=tuple(dict.fromkeys((*active, *starting))),
         named=tuple(each.device for each in (*configured, *active) if each.device),
@@ -117,13 +125,14 @@ def find_exposure(
     if target not in status.pausable:
         return NOTHING_EXPOSED
     records = [each for node in status.nodes if node.name == target for each in node.activations]
-    if not exposure_of(configuration, target, records, ()).disks:
+    is_seen = any(node.name == target and node.is_seen for node in status.nodes)
+    if not exposure_of(configuration, target, records, (), is_seen=is_seen).disks:
         return NOTHING_EXPOSED  # The usual case needs no look at the operations' history.
     others = {x.name: x for x in status.nodes if x.name != target and x.has_joined}
     held = {each.resource for node in others.values() for each in node.activations}
     # A forecast plays its starts without writing records.
     served = {x.resource for x, nodes in serving_in(status).items() if nodes & others.keys()}
-    return exposure_of(configuration, target, records, held | served)
+    return exposure_of(configuration, target, records, held | served, is_seen=is_seen)
 
 
 def find_unprotected(
@@ -170,14 +179,16 @@ def _disks_of(
         yield disk
 
 
-def _may_start(
-    configuration: Configuration, disk: SharedDisk, node: NodeName, held: Collection[str]
-) -> bool:
+def _is_taken(configuration: Configuration, disk: SharedDisk, held: Collection[str]) -> bool:
+    top = find_with_parents(configuration.resources, disk.resource)[-1]
+    return disk.resource in held and not isinstance(top, Clone)
+
+
+def _may_start(configuration: Configuration, disk: SharedDisk, node: NodeName) -> bool:
     parents = find_with_parents(configuration.resources, disk.resource)
     roles = (own_meta(each).get("target-role", "").lower() for each in parents)
-    is_taken = disk.resource in held and not isinstance(parents[-1], Clone)
     is_disabled = next(filter(None, roles), "") == "stopped"
-    return not (is_taken or is_disabled or _is_banned(configuration, parents, node))
+    return not (is_disabled or _is_banned(configuration, parents, node))
 
 
 def _is_banned(

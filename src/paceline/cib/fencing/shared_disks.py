@@ -1,7 +1,7 @@
 """Find the resources that write to a disk which other nodes can write to as well.
 
 Only the configuration is read. A block device counts as shared unless it is known to be DRBD, or
-each node's own.
+each node's own. So does a network file system that is meant to be written by one node at a time.
 """
 
 import re
@@ -17,7 +17,7 @@ from paceline.model.configuration import (
     find_effective_primitive,
 )
 from paceline.model.plan import Agent
-from paceline.model.resource_tree import primitives_in, with_inner
+from paceline.model.resource_tree import own_meta, primitives_in, with_inner
 from paceline.model.values.scores import INFINITY
 
 _DEVICE_PARAMETERS: Mapping[str, str] = {
@@ -35,11 +35,8 @@ _DEVICE_PARAMETERS: Mapping[str, str] = {
     "vdo-vol": "",
 }
 """The OCF agents that write to block devices, each with the parameter that names one, if any."""
-_WITHOUT_DISK = frozenset({
-    "nfs", "nfs4", "efs", "smbfs", "cifs", "glusterfs", "ceph", "rozofs", "lustre", "tmpfs",
-    "overlay", "overlayfs", "none", "zfs",
-})  # fmt: skip
-"""File systems that mount no block device. The resource of its pool stands for ZFS."""
+_WITHOUT_DISK = ("tmpfs", "overlay", "overlayfs", "none", "zfs")
+"""File systems without storage of their own. The resource of its pool stands for ZFS."""
 _CLUSTER_FILE_SYSTEMS = ("gfs2", "ocfs2", "cvfs")
 _PLAIN_DISK = re.compile(
     r"/dev/((sd|vd|xvd|dasd)[a-z]+\d*|(nvme|rbd)\d\w*|mapper/(mpath[a-z]+|[0-9a-f]{17,})(-?\w+)?"
@@ -78,12 +75,13 @@ def find_disk(
     if agent.agent_class != "ocf" or agent.agent_type not in _DEVICE_PARAMETERS:
         return None
     device = parameters.get(_DEVICE_PARAMETERS[agent.agent_type], "").strip()
-    is_path = device.startswith("/") and not device.startswith("/dev/")
+    is_remote = ":/" in device or device.startswith("//")
+    is_path = device.startswith("/") and not device.startswith(("/dev/", "//"))
     if is_path or device.startswith("/dev/drbd"):
         return None  # The resource that mounts a file's or folder's disk stands for it.
-    if agent.agent_type == "Filesystem" and not _mounts_shared_disk(top, device, parameters):
+    if agent.agent_type == "Filesystem" and not _mounts_shared_disk(top, parameters):
         return None
-    if _PLAIN_DISK.fullmatch(device):
+    if is_remote or _PLAIN_DISK.fullmatch(device):
         return SharedDisk(resource, device)
     return None if top and _follows_drbd(configuration, top) else SharedDisk(resource)
 
@@ -92,14 +90,11 @@ def _may_use_disk(primitive: Primitive) -> bool:
     return primitive.agent.agent_type in _DEVICE_PARAMETERS
 
 
-def _mounts_shared_disk(
-    top: ConfiguredResource | None, device: str, parameters: Mapping[str, str]
-) -> bool:
-    """A clone of an ordinary file system mounts each node's own disk, or only reads."""
+def _mounts_shared_disk(top: ConfiguredResource | None, parameters: Mapping[str, str]) -> bool:
+    """A clone of another file system is each node's own, is only read, or has many writers."""
     fstype = parameters.get("fstype", "")
-    is_remote = ":/" in device or fstype.startswith("fuse")
-    is_own = isinstance(top, Clone) and fstype not in _CLUSTER_FILE_SYSTEMS
-    return not (is_remote or is_own or fstype in _WITHOUT_DISK)
+    is_cloned = isinstance(top, Clone) and own_meta(top).get("clone-max") != "1"
+    return fstype in _CLUSTER_FILE_SYSTEMS or not (is_cloned or fstype in _WITHOUT_DISK)
 
 
 def _follows_drbd(configuration: Configuration, top: ConfiguredResource) -> bool:

@@ -281,7 +281,9 @@ class FenceOrders:
             for each in records
             if each.node != target and not each.is_stranded and is_reachable(state, each.node)
         }
-        return exposure_of(configuration, target, activations_on(state, target), held_elsewhere)
+        row, records = state.nodes.get(target), activations_on(state, target)
+        is_seen = row is None or row.presence is not Presence.UNSEEN
+        return exposure_of(configuration, target, records, held_elsewhere, is_seen=is_seen)
 
     def _revise_exposure(self, run: FenceRun, view: View) -> None:
         """Look again if a member has joined: it may have had quorum with the target meanwhile."""
