@@ -167,6 +167,22 @@ def test_confirmation_decides_between_nodes_that_have_counted_each_other_off(one
         assert cluster.events("R") == [f"start R {one}", f"start R {other}", f"power lost R {one}"]
 
 
+def test_stop_that_ends_just_as_the_nodes_meet_does_not_stop_the_healthy_copy():
+    with service_on("node1", nodes=3) as cluster:
+        pause(cluster, "node1")
+        cluster.world.engine.cut([frozenset({1})])
+        resume(cluster, "node1", seconds=0)
+        while ("R", "node1") not in cluster.world.services.working:
+            cluster.wait(0.01)
+        cluster.machine("node1").daemon.is_engine_busy = True  # The result is not delivered.
+        cluster.world.engine.heal()
+        cluster.wait(2)
+        cluster.world._end_busy(cluster.machine("node1"))
+        cluster.wait(30)
+        assert "stop R node1" in cluster.events("R")
+        assert [each for each in cluster.events("R")[2:] if "node1" not in each] == []
+
+
 # No needless reset
 
 
@@ -246,6 +262,29 @@ def test_node_that_missed_its_partners_going_on_alone_is_not_up_to_date(one, oth
         cluster.machine(one).power_on()
         cluster.wait(60)
         assert "note=alone" in cluster.do("pcs resource config R", on=other)
+
+
+@pytest.mark.parametrize("agent", ["sbd", "scsi meta provides=unfencing", "ipmilan"])
+def test_only_a_power_switch_rules_out_that_the_partner_has_gone_on_alone(agent):
+    with calm_cluster(nodes=2, is_empty=True, quorum_device="ffsplit") as cluster:
+        kind, _, meta = agent.partition(" ")
+        cluster.do(f"pcs stonith create other fence_{kind} pcmk_host_list=node2 {meta} --force")
+        cluster.wait(5)
+        cluster.machine("node2").pause(does_clock_jump=False)
+        cluster.unplug("node1")
+        cluster.wait(FAILOVER_S)
+        resume(cluster, "node2", seconds=20)
+        assert awaited(cluster, "node2") == (() if kind == "ipmilan" else ("node1",))
+
+
+def test_new_connection_does_not_count_while_the_partner_is_absent():
+    with service_on("node1") as cluster:
+        pause(cluster, "node2")
+        cluster.machine("node1").power_off("a power cut")
+        resume(cluster, "node2")
+        cluster.machine("node2").kill_daemon()
+        cluster.wait(20)
+        assert awaited(cluster, "node2") == ("node1",)
 
 
 def test_restarted_daemon_is_not_up_to_date_either():

@@ -15,6 +15,7 @@ from paceline.model.activation import Activation
 from paceline.replica.effects import EXIT_STAYS_DOWN, Leave
 from paceline.replica.events import QuorumChanged
 from paceline.replica.identity import Identity
+from paceline.replica.log.apply_activations import activations_on
 from paceline.replica.log.happenings import FoundStale
 from paceline.replica.log.tables import State
 from paceline.replica.member.copy_limits import LimitsReader
@@ -54,12 +55,16 @@ class SelfFencing:
     # Counted as off
 
     def find_needing_fencing(self) -> list[str]:
-        """Return the resources that may be active here, and that only a fencing lets others run."""
-        records = self._own_activations()
+        """Return the resources that may be active here, and that only a fencing lets others run.
+
+        A stop counts only once the log has its result. Until then, a plan would see two copies.
+        """
+        records = (*self._own_activations(), *activations_on(self._state, self._node))
         if not records or not self._settings.read().is_fencing_on:
             return []
         limits = self._limits.read(self._state.configuration.value, ())
-        return [x.resource for x in records if limits.allowance_of(x.resource).needs_fencing]
+        names = sorted({each.resource for each in records})
+        return [name for name in names if limits.allowance_of(name).needs_fencing]
 
     def found_stale(self, happening: FoundStale) -> None:
         """Reset this node if it is the stale one. No view forms until that one is gone."""
