@@ -4,7 +4,7 @@ Three machines. worker1 coordinates, serves the disks and is never fenced; a ser
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 import pytest
 from on_machines import boots, cluster_of_machines, done, wait_for, wait_until
@@ -119,16 +119,22 @@ def runners(lab: Lab, *names: str) -> list[str]:
     return [name for name in names if lab.node(name).shell(look).is_ok]
 
 
-def writers(lab: Lab, disk: str = DISK) -> list[str]:
-    """Return whom the disk lets write."""
+def keys(lab: Lab, disk: str) -> list[str]:
+    """Return the keys that are registered on a disk."""
+    return sorted(re.findall(r"(?m)^ +0x(\w+)$", run(lab, f"sg_persist -n -k {disk}")))
+
+
+def writers(lab: Lab, disk: str = DISK, names: Sequence[str] = ()) -> list[str]:
+    """Return whom the disk lets write, of these nodes or of all."""
     write = f"dd if=/dev/zero of={disk} bs=4096 count=1 oflag=direct conv=nocreat"
-    return [node.name for node in lab.nodes if node.shell(write).is_ok]
+    return [name for name in names or lab.spec.node_names if lab.node(name).shell(write).is_ok]
 
 
-def start_after_shut_out(lab: Lab) -> None:
-    """The daemon has ended by itself; a person ends what it left, and starts it."""
-    wait_for(lab.node(VICTIM), "systemctl is-active paceline", "^inactive")
-    done(lab.node(VICTIM), "rm -f /run/*/Dummy-service.state; pcs cluster start")
+def fence_and_see_own_reset(lab: Lab) -> None:
+    """The victim learns of its fencing while it runs the service. It is booting afterwards."""
+    before = boots(lab, VICTIM)
+    run(lab, f"pcs stonith fence {VICTIM}")
+    wait_until(lambda: boots(lab, VICTIM) > before, "a reset")
 
 
 def test_agents_know_the_node_by_its_name_when_the_host_has_a_domain(three: Lab) -> None:
@@ -136,15 +142,15 @@ def test_agents_know_the_node_by_its_name_when_the_host_has_a_domain(three: Lab)
     assert run(three, f"OCF_ROOT=/usr/lib/ocf unshare --uts bash -c '{ask}'") == "worker1\n"
 
 
-@pytest.mark.expects("paceline")  # A daemon that learns of its own fencing restarts.
-def test_node_that_a_lying_device_left_alive_says_so_and_its_service_ends_up_once(lab: Lab) -> None:
+@pytest.mark.expects("node loss")
+def test_node_that_a_lying_device_left_alive_resets_itself_and_its_service_ends_up_once(
+    lab: Lab,
+) -> None:
     lab.shell_everywhere("printf on >/run/liar")
     create(lab, liar=f"fence_dummy status_file=/run/liar pcmk_host_list={VICTIM}")
     wait_for_service(lab, VICTIM)
-    run(lab, f"pcs stonith fence {VICTIM}")
-    wait_for(
-        lab.node(VICTIM), "journalctl -b -u paceline", "was reported as fenced but is still running"
-    )
+    fence_and_see_own_reset(lab)
+    wait_for(lab.nodes[0], f"paceline why {VICTIM}", "reset itself .* was reported as fenced")
     wait_for_all(lab)
     wait_for_service(lab, VICTIM)
     assert runners(lab, *lab.spec.node_names) == [VICTIM]
@@ -153,19 +159,22 @@ def test_node_that_a_lying_device_left_alive_says_so_and_its_service_ends_up_onc
 # Reservations
 
 
+@pytest.mark.expects("node loss")
 def test_fence_scsi_shuts_a_node_out_until_it_lets_itself_in(lab: Lab) -> None:
     create(lab, disk=SCSI)
     since = "stat -c %y /run/*/Dummy-service.state"
     started = done(lab.node(VICTIM), since)
     run(lab, f"pcs stonith update-scsi-devices disk add {NEW_DISK}; {SETTLE}")
     assert done(lab.node(VICTIM), since) == started
-    run(lab, f"pcs stonith fence {VICTIM}")
+    fence_and_see_own_reset(lab)
     wait_for_service(lab, "worker[12]")
     run(lab, SETTLE)
-    assert writers(lab) == writers(lab, NEW_DISK) == ["worker1", "worker2"]
+    others = ["worker1", "worker2"]
+    assert writers(lab, names=others) == writers(lab, NEW_DISK, names=others) == others
+    assert [len(set(keys(lab, each))) for each in (DISK, NEW_DISK)] == [2, 2]
     last = run(lab, "pcs stonith history").splitlines()[-1]
     assert re.search(rf"was able to reboot node worker3 .*: disk: off took {TIME}$", last)
-    start_after_shut_out(lab)
+    wait_for_all(lab)
     wait_for_service(lab, VICTIM)
     assert VICTIM in writers(lab)
 
@@ -179,24 +188,18 @@ def test_level_of_ipmi_and_disk_and_the_node_lets_itself_in_after_its_boot(lab: 
     assert writers(lab) == list(lab.spec.node_names)
 
 
+@pytest.mark.expects("node loss")
 def test_fence_mpath_takes_each_node_by_its_key(lab: Lab) -> None:
     """The disk has one path: sg_persist, which has the same options, stands for mpathpersist."""
     agent = f"fence_mpath devices={OTHER_DISK} mpathpersist_path=/usr/bin/sg_persist"
-    keys = "pcmk_host_map='worker1:a1;worker2:a2;worker3:a3'"
-    create(lab, paths=f"{agent} {keys}")
-
-    def registered() -> list[str]:
-        return sorted(re.findall(r" 0x(a\d)", run(lab, f"sg_persist -n -k {OTHER_DISK}")))
-
-    assert registered() == ["a1", "a2", "a3"]
-    run(lab, f"pcs stonith fence {VICTIM}")
+    create(lab, paths=f"{agent} pcmk_host_map='worker1:a1;worker2:a2;worker3:a3'")
+    assert keys(lab, OTHER_DISK) == ["a1", "a2", "a3"]
+    fence_and_see_own_reset(lab)
     wait_for_service(lab, "worker[12]")
-    assert registered() == ["a1", "a2"]
-    # The disk answers the next command with the news of the lost key; the agent would give up.
-    lab.node(VICTIM).shell(f"sg_turs -n 3 {OTHER_DISK}")
-    start_after_shut_out(lab)
+    assert keys(lab, OTHER_DISK) == ["a1", "a2"]
+    wait_for_all(lab)
     wait_for_service(lab, VICTIM)
-    assert registered() == ["a1", "a2", "a3"]
+    assert keys(lab, OTHER_DISK) == ["a1", "a2", "a3"]
 
 
 # A watchdog alone
