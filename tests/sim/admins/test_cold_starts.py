@@ -116,8 +116,9 @@ def test_later_changes_of_the_confirmed_node_are_reported_and_stay_on_its_disk(a
 def test_change_is_lost_only_if_a_node_forgets_that_it_met_the_other(forgets):
     wiring = PLANTS["forgotten-promise"].wiring if forgets else KEEPS_ALL
     with calm_cluster(nodes=2, is_empty=True, quorum_device="ffsplit", wiring=wiring) as cluster:
-        unplug(cluster, "node2")
+        cluster.do("pcs cluster stop node2 --force")
         cluster.wait(60)
+        unplug(cluster, "node2")
         cluster.do(f"pcs resource create First {SERVICE}")
         plug_in(cluster, "node2")
         unplug(cluster, "node1")
