@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from paceline.adapters.watchdog.last_reset import UNRECORDED, take_last_reset
+from paceline.adapters.watchdog.last_reset import UNRECORDED, keep_reset, take_last_reset
 from paceline.adapters.watchdog.reset_record import BY_DAEMON, BY_WATCHDOG, ResetRecord
 from paceline.model.health.reset import Reset
 
@@ -50,6 +50,14 @@ def test_boot_status_counts_without_a_readable_record(tmp_path, status, reset) -
     (folder := tmp_path / "sys/class/watchdog/watchdog0").mkdir(parents=True)
     (folder / "bootstatus").write_text(f"{status}\n")
     assert take(tmp_path, "second") == reset
+
+
+def test_reset_that_was_cleaned_up_does_not_return_with_the_next_daemon(tmp_path: Path) -> None:
+    (folder := tmp_path / "sys/class/watchdog/watchdog0").mkdir(parents=True)
+    (folder / "bootstatus").write_text("32\n")
+    assert take(tmp_path, "second") is not None
+    keep_reset(tmp_path / "second", None)
+    assert take(tmp_path, "second") is None
 
 
 def test_disk_that_hangs_holds_up_nobody(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -113,3 +113,6 @@ def test_node_that_resets_itself_says_why(lab: Lab) -> None:
     lab.heal()
     said = wait_for(lab, f"paceline why {VICTIM}", f"{VICTIM} reset itself at")
     assert "no-quorum-policy=fence" in said
+    ask(lab, "pcs stonith history cleanup")
+    for node in ("worker1", VICTIM):
+        wait_for(lab, "paceline overview | grep -c 'has rejoined'; :", "0", node)

@@ -54,7 +54,7 @@ from paceline.adapters.storage.volatile_file import VolatileFile
 from paceline.adapters.thread_pool import start_threads
 from paceline.adapters.watchdog.feeder import WatchdogFeeder
 from paceline.adapters.watchdog.inventory import choose_devices
-from paceline.adapters.watchdog.last_reset import take_last_reset
+from paceline.adapters.watchdog.last_reset import keep_reset, take_last_reset
 from paceline.adapters.watchdog.reset_record import BY_DAEMON, ResetRecord
 from paceline.daemon.abandoned_changes import AbandonedChanges
 from paceline.daemon.address_watch import AddressWatch
@@ -310,6 +310,7 @@ class Daemon:
                 replica.shared_reports,
                 reset,
                 recorder.hear_reports,
+                partial(keep_reset, self._settings.runtime_dir, None),
             )
             upgrade = Upgrade(
                 executor,

@@ -126,9 +126,13 @@ class Reporter:
         read_shared: Callable[[], SharedReports],
         reset: Reset | None = None,
         on_reports: Callable[[tuple[NodeReport, ...]], None] = lambda reports: None,
+        forget_reset: Callable[[], None] = lambda: None,
     ) -> None:
-        """Start nothing yet. `read_shared` reads the replica, and `reset` goes into the report."""
-        self._reset, self._on_reports = reset, on_reports
+        """Start nothing yet. `read_shared` reads the replica, and `reset` goes into the report.
+
+        When the node's fencing history is cleaned up, the reset is dropped with `forget_reset`.
+        """
+        self._reset, self._on_reports, self._forget_reset = reset, on_reports, forget_reset
         self._driver, self._identity, self._clock = driver, identity, clock
         self._check, self._read_shared = check, read_shared
         self._exchange = ReportExchange(identity)
@@ -152,9 +156,13 @@ class Reporter:
                 self._has_looked.clear()
                 await self._driver.wait_for_whole()
                 self._configuration = self._driver.replica.configuration
+                shared = self._read_shared()
+                if self._reset and shared.is_reset_cleared:
+                    self._reset = None
+                    self._forget_reset()
                 request = self._found and self._exchange.update(
                     replace(self._found, reset=self._reset),
-                    self._read_shared(),
+                    shared,
                     now_ms=self._clock.now_ms(),
                     wall_ms=self._clock.wall_ms(),
                 )

@@ -37,7 +37,7 @@ def past_fencing_problems(known: Known) -> Iterator[Problem]:
         if each.reset and abs(known.now_ms - each.reset.time_ms) < RECENT_MS
     }
     for name, reset in resets.items():
-        if name not in fencings and not _was_fenced_for(known, name, reset):
+        if name not in fencings and not _was_fenced_for(status, name, reset):
             yield _reset_problem(name, reset)
     for name, record in fencings.items():
         state = known.view.node(name)
@@ -47,27 +47,27 @@ def past_fencing_problems(known: Known) -> Iterator[Problem]:
         causes = [f"It was fenced because {told.reason}."] if told else []
         causes += [f"{reset_text(name, resets[name])}."] if name in resets else []
         why = Remedy(text="See why", command=join(("paceline", "why", name)))
-        cleanup = join(("pcs", "stonith", "history", "cleanup", name))
         yield Problem(
             code="recently-fenced",
             severity=Severity.WARNING,
             subject=node(name),
             title=f"{name} was fenced on {date_text(record.completed_ms)}, and has rejoined",
             cause=" ".join(causes),
-            remedies=(
-                *(() if told else (why,)),
-                Remedy(text="Once the cause is fixed, clear this warning", command=cleanup),
-            ),
+            remedies=(*(() if told else (why,)), _cleanup_remedy(name)),
             since_ms=record.completed_ms,
             caused_by=ids_of(name, ABSENT),
         )
 
 
-def _was_fenced_for(known: Known, name: str, reset: Reset) -> bool:
-    """Say whether a reset belongs to a test, or to a fencing that was cleaned up."""
-    records = (x for x in known.snapshot.status.fencing if x.target == name and x.is_real)
-    last_ms = max((known.fenced_ms.get(name, 0), *(each.completed_ms for each in records)))
-    return last_ms > reset.time_ms - SAME_FENCING_MS
+def _was_fenced_for(status: ClusterStatus, name: str, reset: Reset) -> bool:
+    """Say whether a reset belongs to a fencing that is not shown, such as a test."""
+    records = (each for each in status.fencing if each.target == name and each.is_real)
+    return any(each.completed_ms > reset.time_ms - SAME_FENCING_MS for each in records)
+
+
+def _cleanup_remedy(name: str) -> Remedy:
+    cleanup = join(("pcs", "stonith", "history", "cleanup", name))
+    return Remedy(text="Once the cause is fixed, clear this warning", command=cleanup)
 
 
 def _reset_problem(name: str, reset: Reset) -> Problem:
@@ -78,5 +78,6 @@ def _reset_problem(name: str, reset: Reset) -> Problem:
         subject=node(name),
         title=f"{name} was reset on {date_text(reset.time_ms)}, and has rejoined",
         cause=f"{reset_text(name, reset)}. Its log from before that may say more.",
+        remedies=(_cleanup_remedy(name),),
         since_ms=reset.time_ms,
     )

@@ -242,7 +242,8 @@ class Replica:
 
     def shared_reports(self) -> SharedReports:
         """Return what the members have reported about their hosts."""
-        return read_shared_reports(self._state, self._log.view)
+        shared = read_shared_reports(self._state, self._log.view)
+        return shared._replace(is_reset_cleared=self._notes.is_reset_cleared)
 
     def make_witness(self) -> Witness:
         """Return an observer that reports changes of the state to the history, between events."""
@@ -577,6 +578,7 @@ class Replica:
         subscribe(happened.ResourceReported, notes.resource_reported, progress.resource_reported)
         subscribe(happened.InterlockRefused, notes.interlock_refused, coordinator.interlock_refused)
         subscribe(happened.RecordReleased, notes.record_released, execution.record_released)
+        subscribe(happened.FencingCleared, notes.fencing_cleared)
         subscribe(happened.FencingTooEarly, waits.fencing_too_early)
         subscribe(
             happened.FencingEnded, notes.fencing_ended, disk.keep_left_running, vote.fencing_ended

@@ -12,6 +12,7 @@ from paceline.model.health.reset import Reset
 
 KEPT = "last-reset.json"
 """In the runtime folder, for the later daemons of this boot."""
+_KEPT_RESET: msgspec.json.Decoder[Reset | None] = msgspec.json.Decoder(Reset | None)
 UNRECORDED = "the kernel or the disk hung, or the process that feeds the watchdog was killed"
 
 
@@ -30,7 +31,7 @@ def take_last_reset(
     `booted_ms`.
     """
     with contextlib.suppress(OSError, msgspec.DecodeError):
-        return msgspec.json.decode((runtime / KEPT).read_bytes(), type=Reset)
+        return _KEPT_RESET.decode((runtime / KEPT).read_bytes())
     found = None
     for name in (BY_WATCHDOG, BY_DAEMON):  # The daemon does not wait for the watchdog.
         with contextlib.suppress(OSError, msgspec.DecodeError):
@@ -43,6 +44,11 @@ def take_last_reset(
     if found is None and has_reset_machine(root):
         found = Reset(time_ms=booted_ms, why=UNRECORDED)
     if found is not None:
-        with contextlib.suppress(OSError):
-            write_private(runtime / KEPT, msgspec.json.encode(found), syncs=False)
+        keep_reset(runtime, found)
     return found
+
+
+def keep_reset(runtime: Path, reset: Reset | None) -> None:
+    """Store what the later daemons of this boot are to report."""
+    with contextlib.suppress(OSError):
+        write_private(runtime / KEPT, msgspec.json.encode(reset), syncs=False)

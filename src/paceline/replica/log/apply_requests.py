@@ -42,6 +42,7 @@ from paceline.replica.log.entries import (
     TicketSet,
 )
 from paceline.replica.log.happenings import (
+    FencingCleared,
     Happening,
     NodeChanged,
     RecordReleased,
@@ -95,6 +96,7 @@ def apply_request(state: State, view: View, entry: ClientEntry, happened: list[H
             code, lineage_moves = _declare_failed(state, entry), False
         case FencingForgotten():
             state.forget_fencing(entry.target)
+            happened.append(FencingCleared(target=entry.target))
             code, lineage_moves = "", False
         case NodeForgotten():
             code, lineage_moves = _forget_node(state, view, entry), False

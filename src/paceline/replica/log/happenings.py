@@ -124,6 +124,12 @@ class RequestApplied(Struct, frozen=True, gc=False, kw_only=True):
     request_id: RequestId
 
 
+class FencingCleared(Struct, frozen=True, gc=False, kw_only=True):
+    """An administrator has cleaned up the fencing history of `target`, or of all if it is empty."""
+
+    target: NodeName
+
+
 class DurabilityMoved(Struct, frozen=True, gc=False, kw_only=True):
     """A member has reported a write to its journal, so a waiting change may now be acknowledged."""
 
@@ -284,6 +290,7 @@ Happening = (
     | FencingTooEarly
     | BatchApplied
     | RequestApplied
+    | FencingCleared
     | DurabilityMoved
     | ShutdownReached
     | NodeLeft

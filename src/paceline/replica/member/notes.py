@@ -12,6 +12,7 @@ from paceline.replica.log.happenings import (
     AttributeChanged,
     CopiesAwaited,
     CopyDamaged,
+    FencingCleared,
     FencingEnded,
     Garbled,
     InterlockRefused,
@@ -42,6 +43,11 @@ class Notes:
         self._identity = identity
         self._log = log
         self._outlet = outlet
+        self.is_reset_cleared = False
+
+    def fencing_cleared(self, happening: FencingCleared) -> None:
+        """Note that the reset before this boot, if any, is no longer to be reported."""
+        self.is_reset_cleared |= happening.target in ("", self._identity.node)
 
     def view_established(self, happening: ViewEstablished) -> None:
         """Log the view's members, its quorum and its coordinator."""

@@ -222,7 +222,8 @@ class SharedReports(NamedTuple):
 
     `can_share` says that there is a view, and that all members know private attributes. `texts` are
     the reports by node. `public` are the nodes whose report was stored as a public attribute.
-    `attributes` has the public attributes of each present member.
+    `attributes` has the public attributes of each present member. `is_reset_cleared` says that this
+    node's fencing history was cleaned up since its daemon started.
     """
 
     can_share: bool
@@ -230,6 +231,7 @@ class SharedReports(NamedTuple):
     texts: Mapping[str, str]
     public: tuple[str, ...] = ()
     attributes: Mapping[str, tuple[tuple[str, str], ...]] = MappingProxyType({})
+    is_reset_cleared: bool = False
 
 
 def read_shared_reports(state: State, view: View | None) -> SharedReports:
