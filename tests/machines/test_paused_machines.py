@@ -161,6 +161,28 @@ class TestDrbd:
         assert "Split-Brain" not in done(partner, "dmesg")
         assert find_reset(partner, paused)
 
+    def test_returning_node_does_not_take_the_service_from_one_that_was_forced_to_go_on(
+        self, lab: Lab, tmp_path: Path
+    ) -> None:
+        first, survivor = run_on(lab, "worker1")
+        lab.crash(survivor.name)
+        wait_for(first, "pcs constraint --full", "drbd-fence-by-handler")
+        lab.crash(first.name)
+        lab.boot(survivor.name)
+        wait_for(survivor, "crm_mon -1", "Unpromoted")
+        done(survivor, f"pcs stonith confirm {first.name} --force")
+        done(survivor, "drbdadm primary --force data; drbdadm secondary data; pcs resource refresh")
+        with client(lab, ADDRESS, tmp_path / "address") as writer:
+            writer.wait_for_more()
+            serving = invocation(survivor)
+            lab.boot(first.name)
+            wait_for(survivor, "crm_mon -1", BOTH_ONLINE)
+            done(survivor, "pcs status wait 400")
+            writer.wait_for_more()
+        assert serving and invocation(survivor) == serving
+        check_files(survivor, tmp_path / "address")
+        assert f"ne {survivor.name}" in done(survivor, "pcs constraint --full")
+
 
 def add_power_switches(lab: Lab) -> None:
     """Like a hypervisor, they end a paused machine."""

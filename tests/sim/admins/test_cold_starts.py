@@ -112,6 +112,36 @@ def test_later_changes_of_the_confirmed_node_are_reported_and_stay_on_its_disk(a
     assert b'id="Late"' in decode_record(kept).state.configuration
 
 
+@pytest.mark.safety("0.8.0")
+@pytest.mark.parametrize(("one", "other"), [("node1", "node2"), ("node2", "node1")])
+def test_returning_drbd_constraint_does_not_take_the_service_back(one, other):
+    constraint = (
+        '<rsc_location rsc="P-clone" id="drbd-fence-by-handler-data-P-clone">'
+        '<rule role="Master" score="-INFINITY" id="rule">'
+        f'<expression attribute="#uname" operation="ne" value="{one}" id="expression"/>'
+        "</rule></rsc_location>"
+    )
+    with calm_cluster(nodes=2, is_empty=True, quorum_device="ffsplit") as cluster:
+        cluster.change(f"pcs resource create P {PROMOTABLE}")
+        unplug(cluster, other)
+        cluster.wait(60)
+        cluster.do(Line(argv=("cibadmin", "-C", "-o", "constraints", "-X", constraint)), on=one)
+        cluster.do(f"pcs resource create Newer {SERVICE}", on=one)
+        unplug(cluster, one)
+        plug_in(cluster, other)
+        confirm = Line(argv=("pcs", "stonith", "confirm", one, "--force"), vouches_off=one)
+        cluster.do(confirm, on=other)
+        cluster.wait(30)
+        assert cluster.nodes_of("P", is_promoted=True) == [other]
+        plug_in(cluster, one)
+        assert cluster.nodes_of("P", is_promoted=True) == [other]
+        assert "Newer" in resources(cluster, other)
+        assert set_aside(cluster) == [one]
+        unplug(cluster, other)
+        cluster.wait(90)
+        assert cluster.nodes_of("P", is_promoted=True) == []
+
+
 @pytest.mark.parametrize("forgets", [False, True])
 def test_change_is_lost_only_if_a_node_forgets_that_it_met_the_other(forgets):
     wiring = PLANTS["forgotten-promise"].wiring if forgets else KEEPS_ALL

@@ -19,6 +19,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from paceline.cib.tree import get_configuration, get_section, parse_cib, serialize
+from paceline.model.activation import ActiveRole
 from paceline.model.elections import find_later_records
 from paceline.model.errors import InvalidRequestError
 from paceline.model.status import ChangeOrigin
@@ -31,6 +32,7 @@ from paceline.replica.member.cib_root import (
     with_node_attributes,
     with_nodes_of,
 )
+from paceline.replica.member.drbd_constraints import keep_drbd_primaries
 
 
 def changes_only_nodes(before: bytes, after: bytes) -> bool:
@@ -72,12 +74,20 @@ def adopt_elections(
     )
 
 
+def _find_promoted(state: Photograph) -> dict[str, frozenset[str]]:
+    return {
+        resource: frozenset(each.node for each in records if each.role is ActiveRole.PROMOTED)
+        for resource, records in state.activations
+    }
+
+
 def adopt_configuration(base: Photograph, other: Photograph, view: str, wall_ms: int) -> Photograph:
     """Return the base's snapshot with the configuration of the descendant, `other`.
 
     The result counts as one forced change on top of the base's lineage, because `view` is not
-    opened yet. So it outranks both inputs. If the base keeps its own `<nodes>`, the result does not
-    list the descendant among its ancestors, which makes the descendant save its configuration.
+    opened yet. So it outranks both inputs. If the base keeps its own `<nodes>` or its DRBD primary,
+    the result does not list the descendant among its ancestors, which makes the descendant save its
+    configuration.
     """
     lineage = replace(base.core.lineage, forced=base.core.lineage.forced + 1)
     version, origin = say_version(lineage, view), other.core.last_change
@@ -85,6 +95,8 @@ def adopt_configuration(base: Photograph, other: Photograph, view: str, wall_ms:
     configuration, ancestry = other.configuration, combine(other.ancestry, base.ancestry)
     if has_node_changes:
         configuration, ancestry = with_nodes_of(configuration, base.configuration), base.ancestry
+    if (turned := keep_drbd_primaries(configuration, _find_promoted(base))) != configuration:
+        configuration, ancestry = turned, base.ancestry
     # A client that retries one of the adopted changes must be told that it was applied.
     known = dict(base.answers)
     answers = [
