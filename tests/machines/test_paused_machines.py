@@ -109,13 +109,19 @@ def check_files(node: Member, *books: Path) -> None:
     assert wanted and wanted - set(done(node, f"ls {FOLDER}").split()) == set()
 
 
-def resume_until_reset(lab: Lab, node: Member, notes: Path) -> None:
-    """Resume a stale node while a client writes to it, as one without an ARP entry may."""
+def resume_until_reset(lab: Lab, node: Member, notes: Path) -> bool:
+    """Resume a stale node while a client writes to it, as one without an ARP entry may.
+
+    Return whether `softdog` has reset it. After a jump of the clock, that can happen before any
+    process has run, and then nothing records the reason.
+    """
     before, fired = boots(lab, node.name), lab.console(node.name).count(SOFTDOG_FIRES)
 
+    def has_fired() -> bool:
+        return lab.console(node.name).count(SOFTDOG_FIRES) > fired
+
     def is_reset() -> bool:
-        has_fired = lab.console(node.name).count(SOFTDOG_FIRES) > fired
-        return has_fired or boots(lab, node.name) > before
+        return has_fired() or boots(lab, node.name) > before
 
     with client(lab, node.address, notes):
         lab.thaw(node.name)
@@ -123,6 +129,7 @@ def resume_until_reset(lab: Lab, node: Member, notes: Path) -> None:
     if boots(lab, node.name) == before:
         lab.crash(node.name)  # User-mode Linux can get stuck in a restart from an interrupt.
         lab.boot(node.name)
+    return has_fired()
 
 
 @pytest.fixture(scope="class")
@@ -150,7 +157,7 @@ class TestDrbd:
             lab.pause(paused, stops_clock=clock == "stopped")
             writer.wait_for_more()
             healthy = invocation(partner)
-            resume_until_reset(lab, node, books[1])
+            is_by_softdog = resume_until_reset(lab, node, books[1])
             wait_for(partner, "crm_mon -1", BOTH_ONLINE)
             wait_for(partner, "drbdadm dstate data", "^UpToDate/UpToDate")
             wait_until(lambda: "drbd-fence" not in done(partner, "pcs constraint --full"), "DRBD")
@@ -159,7 +166,7 @@ class TestDrbd:
         assert boots(lab, partner.name) == partners_boots
         check_files(partner, *books)
         assert "Split-Brain" not in done(partner, "dmesg")
-        assert find_reset(partner, paused)
+        assert (is_by_softdog and clock == "jump") or find_reset(partner, paused)
 
     def test_returning_node_does_not_take_the_service_from_one_that_was_forced_to_go_on(
         self, lab: Lab, tmp_path: Path
