@@ -5,6 +5,7 @@ from shlex import join
 
 from paceline.cib.fencing.devices import devices_for, levels_for
 from paceline.cib.fencing.paused_guests import RESERVATION_AGENTS, Exposure
+from paceline.cib.fencing.shared_disks import is_network_share
 from paceline.model.configuration import Configuration
 from paceline.model.health.problem import Remedy
 from paceline.model.identifiers import NodeName
@@ -40,6 +41,8 @@ def protection_remedies(
         return (_use_device(configuration, node, unused[0].id),)
     own = [each for each in devices if each.agent_type in RESERVATION_AGENTS]
     disks = list(dict.fromkeys(each.device or "DISK" for each in exposure.uncovered(own)))
+    if any(map(is_network_share, disks)):
+        return (hypervisor,)
     if own and disks:
         add = join(("pcs", "stonith", "update-scsi-devices", own[0].id, "add", *disks))
         return Remedy(text=f"Add the disk to {own[0].id}, by this name", command=add), hypervisor

@@ -94,7 +94,9 @@ def test_kind_of_another_package_is_judged_by_its_resources(tmp_path, folder):  
     install(folder, PLUGIN)
     cluster = guests(tmp_path, SBD, ENABLE)
     assert REFUSAL in cluster.refused(f"paceline service add own --disk {DISK}")
-    cluster.run("paceline service add own --disk nas:/export")
+    refusal = cluster.refused("paceline service add own --disk nas:/export")
+    assert "cannot use nas:/export" in refusal and "fence_scsi" not in refusal
+    cluster.run("paceline service add own --disk /dev/drbd0")
     assert REFUSAL in cluster.refused(f"paceline service update own --disk {DISK}")
 
 

@@ -52,6 +52,11 @@ class SharedDisk(NamedTuple):
     device: str = ""
 
 
+def is_network_share(device: str) -> bool:
+    """Say whether a file system's device is that of NFS, SMB or the like."""
+    return ":/" in device or device.startswith("//")
+
+
 def find_shared_disks(configuration: Configuration) -> Iterator[SharedDisk]:
     """Yield the configured resources that are on shared storage."""
     for top in configuration.resources:
@@ -75,13 +80,12 @@ def find_disk(
     if agent.agent_class != "ocf" or agent.agent_type not in _DEVICE_PARAMETERS:
         return None
     device = parameters.get(_DEVICE_PARAMETERS[agent.agent_type], "").strip()
-    is_remote = ":/" in device or device.startswith("//")
     is_path = device.startswith("/") and not device.startswith(("/dev/", "//"))
     if is_path or device.startswith("/dev/drbd"):
         return None  # The resource that mounts a file's or folder's disk stands for it.
     if agent.agent_type == "Filesystem" and not _mounts_shared_disk(top, parameters):
         return None
-    if is_remote or _PLAIN_DISK.fullmatch(device):
+    if is_network_share(device) or _PLAIN_DISK.fullmatch(device):
         return SharedDisk(resource, device)
     return None if top and _follows_drbd(configuration, top) else SharedDisk(resource)
 
