@@ -131,7 +131,7 @@ def test_two_nodes_with_a_quorum_device_count_on_watchdogs() -> None:
     bus = guarded("worker1", "worker2", votes=2, device_votes=1)
     bus.crash("worker1")
     bus.settle()
-    bus.tick(9900)
+    bus.tick(10_650)  # The device's shortest heartbeat adds 750 ms to this short wait.
     assert starts(bus, "worker2") == 0
     bus.tick(200)
     assert starts(bus, "worker2") == 1

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from test_elected_roles import FIRST, cluster, successor_of
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools"))
 
@@ -61,8 +62,10 @@ def test_contributions_add_up_to_the_score_when_cluster_is_random(seed: int) -> 
 
 
 def _reasons() -> Iterator[str]:
-    for folder in CASES:
-        for table in score_tables(_case(folder)):
+    deposed = cluster({"n1": FIRST, "n2": successor_of("n1")}, ("n1", "n2"))
+    _check(deposed)
+    for snapshot in (*map(_case, CASES), deposed):
+        for table in score_tables(snapshot):
             for reason in table.reasons:
                 assert contribution_text(reason)
                 yield reason.code

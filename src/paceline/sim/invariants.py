@@ -588,10 +588,13 @@ class Judge:
     def check_same(self, machines: list[Machine]) -> None:
         """S5 at the end: all replicas know the same."""
         seen: dict[bytes, str] = {}
+        is_mixed = len({type(each.daemon.replica) for each in machines if each.daemon}) > 1
         for machine in machines:
             if machine.daemon is None:
                 continue
             status = structs.replace(machine.daemon.replica.status(), now_ms=0, local_node="")
+            if is_mixed:  # Each daemon works this out for itself, and 0.7.0 does not.
+                status = structs.replace(status, pausable=())
             seen.setdefault(msgspec.json.encode(status), machine.name)
         if len(seen) > 1:
             self.accuse(

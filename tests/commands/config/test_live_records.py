@@ -215,7 +215,8 @@ def test_exports_and_comparisons_have_the_setting_and_no_record(cluster):
     backup = read_archive((cluster.folder / "then.tar.bz2").read_bytes())
     texts.append(serialize(backup.cib).decode())
     cluster.environment["CIB_shadow"] = "then"
-    texts.append(cluster.run("crm_shadow --diff", 1))
+    # The later election has also changed the status, which comes last.
+    texts.append(cluster.run("crm_shadow --diff", 1).partition('path="/cib/status')[0])
     for text in texts:
         assert SETTING[1] in text
         assert [name for _, name in THEN if name in text] == []
