@@ -1,5 +1,6 @@
 """A reset comes before the services start elsewhere, and the node says afterwards what happened."""
 
+import json
 import re
 from collections.abc import Iterator
 
@@ -103,6 +104,25 @@ def test_node_says_that_its_daemon_hung_and_the_history_has_the_whole_downtime(l
     assert any(abs(int(each) - down_ms) < 1000 * RESET_S for each in outages)
 
 
+def first_commands(lab: Lab, node: str) -> dict[str, str]:
+    listed = json.loads(ask(lab, "paceline problem list --json", node))["problems"]
+    return {x["id"]: x["remedies"][0]["command"] for x in listed if x["code"].startswith("recent")}
+
+
+@pytest.mark.expects("node loss", "paceline")
+def test_reset_without_a_listed_fencing_is_reported_until_it_is_cleared(lab: Lab) -> None:
+    cured_on = {"recently-reset:worker3": "worker1"}
+    wait_until_whole(lab)
+    ask(lab, DAEMON.format("STOP"), VICTIM)
+    wait_for_failover(lab)
+    ask(lab, "pcs stonith history cleanup")
+    lab.boot_fenced(VICTIM)
+    for name, node in cured_on.items():
+        wait_for(lab, "paceline problem list --json", name, node)
+        ask(lab, first_commands(lab, node)[name], node)
+    wait_until(lambda: not any(first_commands(lab, x.name) for x in lab.nodes), "no warning")
+
+
 @pytest.mark.expects("node loss")
 def test_node_that_resets_itself_says_why(lab: Lab) -> None:
     wait_until_whole(lab)
@@ -113,6 +133,3 @@ def test_node_that_resets_itself_says_why(lab: Lab) -> None:
     lab.heal()
     said = wait_for(lab, f"paceline why {VICTIM}", f"{VICTIM} reset itself at")
     assert "no-quorum-policy=fence" in said
-    ask(lab, "pcs stonith history cleanup")
-    for node in ("worker1", VICTIM):
-        wait_for(lab, "paceline overview | grep -c 'has rejoined'; :", "0", node)

@@ -176,8 +176,9 @@ class TestDrbd:
         wait_for(first, "pcs constraint --full", "drbd-fence-by-handler")
         lab.crash(first.name)
         lab.boot(survivor.name)
-        wait_for(survivor, "crm_mon -1", "Unpromoted")
+        wait_for(survivor, "crm_mon -1", "Failed Fencing Actions")
         done(survivor, f"pcs stonith confirm {first.name} --force")
+        wait_for(survivor, "crm_mon -1", "Unpromoted")
         done(survivor, "drbdadm primary --force data; drbdadm secondary data; pcs resource refresh")
         with client(lab, ADDRESS, tmp_path / "address") as writer:
             writer.wait_for_more()

@@ -19,6 +19,7 @@ TABLES = {
     "lab/test_advice_live.py": "CASES",
     "lab/test_advice_under_systemd.py": "CASES",
     "lab/test_lost_redundancy.py": "cured_on",
+    "lab/test_watchdog_resets.py": "cured_on",
 }
 """Dictionaries of cases. A case begins with its code, or is listed under the problem's id."""
 
