@@ -9,12 +9,10 @@ from collections.abc import Mapping
 
 from lxml import etree
 
-from paceline.cib.tree import parse_cib
+from paceline.cib.tree import find_by_id, parse_cib
 
-_PERMITTED_NODES = (
-    "configuration/constraints/rsc_location[starts-with(@id, 'drbd-fence-by-handler-')]"
-    "/rule/expression[@attribute='#uname'][@operation='ne']"
-)
+_HANDLER_PREFIX = "drbd-fence-by-handler-"
+_PERMITTED_NODE = "rule/expression[@attribute='#uname'][@operation='ne']"
 
 
 def keep_drbd_primaries(document: bytes, promoted: Mapping[str, frozenset[str]]) -> bytes:
@@ -25,11 +23,14 @@ def keep_drbd_primaries(document: bytes, promoted: Mapping[str, frozenset[str]])
     """
     root = parse_cib(document)
     is_changed = False
-    for expression in root.xpath(_PERMITTED_NODES):
-        clone = expression.getparent().getparent().get("rsc")
-        primitives = root.xpath("configuration/resources/*[@id=$id]//primitive/@id", id=clone)
-        nodes = {node for each in primitives for node in promoted.get(each, ())}
-        if len(nodes) == 1 and expression.get("value") not in nodes:
-            expression.set("value", *nodes)
-            is_changed = True
+    for constraint in root.iterfind("configuration/constraints/rsc_location"):
+        if not constraint.get("id", "").startswith(_HANDLER_PREFIX):
+            continue
+        clone = find_by_id(root, constraint.get("rsc", ""))
+        primitives = () if clone is None else clone.iter("primitive")
+        nodes = {node for each in primitives for node in promoted.get(each.get("id", ""), ())}
+        for expression in constraint.iterfind(_PERMITTED_NODE):
+            if len(nodes) == 1 and expression.get("value") not in nodes:
+                expression.set("value", *nodes)
+                is_changed = True
     return etree.tostring(root) if is_changed else document
