@@ -6,6 +6,7 @@ from tests.commands.service.hosts_with_postgresql import publish
 from tests.commands.service.test_postgresql_failover import added, snapshot
 from tests.services.still_cluster import StillCluster
 
+from paceline.cib.parse.document import read_configuration
 from paceline.model.postgresql.report import FAILOVER_REASONS, Fault, Phase
 from paceline.model.service.observation import Outcome
 from paceline.model.snapshot import Snapshot
@@ -80,8 +81,12 @@ def test_hang_or_second_crash_moves_only_the_primary_that_had_it(tmp_path):
         ("node2", "2", hang, ""),
     ):
         record = f"timeline={elected[-1]} system=1 time=1 elected"
-        cluster.run(f"pcs node attribute {elected} 'pg-election={record}' --force")
         still, failures = watched(cluster), [("fail-count-pg#monitor_5000", count)]
+        # Only in a file, because the cluster would at once demote a primary that has lost.
+        cluster.run("pcs cluster cib elected.xml")
+        cluster.run(f"pcs -f elected.xml node attribute {elected} 'pg-election={record}' --force")
+        configuration = read_configuration(cluster.files.read("elected.xml").encode())
+        still.snapshot = Snapshot(configuration=configuration, status=still.snapshot.status)
         change_primary(still, failures, task="monitor", rc=1, exit_reason=reason)
         assert still.wait(8).mark("node1") == mark
         assert not still.mark("node3")

@@ -65,6 +65,7 @@ def cluster(tmp_path):
     cluster = Cluster(tmp_path)
     cluster.without_database = next_checkpoint(cluster)
     cluster.run(ADD)
+    cluster.run("paceline service switchover pg node2")  # The last election will name that node.
     cluster.run("paceline service check failover pg off")  # Its rule mentions the promotion score.
     cluster.run("pcs resource create other ocf:heartbeat:pgsql promotable --disabled")
     record(cluster, THEN | {SETTING: "then"})
@@ -215,8 +216,7 @@ def test_exports_and_comparisons_have_the_setting_and_no_record(cluster):
     backup = read_archive((cluster.folder / "then.tar.bz2").read_bytes())
     texts.append(serialize(backup.cib).decode())
     cluster.environment["CIB_shadow"] = "then"
-    # The later election has also changed the status, which comes last.
-    texts.append(cluster.run("crm_shadow --diff", 1).partition('path="/cib/status')[0])
+    texts.append(cluster.run("crm_shadow --diff", 1))
     for text in texts:
         assert SETTING[1] in text
         assert [name for _, name in THEN if name in text] == []
