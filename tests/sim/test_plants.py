@@ -26,19 +26,19 @@ FOUND_BY = {
     "late-results": ("S10", 1),
     "lingering-agents": ("S1", 14),
     "lone-majority": ("S4", 8),
-    "lost-answers": ("L5", 2),
+    "lost-answers": ("L5", 1),
     "moody-planner": ("S6", 3),
     "new-names": ("S9", 1),
     "new-tongue": ("L1", 2),
     "no-compare": ("S4", 1),
     "no-fence": ("S13", 2),
     "own-order": ("S5", 1),
-    "quiet-stall": ("S2", 30),
+    "quiet-stall": ("S2", 31),
     "same-life": ("S3", 8),
     "stale-plan": ("S13", 37),
     "still-armed": ("N2", 3),
     "trusting-fence": ("S3", 2),
-    "well-fed": ("S3", 3),
+    "well-fed": ("S3", 10),
 }
 """The promise that a plant breaks, and the first seed that shows it."""
 SCRIPTED = {"forgotten-failures", "forgotten-promise"}
