@@ -199,7 +199,8 @@ class Paceline:
     def set_up(self, database: Database) -> None:
         """Make the cluster and the service."""
         set_up_paceline(database.lab, is_tuned=self._is_tuned)
-        database.add("--rejoin=auto", *(["--synchronous"] if self.is_synchronous else []))
+        mode = "synchronous" if self.is_synchronous else "asynchronous"
+        database.add("--rejoin=auto", f"--mode={mode}")
 
     def rejoin(self, lab: Lab, node: Member) -> None:
         """Do nothing: fencing has rebooted the node, and the cluster starts at boot."""

@@ -35,7 +35,7 @@ def test_dialogue_and_web_ui_propose_the_adaptive_mode() -> None:
         one, add = lab.nodes[0], "paceline service add postgresql db"
         with closing(Terminal(one, f"{add} --address {ADDRESS}/24 --dry-run", "xterm")) as script:
             script.sees("ended 0")
-            assert b"the mode is asynchronous" in script.sent
+            assert b"synchronous=adaptive" in script.sent
         with signed_in(lab, address="#add-service/postgresql") as browser:
             browser.fill("[name=address]", f"{ADDRESS}/24")
             browser.check_view("add-service-postgresql")

@@ -24,7 +24,7 @@ def database() -> Iterator[Database]:
     with CheckedLab("pgp", **options) as lab, lab.booting_at_once():
         database = Database(lab, has_witness=True)
         database.set_up_cluster()
-        database.add("--mode=adaptive", "--rejoin=auto")
+        database.add("--rejoin=auto")
         with database.clients():
             yield database
 

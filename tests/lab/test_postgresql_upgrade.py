@@ -17,6 +17,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.
 AGENTS = "/usr/lib/ocf/resource.d"
 DATA = f"/var/lib/postgresql/{paf_guide.VERSION}/db"
 VERIFIED = f"cat {DATA}/paceline.verified"
+GUARANTEE = "pcs node attribute worker1 | grep 'exact copies' || true"
 OLD = """set -e
 mkdir /root/paceline-old && base64 -d | tar -xz --no-same-owner -C /root/paceline-old
 cp -a {agents} /root/agents && mkdir /root/agents/paceline && mount --bind /root/agents {agents}
@@ -84,17 +85,21 @@ def test_service_of_the_previous_release_is_upgraded_node_by_node_without_a_rest
                 if node == "worker2":
                     refusal = lab.node(node).shell("paceline service set db work_mem=9MB")
                     assert "worker1 is of an older release" in refusal.err
+            # A service that never chose a mode becomes adaptive.
+            wait_for("commits that wait", lambda: database.ask("show synchronous_standby_names"))
+            wait_for("their guarantee", lambda: "copies=2" in database.shell("worker1", GUARANTEE))
             database.shell("worker1", "paceline service set db work_mem=9MB")
             assert (database.ask("show work_mem"), database.postmasters()) == ("9MB", before)
             shown = json.loads(
                 database.shell("worker1", "paceline service show db --output-format=json")
             )
             assert (shown["max_lag_bytes"], shown["warnings"]) == (None, [])
+            assert shown["mode"] == ("synchronous" if mode == "true" else "adaptive")
             database.strike(lambda: lab.crash("worker1"))
             lab.boot_fenced("worker1")
             assert database.wait_until_whole() == "worker2"
             database.wait_for_commits()
-            assert database.judge(0 if mode == "true" else 10_000) == []
+            assert database.judge() == []
 
 
 def test_primary_that_a_diverged_node_has_misled_waits_again_after_the_upgrade() -> None:

@@ -66,6 +66,7 @@ from paceline.daemon.checking import (
     check_services_known,
     check_watchdog_timeout,
 )
+from paceline.daemon.database_mode import keep_default_mode
 from paceline.daemon.device_checks import DeviceChecks
 from paceline.daemon.driver import Driver
 from paceline.daemon.engine_link import EngineLink
@@ -592,6 +593,7 @@ class Daemon:
             asyncio.ensure_future(self._address_watch.run(driver, self._survey.networks)),
             asyncio.ensure_future(devices.run(driver, identity)),
             asyncio.ensure_future(AbandonedChanges(driver, answerer, self._notes.say).run()),
+            asyncio.ensure_future(keep_default_mode(driver, answerer, self._notes)),
             asyncio.ensure_future(addresses.follow(repair_policy(driver, self._notes))),
             asyncio.ensure_future(reporter.run(lambda why: self._notes.say("error", "bug", why))),
         ]

@@ -72,6 +72,11 @@ class SteppedReplica(DrivenReplica, Protocol):
         ...
 
     @property
+    def level(self) -> int:
+        """The feature level at which the cluster works."""
+        ...
+
+    @property
     def last_entry(self) -> str:
         """The kind of the entry that was delivered last."""
         ...

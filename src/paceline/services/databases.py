@@ -109,6 +109,11 @@ class Database:
         """Whether there is a primary that has reported."""
         return self.primary in self.reports
 
+    @property
+    def with_older_agent(self) -> list[str]:
+        """The nodes whose agent has not shown that it knows today's parameters."""
+        return sorted(node for node, report in self.reports.items() if not report.since_s)
+
     def row(self, node: str) -> Standby:
         """Return a standby as the primary saw it at its last check."""
         rows = self.reports[self.primary].standbys if self.is_observed else ()
@@ -223,7 +228,7 @@ def database_in(configuration: Configuration, clone: str) -> str:
 
 def read_databases(configuration: Configuration, status: ClusterStatus) -> list[Database]:
     """Return the PostgreSQL services."""
-    found = list(_primitives(configuration))
+    found = list(find_parameters(configuration))
     serving = serving_in(status) if found else {}
 
     def places(name: str, *, is_promotion: bool) -> frozenset[str]:
@@ -282,7 +287,18 @@ def _reports(status: ClusterStatus, resource: str) -> Iterator[Report]:
                 yield convert(each, Report)
 
 
-def _primitives(configuration: Configuration) -> Iterator[tuple[str, str, dict[str, str]]]:
+def would_restart(status: ClusterStatus, resource: str) -> bool:
+    """Say whether a change of any parameter would restart a database, until it is probed again.
+
+    A start or a probe notes which parameters the agent can reload, and release 0.3.0 had none.
+    """
+    rows = (x for node in status.nodes for x in node.history if base_name(x.resource) == resource)
+    active = (x for x in rows if not x.interval_ms and x.task != "stop" and x.rc in (0, 8))
+    return any(x.agent_type == "paf" and not x.restart_digest for x in active)
+
+
+def find_parameters(configuration: Configuration) -> Iterator[tuple[str, str, dict[str, str]]]:
+    """Yield each database's id, that of its clone, and its parameters."""
     for top in configuration.resources:
         for each in primitives_in((top,)):
             if is_database(each):

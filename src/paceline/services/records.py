@@ -24,9 +24,14 @@ from paceline.model.service.services import TIMER_PREFIX, Service
 from paceline.model.stateless import is_marked
 
 
+def options_text(service: Service) -> str:
+    """Return a service's options as its record has them."""
+    return shlex.join(f"{name}={value}" for name, value in service.answers.items() if value)
+
+
 def record_of(service: Service) -> tuple[str, ...]:
     """Return the `NAME=VALUE` arguments that record a service on its main resource."""
-    options = shlex.join(f"{name}={value}" for name, value in service.answers.items() if value)
+    options = options_text(service)
     return (
         f"{SERVICE}={service.name}",
         f"{KIND}={service.kind}",

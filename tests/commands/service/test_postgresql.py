@@ -188,7 +188,7 @@ def test_switchover_names_the_slots_that_stay_behind(cluster: Cluster) -> None:
 def test_only_a_new_asynchronous_service_gets_a_limit_on_lag(cluster: Cluster) -> None:
     assert "is not a size" in cluster.refused(f"{ADD} --max-lag much")
     assert "contradicts" in cluster.refused(f"{ADD} --synchronous --mode adaptive")
-    cluster.run(ADD)
+    cluster.run(f"{ADD} --mode asynchronous")
     assert cluster.shown()["max_lag_bytes"] == 1 << 20
     cluster.run("paceline service update pg --max-lag none")
     assert cluster.shown()["max_lag_bytes"] is None
@@ -275,7 +275,7 @@ def test_mode_can_be_changed_while_a_node_is_down(cluster: Cluster) -> None:
 
 @pytest.mark.parametrize("command", ["overview", "service show pg", "service list"])
 def test_cut_off_primary_does_not_deny_a_takeover(cluster: Cluster, command: str) -> None:
-    cluster.run(ADD)
+    cluster.run(f"{ADD} --mode asynchronous")
     as_primary(cluster)
     assert "between the loss of contact and the fencing" in cluster.shown()["mode_text"]
     cluster.run("pcs property set no-quorum-policy=freeze")
@@ -285,21 +285,21 @@ def test_cut_off_primary_does_not_deny_a_takeover(cluster: Cluster, command: str
     assert "standby could take over" not in said
 
 
+@pytest.mark.safety("0.8.0")
 @pytest.mark.parametrize(
     ("options", "mode"),
     [
         ("", "adaptive"),
         ("--synchronous", "synchronous"),
         ("--max-lag 1MB", "asynchronous"),
-        ("--address 192.168.222.60/24", "asynchronous"),
+        ("--address 192.168.222.60/24", "adaptive"),
     ],
 )
-def test_dialogue_proposes_adaptive_and_a_script_is_told_what_it_can_lose(
+def test_dialogue_and_script_get_the_adaptive_mode_unless_they_choose(
     cluster: Cluster, options: str, mode: str
 ) -> None:
     cluster.files.write("answers", "192.168.222.60/24\n\n")
-    said = cluster.run(f"paceline service add postgresql pg {options} < answers")
-    assert said.count("can lose the lag, at most 1MB") == (mode == "asynchronous")
+    cluster.run(f"paceline service add postgresql pg {options} < answers")
     for again in (ADD, "paceline service update pg --rejoin auto"):
         assert "can lose" not in cluster.run(again)
     assert cluster.shown()["mode"] == mode

@@ -61,7 +61,7 @@ from paceline.commands.service.recipe import (
     address_resources,
     endpoint,
 )
-from paceline.display.databases import UNTIL_FENCED, loss_text, parse_size, size_text
+from paceline.display.databases import UNTIL_FENCED, parse_size, size_text
 from paceline.model.corosync.corosync_conf import read_nodes
 from paceline.model.errors import InvalidRequestError
 from paceline.model.postgresql.attributes import AGENT, FIRST_START, REPLACE_DATA
@@ -101,6 +101,7 @@ def plan(job: Job) -> Plan:
             "bin-dir": found.bin_dir,
             "data-dir": found.data_dir,
             "port": port,
+            "mode": _recorded_mode(job),
             "synchronous": job.answers["synchronous"] * (_mode(job) is Mode.SYNCHRONOUS),
             "max-lag": _lag_limit(job),
         },
@@ -148,9 +149,15 @@ def _examine(job: Job, found: Survey, node: str) -> None:
 
 
 def _mode(job: Job) -> Mode:
-    return Mode(
-        job.answers["mode"] or ("synchronous" if job.answers["synchronous"] else "asynchronous")
-    )
+    """A record without a mode is asynchronous, until `services.database_mode` changes it."""
+    if job.answers["mode"] or job.answers["synchronous"]:
+        return Mode(job.answers["mode"] or Mode.SYNCHRONOUS)
+    return Mode.ASYNCHRONOUS if job.is_configured or job.answers["max-lag"] else Mode.ADAPTIVE
+
+
+def _recorded_mode(job: Job) -> str:
+    is_decided = not job.is_configured or job.request.has("max-lag")
+    return _mode(job) if is_decided and not job.answers["synchronous"] else job.answers["mode"]
 
 
 def _lag_limit(job: Job) -> str:
@@ -181,13 +188,7 @@ def _check_mode(job: Job) -> None:
         job.request.findings.warn("two-nodes", f"{message}. {advice}")
     if _mode(job) is Mode.ADAPTIVE and len(job.nodes) == 2:
         warn_of_shared_power(job)
-    limit = _lag_bytes(job)
-    if not (job.is_configured or job.answers["mode"] or job.answers["synchronous"]):
-        job.request.findings.warn(
-            "default-mode",
-            f"the mode is asynchronous, so {loss_text(int(limit) if limit else None)}. "
-            "To prevent that, use --mode adaptive",
-        )
+    _lag_bytes(job)
 
 
 def _check_later_options(job: Job) -> None:
@@ -406,8 +407,8 @@ RECIPE = Recipe(
             name="mode",
             label="Replication mode",
             help="A commit waits for a majority of the nodes (synchronous), for a majority only "
-            "while it streams (adaptive), or for no standby (asynchronous, the default in a "
-            f"script). An asynchronous failover can lose the lag, {UNTIL_FENCED}",
+            "while it streams (adaptive, the default), or for no standby (asynchronous). "
+            f"An asynchronous failover can lose the lag, {UNTIL_FENCED}",
             type=OptionType.CHOICE,
             choices=tuple(Mode),
             proposed=Mode.ADAPTIVE,
@@ -425,8 +426,8 @@ RECIPE = Recipe(
             label="Limit on lag",
             is_advanced=True,
             help="How far an asynchronous standby may lag at the last monitor, and still be "
-            "promoted: a size (1MB by default), or none. A failover can lose the lag, "
-            f"{UNTIL_FENCED}",
+            "promoted: a size (1MB by default), or none. It implies --mode asynchronous. "
+            f"A failover can lose the lag, {UNTIL_FENCED}",
         ),
         Option(
             name="rejoin",

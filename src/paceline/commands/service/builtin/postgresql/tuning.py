@@ -23,7 +23,6 @@ from paceline.commands.service.builtin.postgresql.replication import (
 from paceline.commands.service.builtin.postgresql.roles import find_database_job
 from paceline.commands.service.recipe import Job
 from paceline.model.errors import refusal
-from paceline.model.identifiers import base_name
 from paceline.model.postgresql.attributes import AGENT
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.own_settings import find_conflict, parse_rules, parse_settings
@@ -31,7 +30,7 @@ from paceline.model.rights import Right
 from paceline.model.secrecy.secret_names import secret_values
 from paceline.model.temporary_change import Purpose
 from paceline.ports.host_calls import HostChanged, RunProgram
-from paceline.services.databases import Database
+from paceline.services.databases import Database, would_restart
 
 
 def set_settings(request: Request, ports: Ports) -> Outcome:
@@ -129,7 +128,7 @@ def _validate(job: Job, node: str, values: Mapping[str, str]) -> HostChanged:
 
 def check_release(job: Job, database: Database) -> None:
     """Raise InvalidRequestError if a node's agent would not know the new parameters."""
-    if older := sorted(node for node, report in database.reports.items() if not report.since_s):
+    if older := database.with_older_agent:
         raise refusal(
             "old-release",
             f"the agent on {', '.join(older)} is of an older release, or has not reported yet",
@@ -152,14 +151,8 @@ def check_agents_know(job: Job, options: Sequence[str]) -> None:
 
 
 def prepare_reload(job: Job) -> None:
-    """Let the cluster learn which parameters the agent takes over without a restart.
-
-    It notes that at a start or a probe, and release 0.3.0 had no such parameters.
-    """
-    nodes = status_of(job.ports.cib.read(), job.ports.now_ms()).nodes
-    rows = (row for node in nodes for row in node.history if base_name(row.resource) == job.name)
-    active = (x for x in rows if not x.interval_ms and x.task != "stop" and x.rc in (0, 8))
-    if any(x.agent_type == "paf" and not x.restart_digest for x in active):
+    """Let the cluster learn which parameters the agent takes over without a restart."""
+    if would_restart(status_of(job.ports.cib.read(), job.ports.now_ms()), job.name):
         job.steps.run("resource", "refresh", job.name)
         if not job.steps.is_dry_run:
             wait_for_resources(job.request, job.ports, STREAM_WAIT_MS, [job.name], lambda _: True)

@@ -1,0 +1,83 @@
+"""Make a stored database adaptive if nobody has chosen its mode.
+
+Until 0.7.0 such a service was asynchronous, and its record names no mode. It names the default
+limit on lag, so only another limit shows a choice. A setting that lets commits through without a
+standby is a choice too.
+"""
+
+from collections.abc import Collection
+from dataclasses import replace
+
+from paceline.cib.diff.preserve import with_comments
+from paceline.cib.edit.resources import iterate_resources, primitives_of
+from paceline.cib.nvsets import update_first_set
+from paceline.cib.options.service_meta import OPTIONS
+from paceline.cib.parse.document import read_configuration
+from paceline.cib.tree import parse_cib
+from paceline.model.configuration import Configuration
+from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT, MODE_VALUES, Mode, read_policy
+from paceline.model.postgresql.own_settings import find_conflict, parse_settings
+from paceline.model.service.services import Service
+from paceline.model.status import ClusterStatus, NodeKind
+from paceline.services.databases import find_parameters, read_databases
+from paceline.services.records import options_text, read_services
+
+_RECORDED_LIMIT = "1MB"
+
+
+def find_without_mode(configuration: Configuration) -> dict[str, Service]:
+    """Return the services that are asynchronous only by default, by their database's id."""
+    services = {each.resources[0]: each for each in read_services(configuration).values()}
+    return {
+        name: services[top]
+        for name, top, parameters in find_parameters(configuration)
+        if top in services and not _is_chosen(services[top], parameters)
+    }
+
+
+def _is_chosen(service: Service, parameters: dict[str, str]) -> bool:
+    policy, answers = read_policy(parameters), service.answers
+    try:
+        settings = parse_settings(parameters.get("settings", ""))
+    except ValueError:
+        return True
+    return bool(
+        service.built_in_kind != "postgresql"
+        or answers.get("mode")
+        or answers.get("synchronous")
+        or answers.get("max-lag", _RECORDED_LIMIT) != _RECORDED_LIMIT
+        or policy.mode is not Mode.ASYNCHRONOUS
+        or policy.lag_bytes_max not in (None, LAG_BYTES_DEFAULT)
+        or find_conflict(settings, is_synchronous=True)
+    )
+
+
+def find_due(configuration: Configuration, status: ClusterStatus) -> list[str]:
+    """Return those that may change now: all nodes are online, and their agents know the mode.
+
+    A node that is away may not be upgraded yet, and until then the user can still choose.
+    """
+    members = (each for each in status.nodes if each.kind is NodeKind.MEMBER)
+    if not all(each.is_online for each in members):
+        return []
+    names = find_without_mode(configuration)
+    return [
+        each.name
+        for each in read_databases(configuration, status)
+        if each.name in names and not each.with_older_agent
+        if each.running <= each.reports.keys()
+    ]
+
+
+def with_adaptive_mode(running: bytes, databases: Collection[str]) -> bytes | None:
+    """Return the configuration after `service update --mode adaptive`; None if none needs it."""
+    root = parse_cib(running)
+    found = find_without_mode(read_configuration(root))
+    services = {found[name].resources[0]: found[name] for name in databases if name in found}
+    parameters = {"synchronous": MODE_VALUES[Mode.ADAPTIVE], "max_lag": ""}
+    for clone in [each for each in iterate_resources(root) if each.get("id") in services]:
+        service = services[clone.get("id", "")]
+        chosen = replace(service, answers={**service.answers, "mode": Mode.ADAPTIVE, "max-lag": ""})
+        update_first_set(root, clone, "meta_attributes", {OPTIONS: options_text(chosen)})
+        update_first_set(root, primitives_of(clone)[0], "instance_attributes", parameters)
+    return with_comments(root, running) if services else None
