@@ -64,6 +64,8 @@ def device(kind, disks=""):
         ("Filesystem", {"device": "/dev/mapper/mpatha", "fstype": "lustre"}, True),
         ("Filesystem", {"device": "/dev/sdb1", "fstype": "fuseblk"}, True),
         ("Filesystem", {"device": "/srv/a", "fstype": "none", "options": "bind"}, False),
+        ("Filesystem", {"device": "/srv/image", "fstype": "xfs", "options": "ro,loop"}, False),
+        ("Filesystem", {"device": "/srv/link-to-disk", "fstype": "xfs"}, True),
         ("pgsql", {"pgdata": "/var/lib/pgsql"}, False),
     ],
 )
@@ -88,6 +90,14 @@ def test_volumes_that_must_run_with_drbd_are_on_it_but_a_plain_disk_is_not(score
     )
     resources = drbd, volumes, Group(id="mounts", members=mounts)
     assert exposed(*resources, constraints=constraints) == expected
+
+
+@pytest.mark.parametrize(("unit", "expected"), [("srv.mount", ["r"]), ("nginx", [])])
+def test_mount_unit_hides_its_disk(unit, expected):
+    mount = Primitive(id="r", agent=Agent(agent_class="systemd", agent_type=unit))
+    assert exposed(mount) == expected
+    assert exposed(records=[Activation(resource="r", agent=mount.agent)]) == expected
+    assert exposed(Clone(id="c", child=mount)) == []
 
 
 def test_ban_spares_a_node_only_without_a_record():

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from paceline.cib.fencing.agents import Levels
 from paceline.cib.fencing.devices import KDUMP, SELF_FENCING_AGENTS, FenceDevice, levels_for
-from paceline.cib.fencing.shared_disks import SharedDisk, find_disk, find_shared_disks
+from paceline.cib.fencing.shared_disks import SharedDisk, find_disk, find_shared_disks, may_use_disk
 from paceline.cib.fencing.unfencing_marks import DISKS
 from paceline.model.activation import Activation
 from paceline.model.configuration import (
@@ -170,7 +170,7 @@ def _disks_of(
 ) -> Iterator[SharedDisk]:
     """A record's own definition counts, because the resource may since be changed or deleted."""
     name = base_name(record.resource)
-    if record.agent.agent_class != "ocf":
+    if not may_use_disk(record.agent):
         return
     top = (find_with_parents(configuration.resources, name) or (None,))[-1]
     if record.parameters is None and top is not None:

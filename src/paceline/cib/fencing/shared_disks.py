@@ -13,7 +13,6 @@ from paceline.model.configuration import (
     ColocationConstraint,
     Configuration,
     ConfiguredResource,
-    Primitive,
     find_effective_primitive,
 )
 from paceline.model.plan import Agent
@@ -37,6 +36,8 @@ _DEVICE_PARAMETERS: Mapping[str, str] = {
 """The OCF agents that write to block devices, each with the parameter that names one, if any."""
 _WITHOUT_DISK = ("tmpfs", "overlay", "overlayfs", "none", "zfs")
 """File systems without storage of their own. The resource of its pool stands for ZFS."""
+_NO_BLOCK_DEVICE = frozenset({"bind", "rbind", "loop"})
+"""Without one of these options, a path outside `/dev` is a link to a block device."""
 _CLUSTER_FILE_SYSTEMS = ("gfs2", "ocfs2", "cvfs")
 _PLAIN_DISK = re.compile(
     r"/dev/((sd|vd|xvd|dasd)[a-z]+\d*|(nvme|rbd)\d\w*|mapper/(mpath[a-z]+|[0-9a-f]{17,})(-?\w+)?"
@@ -60,7 +61,7 @@ def is_network_share(device: str) -> bool:
 def find_shared_disks(configuration: Configuration) -> Iterator[SharedDisk]:
     """Yield the configured resources that are on shared storage."""
     for top in configuration.resources:
-        for each in filter(_may_use_disk, primitives_in((top,))):
+        for each in (x for x in primitives_in((top,)) if may_use_disk(x.agent)):
             primitive = find_effective_primitive(configuration, each.id) or each
             # Each set may be the one in force, because of its rule.
             usual = {k: v for one in reversed(primitive.parameters) for k, v in one.pairs}
@@ -77,21 +78,26 @@ def find_disk(
     parameters: Mapping[str, str],
 ) -> SharedDisk | None:
     """Return the shared disk of a resource with this definition. `top` is what it is a part of."""
-    if agent.agent_class != "ocf" or agent.agent_type not in _DEVICE_PARAMETERS:
+    if not may_use_disk(agent):
         return None
-    device = parameters.get(_DEVICE_PARAMETERS[agent.agent_type], "").strip()
+    device = parameters.get(_DEVICE_PARAMETERS.get(agent.agent_type, ""), "").strip()
+    is_mount = agent.agent_type == "Filesystem" or agent.agent_class != "ocf"
     is_path = device.startswith("/") and not device.startswith(("/dev/", "//"))
-    if is_path or device.startswith("/dev/drbd"):
+    options = parameters.get("options", "").split(",")
+    if is_path and not (is_mount and _NO_BLOCK_DEVICE.isdisjoint(options)):
         return None  # The resource that mounts a file's or folder's disk stands for it.
-    if agent.agent_type == "Filesystem" and not _mounts_shared_disk(top, parameters):
+    if device.startswith("/dev/drbd") or (is_mount and not _mounts_shared_disk(top, parameters)):
         return None
     if is_network_share(device) or _PLAIN_DISK.fullmatch(device):
         return SharedDisk(resource, device)
     return None if top and _follows_drbd(configuration, top) else SharedDisk(resource)
 
 
-def _may_use_disk(primitive: Primitive) -> bool:
-    return primitive.agent.agent_type in _DEVICE_PARAMETERS
+def may_use_disk(agent: Agent) -> bool:
+    """Say whether it is an agent for block devices, or a mount unit."""
+    if agent.agent_class == "ocf":
+        return agent.agent_type in _DEVICE_PARAMETERS
+    return agent.agent_type.endswith(".mount")
 
 
 def _mounts_shared_disk(top: ConfiguredResource | None, parameters: Mapping[str, str]) -> bool:
