@@ -25,6 +25,7 @@ _DATABASE_PARAMETER = b"initial_primary"
 async def keep_default_mode(driver: Driver, answerer: Answerer, notes: NoteLog) -> None:
     """Look after each change of the configuration: a restore can bring such a service back."""
     replica, settled = driver.replica, ""
+    refreshed: set[str] = set()
 
     def has_changed() -> bool:
         return replica.version != settled
@@ -34,15 +35,18 @@ async def keep_default_mode(driver: Driver, answerer: Answerer, notes: NoteLog) 
         await asyncio.sleep(PAUSE_S)
         version = replica.version
         try:
-            is_settled = await _look(driver, answerer, notes)
+            is_settled = await look(driver, answerer, notes, refreshed)
         except InvalidRequestError as problem:
             notes.say("error", "mode-refused", f"a database stays asynchronous: {problem}")
             is_settled = True
         settled = version if is_settled else ""
 
 
-async def _look(driver: Driver, answerer: Answerer, notes: NoteLog) -> bool:
-    """Take one step on the coordinator. Return True if no database lacks a mode."""
+async def look(driver: Driver, answerer: Answerer, notes: NoteLog, refreshed: set[str]) -> bool:
+    """Take one step on the coordinator. Return True if no database lacks a mode.
+
+    A database that would restart is first probed again, once. It is then added to `refreshed`.
+    """
     await driver.wait_for_whole()
     replica = driver.replica
     if _DATABASE_PARAMETER not in replica.configuration:
@@ -54,8 +58,10 @@ async def _look(driver: Driver, answerer: Answerer, notes: NoteLog) -> bool:
     status = replica.status_for_client(with_private=False, with_history=True)
     if replica.level < LEVEL_MIN or status.coordinator != status.local_node:
         return False
-    due = find_due(configuration, status)
-    if unprepared := tuple(name for name in due if would_restart(status, name)):
+    found = await asyncio.to_thread(find_due, configuration, status)
+    due = [name for name in found if not would_restart(status, name)]
+    if unprepared := tuple(sorted({*found} - {*due} - refreshed)):
+        refreshed.update(unprepared)
         refresh = ClearHistory(resources=unprepared, only_failed=False, user="the cluster")
         await driver.submit(RequestId(f"{CLIENT}/{uuid4()}"), refresh, timeout_ms=LOOK_MS)
     elif due:

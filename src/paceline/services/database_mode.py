@@ -18,9 +18,11 @@ from paceline.model.configuration import Configuration
 from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT, MODE_VALUES, Mode, read_policy
 from paceline.model.postgresql.own_settings import find_conflict, parse_settings
 from paceline.model.service.services import Service
+from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus, NodeKind
-from paceline.services.databases import find_parameters, read_databases
+from paceline.services.databases import Database, find_parameters, read_databases
 from paceline.services.records import options_text, read_services
+from paceline.services.survey import Survey
 
 _RECORDED_LIMIT = "1MB"
 
@@ -53,20 +55,27 @@ def _is_chosen(service: Service, parameters: dict[str, str]) -> bool:
 
 
 def find_due(configuration: Configuration, status: ClusterStatus) -> list[str]:
-    """Return those that may change now: all nodes are online, and their agents know the mode.
+    """Return those that may change now: all nodes are online, and nothing is in maintenance.
 
     A node that is away may not be upgraded yet, and until then the user can still choose.
     """
     members = (each for each in status.nodes if each.kind is NodeKind.MEMBER)
     if not all(each.is_online for each in members):
         return []
-    names = find_without_mode(configuration)
-    return [
-        each.name
-        for each in read_databases(configuration, status)
-        if each.name in names and not each.with_older_agent
-        if each.running <= each.reports.keys()
-    ]
+    resources, nodes = Survey(Snapshot(configuration=configuration, status=status)).unmanaged
+    names = find_without_mode(configuration).keys() - resources
+    databases = () if nodes else read_databases(configuration, status)
+    return [each.name for each in databases if each.name in names and _is_ready(each)]
+
+
+def _is_ready(database: Database) -> bool:
+    """The agents know the mode, and no commit would have to wait for a standby's backlog."""
+    streaming = filter(database.is_streaming, database.standbys)
+    return (
+        database.running <= database.reports.keys()
+        and not database.with_older_agent
+        and set(streaming) <= set(database.guarantee.nodes)
+    )
 
 
 def with_adaptive_mode(running: bytes, databases: Collection[str]) -> bytes | None:

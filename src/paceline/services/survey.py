@@ -257,11 +257,12 @@ class Survey:
         """Say whether the cluster may stop a service on a node. The first call is slow."""
         if watched.resource in find_resuming(self._snapshot.configuration):
             return False
-        resources, nodes = self._unmanaged
+        resources, nodes = self.unmanaged
         return node not in nodes and resources.isdisjoint(watched.parts)
 
     @cached_property
-    def _unmanaged(self) -> tuple[set[str], set[str]]:
+    def unmanaged(self) -> tuple[set[str], set[str]]:
+        """The primitives that are not managed, and the nodes that are in maintenance."""
         # The scheduler takes memory, and is needed only in an outage.
         from paceline.scheduler.state.intentions import read_intentions
 

@@ -1,6 +1,8 @@
 """A database that an earlier release has stored without a mode becomes adaptive."""
 
+import asyncio
 import json
+from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace
@@ -8,6 +10,7 @@ from tests.commands.examples.example_cluster import NODES, RESOURCES, ExampleClu
 from tests.commands.service.hosts_with_postgresql import install_postgresql, publish
 
 from paceline.cib.parse.document import read_configuration
+from paceline.daemon.database_mode import look
 from paceline.services.database_mode import find_due, with_adaptive_mode
 
 pytestmark = pytest.mark.safety("0.8.0")
@@ -24,7 +27,14 @@ def cluster(tmp_path):
     stored = configuration(made)
     assert b"mode=asynchronous " in stored
     push(made, stored.replace(b"mode=asynchronous ", b""))
+    within_limit(made, NODES)
+    assert due(made) == ["pg"]
     return made
+
+
+def within_limit(cluster, nodes):
+    guarantee = f"timeline=0 lagging copies={len(nodes)} nodes={','.join(nodes)}"
+    cluster.run(f"pcs node attribute {NODES[0]} 'pg-guarantee={guarantee}' --force")
 
 
 def configuration(cluster):
@@ -37,9 +47,8 @@ def push(cluster, document):
 
 
 def read_status(cluster):
-    return cluster.replicas[NODES[0]].replica.status_for_client(
-        with_private=False, with_history=True
-    )
+    replica = cluster.replicas.replica(NODES[0])
+    return replica.status_for_client(with_private=False, with_history=True)
 
 
 def due(cluster, status=None):
@@ -62,12 +71,17 @@ def test_service_without_a_mode_becomes_adaptive_once(cluster):
     assert due(cluster) == []
 
 
+def test_stored_service_without_a_limit_is_updated_as_an_asynchronous_one(cluster):
+    push(cluster, configuration(cluster).replace(b"max-lag=1MB ", b""))
+    cluster.run("paceline service update pg --mode adaptive")
+    assert shown(cluster)["mode"] == "adaptive"
+
+
 @pytest.mark.parametrize(
     "choice",
     [
         "service update pg --mode asynchronous",
         "service update pg --max-lag 1MB",
-        "service update pg --max-lag none",
         "service set pg synchronous_commit=off",
         "resource update pg max_lag=5",
         "resource update pg synchronous=true",
@@ -79,10 +93,89 @@ def test_choice_is_kept(cluster, choice):
     assert with_adaptive_mode(configuration(cluster), ["pg"]) is None
 
 
+def test_other_records_are_left_alone(cluster):
+    stored = configuration(cluster)
+    assert with_adaptive_mode(stored, ["pg"])
+    for old, new in (
+        (b"max-lag=1MB", b"max-lag=none"),
+        (b"max-lag=1MB", b"synchronous=yes"),
+        (b'kind" value="postgresql"', b'kind" value="other"'),
+        (b'name="rejoin" value="manual"', b'name="settings" value="{"'),
+    ):
+        assert with_adaptive_mode(stored.replace(old, new), ["pg"]) is None, new
+
+
 def test_change_waits_for_a_node_that_is_away_or_has_an_older_agent(cluster):
     status = read_status(cluster)
     away = replace(status.nodes[-1], is_online=False)
     assert due(cluster, replace(status, nodes=(*status.nodes[:-1], away))) == []
+    assert due(cluster, replace(status, databases=status.databases[:-1])) == []
     publish(cluster, NODES[1], "pg", since_s=0)
-    cluster.replicas.rest()
+    cluster.replicas.settle()
     assert due(cluster) == []
+
+
+def test_change_waits_for_a_standby_that_lags(cluster):
+    within_limit(cluster, NODES[:2])
+    assert due(cluster) == []
+
+
+@pytest.mark.parametrize(
+    "command",
+    ["property set maintenance-mode=true", "resource unmanage pg", "node maintenance node2"],
+)
+def test_change_waits_for_the_end_of_maintenance(cluster, command):
+    cluster.run(f"pcs {command}")
+    assert due(cluster) == []
+
+
+class Daemon:
+    """The driver, the replica, the answerer and the log. It notes what it is asked to do."""
+
+    version = "1"
+
+    def __init__(self, cluster, level=9, **changes):
+        self.replica, self.level, self.configuration = self, level, configuration(cluster)
+        status = read_status(cluster)
+        self.shown = replace(status, **{"coordinator": status.local_node, **changes})
+        self.asked, self.refreshed = [], set()
+
+    def status(self, **_):
+        return self.shown
+
+    status_for_client = status
+
+    async def wait_for_whole(self):
+        pass
+
+    async def wait_until(self, is_reached, **_):
+        return is_reached()
+
+    async def submit(self, _id, request, **_):
+        self.asked.append(f"refresh {request.resources[0]}")
+
+    async def answer(self, ask, _peer):
+        self.configuration = ask.configuration.encode()
+        return b'{"ok": true}'
+
+    def look(self):
+        notes = SimpleNamespace(say=lambda _level, code, _text: self.asked.append(code))
+        return asyncio.run(look(self, self, notes, self.refreshed))
+
+
+def test_only_the_coordinator_of_an_upgraded_cluster_makes_the_change(cluster):
+    for waiting in (Daemon(cluster, level=8), Daemon(cluster, coordinator="other")):
+        assert (waiting.look(), waiting.asked) == (False, [])
+    daemon = Daemon(cluster)
+    assert (daemon.look(), daemon.look(), daemon.asked) == (False, True, ["mode-adaptive"])
+
+
+def test_database_that_would_restart_is_probed_again_first_and_only_once(cluster):
+    daemon = Daemon(cluster)
+    probed, node = daemon.shown, daemon.shown.nodes[0]
+    rows = tuple(replace(each, agent_type="paf", restart_digest="") for each in node.history)
+    daemon.shown = replace(probed, nodes=(replace(node, history=rows), *probed.nodes[1:]))
+    assert (daemon.look(), daemon.look(), daemon.asked) == (False, False, ["refresh pg"])
+    daemon.shown = probed
+    daemon.look()
+    assert daemon.asked == ["refresh pg", "mode-adaptive"]

@@ -83,7 +83,7 @@ def find_disk(
     device = parameters.get(_DEVICE_PARAMETERS.get(agent.agent_type, ""), "").strip()
     is_mount = agent.agent_type == "Filesystem" or agent.agent_class != "ocf"
     is_path = device.startswith("/") and not device.startswith(("/dev/", "//"))
-    options = parameters.get("options", "").split(",")
+    options = (each.partition("=")[0] for each in parameters.get("options", "").split(","))
     if is_path and not (is_mount and _NO_BLOCK_DEVICE.isdisjoint(options)):
         return None  # The resource that mounts a file's or folder's disk stands for it.
     if device.startswith("/dev/drbd") or (is_mount and not _mounts_shared_disk(top, parameters)):

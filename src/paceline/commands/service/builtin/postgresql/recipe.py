@@ -426,7 +426,7 @@ RECIPE = Recipe(
             label="Limit on lag",
             is_advanced=True,
             help="How far an asynchronous standby may lag at the last monitor, and still be "
-            "promoted: a size (1MB by default), or none. It implies --mode asynchronous. "
+            "promoted: a size (1MB by default), or none. A new service with it is asynchronous. "
             f"A failover can lose the lag, {UNTIL_FENCED}",
         ),
         Option(
