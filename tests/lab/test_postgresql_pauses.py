@@ -15,6 +15,12 @@ from paceline.lab.postgresql.database import DISK_MIB, WAIT_S, Database, wait_fo
 pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long, pytest.mark.safety("0.8.0")]
 
 either_clock = pytest.mark.parametrize("stops_clock", [True, False], ids=["stopped", "jump"])
+either_clock_for_long = pytest.mark.parametrize(
+    "stops_clock",
+    [True, pytest.param(False, marks=pytest.mark.expects("paceline"))],
+    ids=["stopped", "jump"],
+)
+"""After a jump beyond `WatchdogSec`, systemd may restart the daemon before it resets the node."""
 
 
 @pytest.fixture(scope="module")
@@ -54,7 +60,7 @@ def test_pause_below_the_tolerance_resets_nobody(
     assert database.judge() == []
 
 
-@either_clock
+@either_clock_for_long
 @pytest.mark.parametrize("paused", ["worker1", "worker2"])
 def test_paused_primary_resets_itself_and_the_elected_one_stays(
     database: Database, paused: str, stops_clock: bool
@@ -66,7 +72,7 @@ def test_paused_primary_resets_itself_and_the_elected_one_stays(
     assert "reset itself" in find_reset(database.lab.node(pause.partner), paused)
 
 
-@either_clock
+@either_clock_for_long
 @pytest.mark.parametrize("paused", ["worker1", "worker2"], ids=["primary", "standby"])
 def test_paused_node_waits_for_a_partner_that_went_on_alone_and_died(
     database: Database, paused: str, stops_clock: bool
