@@ -86,8 +86,8 @@ def test_database_is_told_in_the_same_words(tmp_path):
     for command, sentence in (
         (test_postgresql.ADD, "added the postgresql service pg at 192.168.222.60"),
         (
-            "update pg --mode adaptive",
-            "changed the option --mode of pg to adaptive",
+            "update pg --mode synchronous",
+            "changed the option --mode of pg from adaptive to synchronous",
         ),
         ("update pg --nodes node1,node2", "kept pg off node3"),
         ("switchover pg node2", "asked to move the primary of pg to node2"),
