@@ -4,7 +4,7 @@ A plain node has the host's kernel, whose clocks never stop. So the keeper adds 
 in a file, and the programs that decide about membership and fencing subtract that time:
 
     Corosync, its quorum device, the daemon's workers  through libfaketime
-    the daemon                                         through `follow`
+    the daemon, and init, which watches it             through `follow`
 
 libfaketime 0.9.10 does not adjust sem_clockwait(3). Under it, each timed wait of a Python thread
 would end too early, which is why the daemon does without. Other programs and the kernel's timers
@@ -66,7 +66,7 @@ def prepare() -> None:
         ctypes.CDLL(None).sem_open(_SHARED.encode(), os.O_CREAT, 0o600, 1)
 
 
-def follow() -> None:
+def follow(*, with_children: bool = True) -> None:
     """Give this Python process, and the programs that inherit its environment, the node's clock.
 
     Its date stays right, as if a guest agent had set it at the resumption.
@@ -89,4 +89,5 @@ def follow() -> None:
         "monotonic": lambda: read_ns(time.CLOCK_MONOTONIC) / _NS_PER_S,
     }
     vars(time).update(replaced)
-    os.environ.update(environment())
+    if with_children:
+        os.environ.update(environment())

@@ -506,6 +506,8 @@ def main() -> int:
     os.umask(0o022)
     booting.prepare()
     clocks.prepare()
+    if clocks.environment():
+        clocks.follow(with_children=False)
     if len(sys.argv) > 4:
         booting.make_shared_disk(int(sys.argv[3]), int(sys.argv[4]))
     booting.set_up_network(member, base_environment())
