@@ -112,7 +112,7 @@ def test_planned_move_warns_of_an_expired_certificate(cluster):
         system = cluster.system(node)
         system.write("/etc/apache2/sites-enabled/site.conf", "SSLCertificateFile /a.pem\n")
         system.certificates = {"/a.pem": cluster.replicas.wall_ms + days * 86_400_000}
-    said = cluster.run("paceline service move web --dry-run")
+    said = cluster.run("paceline resource move web --dry-run")
     assert "moves to node2, which is not ready" in said
     assert "/a.pem" in said
 

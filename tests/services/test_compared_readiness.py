@@ -4,12 +4,12 @@ import pytest
 from msgspec.structs import replace
 
 from paceline.model.service.readiness import Connection, Firewall, Readiness, Setup
-from paceline.services.reachability import judge_port
 from paceline.services.readiness import (
     find_avoided,
     find_differences,
     find_hints,
     find_obstacles,
+    judge_ports,
     with_seen,
 )
 
@@ -38,7 +38,7 @@ def test_port_is_blocked_only_if_that_of_the_active_node_is_not(active, standby,
     from_b = (to("a", active), to("a", "accepted", is_virtual=True))
     a = result("a", ports=((80, True),), connections=(to("b", standby),))
     b = result("b", ports=((80, is_warm),), connections=from_b)
-    assert judge_port(b, 80, [a, b]) is verdict
+    assert [*judge_ports(b, [a, b])] == [(80, verdict)]
     assert find_avoided([a, b], "web") == ({"b"} if verdict is Firewall.BLOCKED else set())
 
 

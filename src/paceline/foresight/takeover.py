@@ -16,6 +16,7 @@ from paceline.model.stateless import find_stateless
 from paceline.scheduler import schedule
 from paceline.scheduler.explain.stateless import explain_stateless
 from paceline.scheduler.run import run
+from paceline.services.readiness import find_obstacles
 
 UNMEASURED_START_MS = 100
 """What the agent takes to add an IPv4 address."""
@@ -26,10 +27,14 @@ class Takeover(NamedTuple):
 
     successor: str = ""
     why_none: str = ""
+    obstacle: str = ""
+    """Why the successor is not ready."""
 
     @property
     def text(self) -> str:
         """The successor, or why there is none, as a clause."""
+        if self.obstacle:
+            return f"{self.successor} would get its address, but is not ready: {self.obstacle}"
         if self.successor:
             return f"{self.successor} can take it over at once"
         return f"no node could take it over at once, because {self.why_none}"
@@ -59,7 +64,10 @@ def foresee_takeovers(now: Snapshot, votes: Votes) -> dict[str, Takeover]:
         if why := explained[first].why_none:
             found[name] = Takeover(why_none=NO_SUCCESSOR[why])
         elif votes.keeps_quorum(holders):
-            found[name] = Takeover(explained[first].successor)
+            successor = explained[first].successor
+            obstacles = find_obstacles(now.status.readiness, name).get(successor, ())
+            why = next((each.text for each in obstacles if not each.is_shared), "")
+            found[name] = Takeover(successor, obstacle=why)
         else:
             found[name] = Takeover(why_none=f"quorum would be lost with {holders[0]}")
     return found
@@ -74,7 +82,7 @@ def takeover_lines(now: Snapshot, lost: str, votes: Votes, timings: Timings) -> 
     for name, outlook in foresee_takeovers(now, votes).items():
         if held.isdisjoint(tops[ResourceId(name)]):
             continue
-        if outlook.successor:
+        if outlook.successor and not outlook.obstacle:
             took_ms = takeover_ms(named[ResourceId(name)], measured_lengths(now.status, timings))
             lines.append(
                 f"{name} is stateless, and waits neither for that nor for fencing:"

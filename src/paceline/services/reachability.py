@@ -6,7 +6,7 @@ the virtual IP or the clients, so a failure counts only if the same attempt reac
 
 from collections.abc import Sequence
 
-from paceline.model.service.readiness import Firewall, Readiness
+from paceline.model.service.readiness import Readiness
 
 
 def is_reached(
@@ -25,21 +25,22 @@ def is_reached(
     return any(passed) if passed else None
 
 
-def find_reached_instead(
-    own: Readiness, port: int, results: Sequence[Readiness]
-) -> list[Readiness]:
+def find_reached_instead(own: Readiness, port: int, results: Sequence[Readiness]) -> list[str]:
     """Return the nodes that show a standby's port to be blocked: the active one, or else any."""
     if own.is_active or is_reached(own, port, results) is not False:
         return []
     active = [each for each in results if each.is_active]
-    return [each for each in active or results if is_reached(each, port, results)]
+    return [each.node for each in active or results if is_reached(each, port, results)]
 
 
-def judge_port(own: Readiness, port: int, results: Sequence[Readiness]) -> Firewall:
-    """Return what is known about a port."""
-    if is_reached(own, port, results) or is_reached(own, port, results, is_virtual=True):
-        return Firewall.OPEN
-    return Firewall.BLOCKED if find_reached_instead(own, port, results) else Firewall.FILTERED
+def find_virtual_ports(results: Sequence[Readiness], *, are_reached: bool) -> set[int]:
+    """Return the ports of the virtual IP that other nodes have reached, or have tried in vain."""
+    return {
+        port
+        for own in results
+        for port, _ in own.ports
+        if own.is_active and is_reached(own, port, results, is_virtual=True) is are_reached
+    }
 
 
 def find_closed_ports(own: Readiness, results: Sequence[Readiness]) -> list[int]:

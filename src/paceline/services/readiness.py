@@ -19,11 +19,12 @@ from paceline.model.service.readiness import (
     FIREWALL,
     NO_ROUTE,
     NOT_STREAMING,
+    Firewall,
     Obstacle,
     Readiness,
     Setup,
 )
-from paceline.services.reachability import find_closed_ports, find_reached_instead
+from paceline.services.reachability import find_closed_ports, find_reached_instead, is_reached
 
 CERTIFICATE_WARNING_MS = 14 * 86_400_000
 """Automatic renewals begin 30 days ahead, so by now one has failed."""
@@ -79,6 +80,19 @@ def find_avoided(results: Iterable[Readiness], resource: str) -> set[str]:
     }
 
 
+def judge_ports(own: Readiness, results: Sequence[Readiness]) -> Iterator[tuple[int, Firewall]]:
+    """Yield what is known about each port. It is blocked exactly if that is an obstacle."""
+    known = _examined(results, own.resource)
+    lacks = {each.subject for each in _confirmed_lacks(own, known)}
+    for port, _ in own.ports:
+        if _firewall_subject(own.node, port) in lacks:
+            yield port, Firewall.BLOCKED
+        elif is_reached(own, port, known) or is_reached(own, port, known, is_virtual=True):
+            yield port, Firewall.OPEN
+        else:
+            yield port, Firewall.FILTERED
+
+
 def find_expiring(result: Readiness, now_ms: int) -> list[tuple[str, int]]:
     """Return a node's certificates that need renewal, each with the time when it expires."""
     known = result.setup.certificates if result.setup else ()
@@ -105,12 +119,13 @@ def has_other_version(one: Readiness, other: Readiness) -> bool:
 
 
 def with_seen(own: Readiness, results: Iterable[Readiness]) -> Readiness:
-    """Return a new result with its differences from `results`, which include it.
+    """Return a new result with its differences from the other nodes' `results`.
 
-    The other results must not be newer than this one.
+    Those must not be newer than this one.
     """
-    known, subjects = _examined(results, own.resource), set[str]()
-    for other in known:
+    others = [each for each in _examined(results, own.resource) if each.node != own.node]
+    known, subjects = [own, *others], set[str]()
+    for other in others:
         lacks = (*_lacks(own, other, known), *_lacks(other, own, known))
         subjects |= {each.subject for each in lacks} | _differing(own, other)
         subjects.update([_FILES] * _has_other_files(own, other))
@@ -146,7 +161,7 @@ def _differing(one: Readiness, other: Readiness) -> set[str]:
 
 def _confirmed_lacks(own: Readiness, results: Sequence[Readiness]) -> Iterable[_Lack]:
     found: dict[str, _Lack] = {}
-    for other in (each for each in results if each is not own):
+    for other in (each for each in results if each.node != own.node):
         for lack in _lacks(own, other, results):
             if _is_confirmed(lack.subject, own, other):
                 found.setdefault(lack.subject, lack)
@@ -155,8 +170,8 @@ def _confirmed_lacks(own: Readiness, results: Sequence[Readiness]) -> Iterable[_
 
 def _lacks(own: Readiness, other: Readiness, results: Sequence[Readiness]) -> Iterator[_Lack]:
     for port, _ in own.ports:
-        if other in find_reached_instead(own, port, results):
-            yield _Lack(f"firewall {own.node} {port}", _closed(own.node, port, other.node))
+        if other.node in find_reached_instead(own, port, results):
+            yield _Lack(_firewall_subject(own.node, port), _closed(own.node, port, other.node))
     if other.has_default_route and own.has_default_route is False:
         obstacle = Obstacle(
             code=NO_ROUTE,
@@ -168,6 +183,10 @@ def _lacks(own: Readiness, other: Readiness, results: Sequence[Readiness]) -> It
     if own.setup and other.setup:
         yield from _lacking_content(own.node, own.setup, other.node, other.setup)
         yield from _lacking_sockets(own.node, own.setup, other.node, other.setup)
+
+
+def _firewall_subject(node: str, port: int) -> str:
+    return f"firewall {node} {port}"
 
 
 def _closed(node: str, port: int, source: str) -> Obstacle:

@@ -66,7 +66,7 @@ def pair(folder, add, holder="node1"):
     for line in (*example_cluster.RESOURCES[:2], "property set stonith-enabled=true", add):
         admin.run(line)
     if holder and json.loads(admin.run("service show web --json"))["nodes"] != [holder]:
-        admin.run(f"service move web {holder}")
+        admin.run(f"resource move web {holder}")
     return admin
 
 

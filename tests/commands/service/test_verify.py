@@ -101,7 +101,7 @@ def test_certificate_that_does_not_fit_its_key_is_found(cluster):
 
 def test_planned_move_examines_the_nodes_first_and_warns(cluster):
     cluster.system("node2").paths.pop("/srv/www")
-    for line in ("node standby node1 --dry-run", "service move web"):
+    for line in ("node standby node1 --dry-run", "resource move web"):
         said = cluster.run(f"paceline {line}")
         assert "moves to node2, which is not ready: /srv/www is missing" in said
 

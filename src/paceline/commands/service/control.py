@@ -19,7 +19,7 @@ from paceline.commands.request.unfenced import check_can_finish, configuring, ma
 from paceline.commands.request.waiting import wait_limit_ms
 from paceline.commands.service.kinds import find_recipe_of
 from paceline.commands.service.lookup import check_no_maintenance, find_job, unknown_service
-from paceline.commands.service.marks import clear_mark, read_marks
+from paceline.commands.service.marks import clear_mark
 from paceline.commands.service.needs import check_needs_run, find_needing
 from paceline.commands.service.state import retry_failed_starts
 from paceline.display.services import is_disabled, serving_nodes
@@ -27,14 +27,15 @@ from paceline.display.status.view import StatusView, find_resources, primitives
 from paceline.foresight.failover import YES
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
-from paceline.model.service.readiness import SERVER_SILENT, Obstacle
+from paceline.model.service.readiness import SERVER_SILENT, Obstacle, Readiness
 from paceline.model.service.services import ADDRESS_KIND, Service
 from paceline.model.temporary_change import Purpose
 from paceline.model.values.node_name import find_name
 from paceline.services.checks.configured import read_checks
-from paceline.services.failover.marks import BONUS, Mark
+from paceline.services.failover.marks import BONUS
 from paceline.services.failover.rule import find_failover_rules
-from paceline.services.readiness import find_obstacles
+from paceline.services.reachability import find_virtual_ports
+from paceline.services.readiness import find_avoided, find_obstacles
 from paceline.services.records import check_unambiguous, read_services
 
 _FIX_OR_FORCE = "  Correct that, and repeat this command. To restart it anyway, add --force."
@@ -143,15 +144,16 @@ def _restart_warm(request: Request, ports: Ports, service: Service, view: Status
     return _run(request, ports, service, "resource", "restart", clone, *filter(None, [last]))
 
 
-def _examine(steps: Steps, ports: Ports, service: Service) -> list[tuple[str, Obstacle]]:
-    """Return what each node finds wrong by itself. A user who may not ask gets the last results."""
+def _verify(steps: Steps, ports: Ports, service: Service) -> list[Readiness]:
+    """Examine the nodes now. A user who may not do that gets the last results."""
     steps.read("service", "verify", service.name)
-    return [
-        (each.node, obstacle)
-        for each in status_of(ports.cib.read(), ports.now_ms()).readiness
-        if each.resource == service.resources[0]
-        for obstacle in each.obstacles
-    ]
+    results = status_of(ports.cib.read(), ports.now_ms()).readiness
+    return [each for each in results if each.resource == service.resources[0]]
+
+
+def _examine(steps: Steps, ports: Ports, service: Service) -> list[tuple[str, Obstacle]]:
+    """Return what each node finds wrong by itself."""
+    return [(each.node, x) for each in _verify(steps, ports, service) for x in each.obstacles]
 
 
 def _find_silent(steps: Steps, ports: Ports, service: Service) -> dict[str, str]:
@@ -169,15 +171,33 @@ def _check_can_start(
             raise refusal("not-ready", "\n  ".join(lines), advice=_FIX_OR_FORCE)
 
 
-def _check_answers(
-    request: Request, ports: Ports, service: Service, targets: Sequence[str]
+def _check_ready(
+    request: Request, service: Service, results: Sequence[Readiness], targets: Sequence[str]
 ) -> None:
-    """Refuse to take the address of a warm service to a server that does not answer."""
-    silent = _find_silent(Steps(request, ports), ports, service)
-    if targets and all(node in silent for node in targets):
+    """Refuse a move if none of its possible targets is ready."""
+    main = service.resources[0]
+    if targets and find_avoided(results, main).issuperset(targets):
+        why = next(x.text for x in find_obstacles(results, main)[targets[0]] if not x.is_shared)
         advice = f"  To see all that was found: {request.program} service verify {service.name}"
+        message = f"nothing was moved, because {targets[0]} is not ready: {why}"
+        raise refusal("not-ready", message, advice=advice)
+
+
+def _check_reached(
+    request: Request, ports: Ports, service: Service, before: Sequence[Readiness]
+) -> None:
+    """A firewall rule for the virtual IP shows only once the node has that address."""
+    if request.has("dry-run") or not (reached := find_virtual_ports(before, are_reached=True)):
+        return
+    after = _verify(Steps(request, ports), ports, service)
+    if closed := reached & find_virtual_ports(after, are_reached=False):
+        old, new = (next(x.node for x in each if x.is_active) for each in (before, after))
         raise refusal(
-            "not-ready", f"nothing was moved, because {silent[targets[0]]}", advice=advice
+            "not-reached",
+            f"service '{service.name}' has moved to {new}, but its port {min(closed)} cannot be "
+            f"reached there, as it could on {old}",
+            advice=f"  Allow that port in the firewall of {new}, or move the service back: "
+            f"{request.program} service move {service.name} {old}",
         )
 
 
@@ -195,31 +215,29 @@ def move(request: Request, ports: Ports) -> Outcome:
         raise refusal("service-not-running", f"'{service.name}' is stopped", advice=advice)
     check_stays_away(request, ports, main, "".join(target))
     check_needs_run(request, ports, () if service.is_warm else service.needs, service.name)
-    if service.is_warm:
-        standbys = {*serving_nodes(view, service.resources[-1:])} - {*serving_nodes(view, (main,))}
-        _check_answers(request, ports, service, target or sorted(standbys))
-    elif service.built_in_kind == ADDRESS_KIND:
-        standbys = {*find_job(request, ports, service.name)[0].nodes} - {
-            *serving_nodes(view, (main,))
-        }
-        _check_answers(request, ports, service, target or sorted(standbys))
-    elif Mark.NOT_READY in read_marks(ports, main).values():
-        Steps(request, ports).read("service", "verify", service.name)  # It may be repaired by now.
-    target = target or _choose_ready(request, ports, service)
+    results = _verify(Steps(request, ports), ports, service) if service.kind else []
+    standbys = [
+        each.name
+        for each in view.nodes
+        if each.is_online and not each.is_standby and each.name not in serving_nodes(view, (main,))
+        if any(result.node == each.name for result in results)
+    ]
+    _check_ready(request, service, results, [x for x in target or standbys if x in standbys])
+    target = target or _choose_ready(ports, service, standbys)
     for node in target:
         if clear_mark(request, ports, service.name, main, node) and request.has("dry-run"):
             return Outcome(text=f"The service would move to {node}, where its check has failed.")
-    return _run(request, ports, service, "resource", "move", main, *target)
+    moved = _run(request, ports, service, "resource", "move", main, *target)
+    _check_reached(request, ports, service, results)
+    return moved
 
 
-def _choose_ready(request: Request, ports: Ports, service: Service) -> tuple[str, ...]:
+def _choose_ready(ports: Ports, service: Service, standbys: Sequence[str]) -> tuple[str, ...]:
     """Return a node that is ready, if there is a choice and no rule of a check steers it."""
     read, main = ports.cib.read(), service.resources[0]
-    examined = find_obstacles(status_of(read, ports.now_ms()).readiness, main)
-    if len(examined) < 3 or main in find_failover_rules(read_configuration(read.document)):
+    if len(standbys) < 2 or main in find_failover_rules(read_configuration(read.document)):
         return ()
-    Steps(request, ports).read("service", "verify", service.name)
-    outlook = read_failovers(ports, ports.cib.read(), [service]).get(service.name)
+    outlook = read_failovers(ports, read, [service]).get(service.name)
     return (outlook.node,) if outlook and outlook.state == YES else ()
 
 
@@ -296,5 +314,9 @@ COMMANDS = (
         "checks, and is not for a database. With a node, only a warm service's server on that node "
         "is restarted.",
     ),
-    _command(move, "Move a service to another node.", " [<node>]"),
+    replace(
+        _command(move, "Move a service to another node.", " [<node>]"),
+        details="It first examines the nodes, and refuses one that is not ready. It fails if the "
+        "other nodes could reach a port of the virtual IP before the move, and cannot afterwards.",
+    ),
 )

@@ -24,7 +24,7 @@ def check_connected(request: Request, name: str, node: str, marks: Mapping[str, 
 def clear_mark(request: Request, ports: Ports, name: str, resource: str, node: str) -> bool:
     """Say whether the check has failed on the node, and forget that unless this is a dry run.
 
-    Raises InvalidRequestError. If the node is not ready, `resource move` names the obstacle.
+    Raises InvalidRequestError.
     """
     marks = read_marks(ports, resource)
     check_connected(request, name, node, marks)

@@ -43,7 +43,6 @@ from paceline.services.failover.marks import Mark, marks_of
 from paceline.services.failover.rule import find_failover_rules
 from paceline.services.maintenance import is_in_maintenance
 from paceline.services.probe_obstacles import find_probe_obstacles
-from paceline.services.reachability import judge_port
 from paceline.services.readiness import (
     find_avoided,
     find_differences,
@@ -52,6 +51,7 @@ from paceline.services.readiness import (
     find_hints,
     find_obstacles,
     has_other_version,
+    judge_ports,
 )
 from paceline.services.records import present_answers, read_services
 from paceline.services.user_commands import is_untested
@@ -99,7 +99,7 @@ def _judged(result: Readiness, published: Sequence[Readiness]) -> Readiness:
         result,
         obstacles=find_obstacles(known, resource).get(node, ()),
         hints=find_hints(known, resource).get(node, ()),
-        firewall=tuple((port, judge_port(result, port, known)) for port, _ in result.ports),
+        firewall=tuple(judge_ports(result, known)),
     )
 
 
