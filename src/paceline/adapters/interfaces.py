@@ -3,7 +3,7 @@
 import ctypes
 import socket
 import struct
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network
@@ -66,7 +66,8 @@ def read_interfaces(libc: ctypes.CDLL) -> dict[str, Interface]:
     """Return all interfaces but the loopback, by name. Raises OSError."""
     flags: dict[str, int] = {}
     addresses: dict[str, set[Address]] = {}
-    for name, entry in _entries(libc):
+    for label, entry in _entries(libc):
+        name = _unshortened(label, flags) if entry.netmask else label
         flags.setdefault(name, entry.flags)
         family = ctypes.c_ushort.from_address(entry.address).value if entry.address else 0
         if entry.netmask and (part := _ADDRESS_BYTES.get(family)):
@@ -82,6 +83,15 @@ def read_interfaces(libc: ctypes.CDLL) -> dict[str, Interface]:
         for name, bits in flags.items()
         if not bits & _LOOPBACK
     }
+
+
+def _unshortened(name: str, links: Collection[str]) -> str:
+    """Return the link that an address's label names. Links are listed before all addresses.
+
+    When a link is renamed, the kernel shortens the new name in each label that would be too long.
+    """
+    longer = [] if name in links else [each for each in links if each.startswith(name)]
+    return longer[0] if len(longer) == 1 else name
 
 
 def _entries(libc: ctypes.CDLL) -> Iterator[tuple[str, _Entry]]:

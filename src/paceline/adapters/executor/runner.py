@@ -12,6 +12,7 @@ from typing import Any
 
 import msgspec
 
+from paceline.adapters.executor.address_places import AddressPlaces, Sighting
 from paceline.adapters.executor.environment import AgentFolders, ProgramLinks, base_environment
 from paceline.adapters.executor.fence import (
     CONTROL_PREFIX,
@@ -52,11 +53,13 @@ from paceline.adapters.executor.systemd import SystemdUnits
 from paceline.adapters.executor.unit_journal import journal_commands
 from paceline.adapters.executor.virtual_ip import (
     STOP_RUNS_MAX,
+    as_failed_stop,
     as_local_failure,
     find_missing_interface,
+    is_shared_by_instances,
     is_stop_in_doubt,
+    is_virtual_ip,
     may_miss_address,
-    with_address_located,
 )
 from paceline.adapters.node_paths import STARTED_FOLDER
 from paceline.adapters.process import tool_calls
@@ -79,7 +82,7 @@ from paceline.cib.fencing.agents import read_fence_agent
 from paceline.cib.parse.attributes import number_or
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
 from paceline.model.operation import FenceOperation, Operation
-from paceline.model.plan import Agent
+from paceline.model.plan import Agent, PlannedAction
 from paceline.model.secrecy.masking import Secrets
 from paceline.model.status import OperationOutcome
 from paceline.model.text.plain_text import without_colours
@@ -94,6 +97,7 @@ MONITOR_TRIES = 2
 OPERATIONS_FOLDER = "operations"
 TOOL_ERRORS_FOLDER = "tool-errors"
 SERVICES_FOLDER = "service-classes"
+ADDRESSES_FOLDER = "address-places"
 ORPHANED_JOB_SECONDS_MAX = 10.0
 _NOT_RUNNING = 7
 _MONITOR_TASKS = frozenset({"monitor", "status"})
@@ -129,6 +133,7 @@ class AgentRunner:
         self._diagnosis = DiagnosisFolder(folders.diagnosis)
         self._inspector = Inspector(loop)
         self._locator = start_threads("addresses")  # A stop must not wait for other work.
+        self._places = AddressPlaces(folders.boot_files(ADDRESSES_FOLDER))
         self._systemd = SystemdUnits(folders.systemd)
         self._services = ServiceClasses(
             folders.boot_files(SERVICES_FOLDER), folders.lsb, folders.systemd
@@ -259,8 +264,8 @@ class AgentRunner:
         match agent_class:
             case "ocf" if replica := find_replica(operation):
                 self._spawn_task(self._run_container(operation, agent, replica, secrets, on_answer))
-            case "ocf" if may_miss_address(action, agent):
-                self._spawn_task(self._run_address(operation, agent, secrets, on_answer))
+            case "ocf" if is_virtual_ip(action):
+                self._run_address(operation, agent, secrets, on_answer)
             case "ocf":
                 self._run_ocf(operation, agent, secrets, on_answer)
             case "lsb":
@@ -356,12 +361,7 @@ class AgentRunner:
     # The classes
 
     def _run_ocf(
-        self,
-        operation: Operation,
-        agent: Agent,
-        secrets: Secrets,
-        on_answer: AnswerHandler,
-        number: int = 1,
+        self, operation: Operation, agent: Agent, secrets: Secrets, on_answer: AnswerHandler
     ) -> None:
         command = ocf_command(operation, self._folders.ocf_root, self._base, node_id=self._node_id)
         if not _is_program(path := command.argv[0]):
@@ -371,18 +371,63 @@ class AgentRunner:
         missing = find_missing_interface(operation.action)
 
         def answered(answer: Answer) -> None:
-            if number < STOP_RUNS_MAX and is_stop_in_doubt(answer, operation.action):
-                self._run_ocf(operation, agent, secrets, on_answer, number + 1)
-            else:
-                on_answer(as_local_failure(answer, operation.action, missing))
+            on_answer(as_local_failure(answer, operation.action, missing))
 
         self._run_command(operation, command, secrets, answered, is_lsb=False)
 
-    async def _run_address(
+    def _run_address(
         self, operation: Operation, agent: Agent, secrets: Secrets, on_answer: AnswerHandler
     ) -> None:
-        operation = await self._loop.run_in_executor(self._locator, with_address_located, operation)
-        self._run_ocf(operation, agent, secrets, on_answer)
+        """Run the agent of a virtual IP, and keep the note of the address's place up to date."""
+        action, places = operation.action, self._places
+        is_probe = action.task == "monitor" and not action.interval_ms
+
+        async def update(change: Callable[[PlannedAction], None]) -> None:
+            await self._loop.run_in_executor(self._locator, change, action)
+
+        def answered(answer: Answer) -> None:
+            rc = answer.rc if answer.outcome is OperationOutcome.DONE else None
+            is_gone = rc == 0 if action.task == "stop" else is_probe and rc == _NOT_RUNNING
+            is_new = action.task == "start" or not places.is_noted(action)
+            if is_gone or (rc == 0 and is_new):
+                self._spawn_task(update(places.forget if is_gone else places.note))
+            on_answer(answer)
+
+        if action.task == "stop":
+            self._spawn_task(self._stop_address(operation, agent, secrets, answered))
+        elif is_probe and (may_miss_address(action) or places.is_noted(action)):
+            self._spawn_task(self._probe_address(operation, agent, secrets, answered))
+        else:
+            self._run_ocf(operation, agent, secrets, answered)
+
+    async def _look_for_address(self, operation: Operation) -> Sighting:
+        look = partial(self._places.look, operation.action, self._started.started())
+        return await self._loop.run_in_executor(self._locator, look)
+
+    async def _probe_address(
+        self, operation: Operation, agent: Agent, secrets: Secrets, on_answer: AnswerHandler
+    ) -> None:
+        seen = await self._look_for_address(operation)
+        self._run_ocf(_with_parameters(operation, seen.parameters), agent, secrets, on_answer)
+
+    async def _stop_address(
+        self, operation: Operation, agent: Agent, secrets: Secrets, on_answer: AnswerHandler
+    ) -> None:
+        """Repeat a stop that the kernel contradicts. One that leaves the address has failed."""
+        action, seen = operation.action, await self._look_for_address(operation)
+        for _ in range(STOP_RUNS_MAX):
+            ended: asyncio.Future[Answer] = self._loop.create_future()
+            located = _with_parameters(operation, seen.parameters)
+            self._run_ocf(located, agent, secrets, ended.set_result)
+            answer = await asyncio.shield(ended)
+            if answer.outcome is not OperationOutcome.DONE or is_shared_by_instances(action):
+                break
+            seen = await self._look_for_address(operation)
+            if answer.rc == 0 and seen.own:
+                answer = as_failed_stop(answer, action, seen.own)
+            elif not is_stop_in_doubt(answer, action):
+                break
+        on_answer(answer)
 
     async def _run_container(
         self,
@@ -642,6 +687,12 @@ class AgentRunner:
         task = self._loop.create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
+
+
+def _with_parameters(operation: Operation, more: dict[str, str]) -> Operation:
+    parameters = tuple((dict(operation.action.parameters) | more).items())
+    action = msgspec.structs.replace(operation.action, parameters=parameters)
+    return msgspec.structs.replace(operation, action=action)
 
 
 def _no_program(path: Path, name: str) -> Answer:

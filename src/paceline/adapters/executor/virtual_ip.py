@@ -6,26 +6,33 @@ as stopped and leaves it, and two nodes have it once the interface works again. 
 probe is told where the address is.
 """
 
-import ctypes
 import os
 import socket
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from ipaddress import IPv4Address, IPv6Address, ip_address
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from paceline.adapters.executor.results import GENERIC_ERROR, Answer
-from paceline.adapters.interfaces import Interface, read_interfaces
+from paceline.adapters.interfaces import Interface
+from paceline.model.client_network import ADDRESS_PARAMETERS
 from paceline.model.health.node_report import interface_of
-from paceline.model.operation import Operation
-from paceline.model.plan import Agent, PlannedAction
+from paceline.model.plan import PlannedAction
 from paceline.model.status import OperationOutcome
 from paceline.model.values.booleans import is_true
 
 STOP_RUNS_MAX = 4
-"""A repeated stop can miss its address again. One that still remains is on another interface."""
+"""A repeated stop can miss its address again, and each run removes only one copy."""
 _NOT_CONFIGURED = 6
 _ANY_PORT = 9
+
+
+class Place(NamedTuple):
+    """An interface that has an address, and the address's prefix length there."""
+
+    nic: str
+    length: int
 
 
 def _local_parameters(action: PlannedAction) -> dict[str, str]:
@@ -98,50 +105,94 @@ def _is_local(address: IPv4Address | IPv6Address) -> bool:
         return False
 
 
-def may_miss_address(action: PlannedAction, agent: Agent) -> bool:
-    """Say whether this is a stop or a probe in which IPaddr2 would depend on a route."""
-    if (agent.provider, agent.agent_type) != ("heartbeat", "IPaddr2"):
+def as_failed_stop(answer: Answer, action: PlannedAction, left: Place) -> Answer:
+    """Return the result of a stop that its agent has reported as done, and that left a copy."""
+    address = address_of(action.parameters, action.meta)
+    reason = f"{address}/{left.length} is still on the network interface {left.nic} after the stop"
+    return replace(answer, rc=GENERIC_ERROR, exit_reason=reason)
+
+
+def is_virtual_ip(action: PlannedAction) -> bool:
+    """Say whether the action's agent keeps a valid address in this network namespace."""
+    agent = action.agent
+    if not agent or agent.provider != "heartbeat" or agent.agent_type not in ADDRESS_PARAMETERS:
         return False
+    is_here = not dict(action.parameters).get("network_namespace")
+    return is_here and address_of(action.parameters, action.meta) is not None
+
+
+def is_shared_by_instances(action: PlannedAction) -> bool:
+    """Say whether this is an instance of a clone whose address stays until the last one stops."""
+    is_own = is_true(dict(action.parameters).get("unique_clone_address", ""))
+    return not is_own and dict(action.meta).get("clone_max", "1") != "1"
+
+
+def may_miss_address(action: PlannedAction) -> bool:
+    """Say whether IPaddr2 would depend on a route to find its address."""
     given = {name for name, value in action.parameters if value}
-    return (
-        action.task in ("stop", "monitor")
-        and not action.interval_ms
-        and not {"nic", "cidr_netmask"} <= given
-        and "network_namespace" not in given
+    return not {"nic", "cidr_netmask"} <= given
+
+
+def address_of(
+    parameters: Iterable[tuple[str, str]], meta: Iterable[tuple[str, str]]
+) -> IPv4Address | IPv6Address | None:
+    """Return the address of a virtual IP, or None if it is invalid. The agent reports that."""
+    given = dict(parameters)
+    try:
+        address = ip_address(given.get("ip") or given.get("ipv6addr", ""))
+        is_numbered = is_true(given.get("unique_clone_address", ""))
+        return address + int(dict(meta).get("clone", "0")) if is_numbered else address
+    except ValueError:
+        return None
+
+
+def places_of(action: PlannedAction, interfaces: Mapping[str, Interface]) -> list[Place]:
+    """Return all places that have the action's address."""
+    wanted = address_of(action.parameters, action.meta)
+    packed = wanted.packed if wanted else b""
+    return sorted(
+        Place(name, int.from_bytes(mask).bit_count())
+        for name, each in interfaces.items()
+        for address, mask in each.addresses
+        if address == packed
     )
 
 
-def with_address_located(operation: Operation) -> Operation:
-    """Return the operation with its address's interface, if the kernel has one. It may block."""
-    try:
-        found = locate(operation.action, read_interfaces(ctypes.CDLL(None)))
-    except (OSError, ValueError):  # The agent must still run, and reports an invalid address.
-        return operation
-    parameters = dict(operation.action.parameters) | found
-    action = replace(operation.action, parameters=tuple(parameters.items()))
-    return replace(operation, action=action)
+def find_configured(action: PlannedAction, interfaces: Mapping[str, Interface]) -> Place | None:
+    """Return the place of the address, if exactly one fits its `nic` and its netmask."""
+    netmask = _netmask_of(action)
+    places = [
+        each
+        for each in _places_on_nic(action, interfaces)
+        if netmask in ("", str(each.length), _dotted(each.length))
+    ]
+    return places[0] if len(places) == 1 else None
 
 
 def locate(action: PlannedAction, interfaces: Mapping[str, Interface]) -> dict[str, str]:
-    """Return `nic` and `cidr_netmask` if exactly one interface has the address. Given ones stay.
-
-    Interfaces without ARP count only if they are named: the servers behind a load balancer keep
-    its address on one. Raises ValueError for an invalid address.
-    """
-    given = dict(action.parameters)
-    wanted = ip_address(given.get("ip", ""))
-    if is_true(given.get("unique_clone_address", "")):
-        wanted += int(dict(action.meta).get("clone", "0"))
-    nic = interface_of(given.get("nic", ""))
-    netmask = given.get("cidr_netmask") or given.get("netmask")
-    places = [
-        (name, int.from_bytes(mask).bit_count())
-        for name, each in interfaces.items()
-        if (name == nic if nic else each.has_arp)
-        for address, mask in each.addresses
-        if address == wanted.packed
-    ]
+    """Return `nic` and `cidr_netmask` if exactly one interface has the address. Given ones stay."""
+    places = _places_on_nic(action, interfaces)
     if len(places) != 1:
         return {}
-    name, length = places[0]
-    return {"nic": given.get("nic") or name, "cidr_netmask": netmask or str(length)}
+    nic = dict(action.parameters).get("nic") or places[0].nic
+    return {"nic": nic, "cidr_netmask": _netmask_of(action) or str(places[0].length)}
+
+
+def _places_on_nic(action: PlannedAction, interfaces: Mapping[str, Interface]) -> list[Place]:
+    """Return the places on the action's `nic`, or on any interface if it names none.
+
+    Interfaces without ARP count only if they are named: the servers behind a load balancer keep
+    its address on one.
+    """
+    nic = interface_of(dict(action.parameters).get("nic", ""))
+    places = places_of(action, interfaces)
+    return [x for x in places if (x.nic == nic if nic else interfaces[x.nic].has_arp)]
+
+
+def _netmask_of(action: PlannedAction) -> str:
+    given = dict(action.parameters)
+    return given.get("cidr_netmask") or given.get("netmask", "")
+
+
+def _dotted(length: int) -> str:
+    return str(IPv4Address(2**32 - 2 ** (32 - length))) if length <= 32 else ""
