@@ -79,6 +79,8 @@ class Site(Cluster):
         self.slow = set()
         """The tasks that do not end by themselves, the next time that they change something."""
         self.unfinished = {}
+        self.refusing = {}
+        """The exit status of each task that fails and changes nothing."""
         self.folders = {"v1"}
         self.without_folder = 5
         """What the agent answers if its folder is missing."""
@@ -143,6 +145,8 @@ class Site(Cluster):
         if task == "monitor":
             return 0 if state == "writing" else RUNS.get(state, 7)
         self.done.append(f"{task} {key} {machine}")
+        if task in self.refusing:
+            return self.refusing[task]
         if task in self.slow:
             self.slow.remove(task)
             self.services[machine, key] = "writing" if task in ("promote", "demote") else "hidden"

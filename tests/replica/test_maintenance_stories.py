@@ -64,6 +64,32 @@ def test_moved_application_is_adopted_if_its_agent_only_reports_an_error(make, i
     assert (site.done, site.fenced, site.records()) == ([], [], [("R", "worker2", "Started")])
 
 
+@pytest.mark.parametrize("earlier", ["", *WAYS])
+def test_failed_stop_for_a_changed_parameter_gets_the_node_fenced(make, earlier):
+    site = running(make, earlier, key="disk", options="rw")
+    configure(site, key="disk", options="rw")
+    site.refusing["stop"] = 1
+    configure(site, key="disk", options="noexec")
+    assert site.fenced[:1] == ["worker2"]
+
+
+def test_failed_stop_for_a_changed_parameter_is_a_failure_on_a_remote_node(make):
+    site = running(make, "", "far", key="disk", options="rw")
+    site.refusing["stop"] = 1
+    configure(site, "", "far", key="disk", options="noexec")
+    (far,) = (each for each in site.status().nodes if each.name == "far")
+    assert ("stop", 1) in [(row.task, row.rc) for row in far.history]
+
+
+def test_rejected_stop_for_a_changed_parameter_does_not_count_as_done(make):
+    site = running(make, "", key="disk", options="rw")
+    site.refusing["stop"] = 6
+    configure(site, key="disk", options="noexec")
+    assert [each.command for each in blocking_records(site.status())] == [
+        "paceline release R worker2"
+    ]
+
+
 def test_stopped_application_whose_agent_only_reports_an_error_waits_for_a_release(make):
     site = running(make, "cluster", home="v1")
     site.folders, site.without_folder, site.services = {"v2"}, 1, {}

@@ -157,3 +157,5 @@ class Plan(Struct, frozen=True, gc=False, kw_only=True):
     migration_limit: int = -1
     stonith_timeout_ms: int = 60_000
     successions: tuple[Succession, ...] = ()
+    unmanaged: tuple[ResourceId, ...] = ()
+    """The active resources that the administrator is in charge of, by their agents' names."""

@@ -557,12 +557,14 @@ class Replica:
             coordinator.plan_began,
             leaving.plan_began,
             answering.withdrawals.plan_began,
+            execution.plan_began,
             execution.cancel_forgotten_monitors,
         )
         subscribe(
             happened.PlanEnded,
             notes.plan_ended,
             progress.plan_ended,
+            execution.plan_ended,
             execution.cancel_forgotten_monitors,
         )
         subscribe(

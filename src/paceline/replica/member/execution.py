@@ -39,6 +39,7 @@ from paceline.replica.log.happenings import (
     FlightBegan,
     FlightsHalted,
     Happening,
+    PlanEnded,
     RecordReleased,
     Refused,
     RemoteChanged,
@@ -317,6 +318,17 @@ class Execution:
             if launched is not None and not launched.is_reported:
                 self._report(report_dropped(launched.flight), is_urgent=True)
             self._cancel_recurring(key, name)
+
+    def plan_began(self, _: Happening) -> None:
+        """Tell the activation records which resources are unmanaged."""
+        if run := self._log.plans.run:
+            self.activations.plan_began(run.head)
+
+    def plan_ended(self, ended: PlanEnded) -> None:
+        """Tell the activation records that nothing remains to do after an unmanaged time."""
+        run = self._log.plans.run
+        if run and run.number == ended.number and ended.is_done and not run.head.has_more:
+            self.activations.plan_done(run.head)
 
     def cancel_forgotten_monitors(self, _: Happening) -> None:
         """Cancel the monitors of resources whose history on their node was cleared.

@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from paceline.model.activation import Activation, ActiveRole
 from paceline.model.client_network import ADDRESS_PARAMETERS
 from paceline.model.identifiers import NodeName
-from paceline.model.plan import UNMANAGED, PlannedAction
+from paceline.model.plan import UNMANAGED, Plan, PlannedAction
 from paceline.model.service_identity import Service, fingerprint_of, is_redefined
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.replica.activations import (
@@ -62,6 +62,17 @@ class OwnActivations:
         self._redefined: set[tuple[NodeName, str]] = set()
         """The (node, resource) pairs that were monitored or probed while their record had an older
         definition. Added by `begin`, and removed by `_ends_old_copy`."""
+        self._unmanaged: set[str] = set()
+        """The resources that an administrator may have restarted by hand: they are unmanaged, or no
+        plan has been completed since they were. Kept by `plan_began` and `plan_done`."""
+
+    def plan_began(self, plan: Plan) -> None:
+        """Note which resources a plan leaves to the administrator."""
+        self._unmanaged.update(plan.unmanaged)
+
+    def plan_done(self, plan: Plan) -> None:
+        """Note that all other resources now run as they are configured."""
+        self._unmanaged = set(plan.unmanaged)
 
     def all(self) -> tuple[Activation, ...]:
         """Return this node's records."""
@@ -125,8 +136,9 @@ class OwnActivations:
         the configured one (`planned`). An administrator may have restarted the resource by hand
         with the new one. There are two signs of that:
 
-        - A probe, stop or demotion fails as if the old parameters were wrong, as after the
-          application was moved to another folder.
+        - A probe fails as if the old parameters were wrong, as after the application was moved to
+          another folder. So does a stop or demotion, and the resource has just been unmanaged.
+          Without that, finding it would only show that the stop has really failed.
         - A probe finds an unmanaged resource running, and the parameters that identify it are the
           same in both definitions.
         """
@@ -142,7 +154,8 @@ class OwnActivations:
             # running must not hide that.
             is_same = _service_of(known).identifying == _service_of(wanted).identifying
             may_end = is_same or is_rejected(result.outcome, result.rc)
-            needs_probe = is_probe(ran) or (ran.task in ("stop", "demote") and may_end)
+            may_have_moved = ran.task in ("stop", "demote") and ran.resource in self._unmanaged
+            needs_probe = is_probe(ran) or (may_have_moved and may_end)
         else:
             is_running = UNMANAGED in planned.facts and is_found(result.outcome, result.rc)
             needs_probe = is_running and not is_redefined(_service_of(known), _service_of(wanted))

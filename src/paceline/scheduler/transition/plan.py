@@ -113,7 +113,15 @@ def make_plan(work: Work) -> Plan:
         migration_limit=work.options.migration_limit,
         stonith_timeout_ms=work.options.fencing_timeout_ms,
         successions=successions,
+        unmanaged=_unmanaged(work),
     )
+
+
+def _unmanaged(work: Work) -> tuple[ResourceId, ...]:
+    """A resource that is blocked after a failure is not managed either, but nobody chose that."""
+    active = (rsc for rsc in work.primitives() if rsc.running_on and not rsc.is_managed)
+    chosen = (rsc for rsc in active if rsc.in_maintenance or not rsc.blocked)
+    return tuple(sorted({ResourceId(rsc.agent_id) for rsc in chosen}))
 
 
 def _succession(work: Work, top: Resource, holder: Node, successor: Node) -> Succession:
