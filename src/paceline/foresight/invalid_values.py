@@ -45,16 +45,17 @@ def find_invalid_values(root: Element, snapshot: Snapshot) -> Iterator[str]:
             " operation"
         )
     if not parse_options(values).fencing_enabled:
-        for setting in _fencing_settings(root, values):
-            yield f"{setting} is ignored because fencing is disabled"
+        for setting, instead in _fencing_settings(root, values):
+            yield f"{setting} acts as '{instead}' because fencing is disabled"
 
 
-def _fencing_settings(root: Element, values: dict[str, str]) -> Iterator[str]:
-    """Yield the settings that only work with fencing."""
+def _fencing_settings(root: Element, values: dict[str, str]) -> Iterator[tuple[str, str]]:
+    """Yield the settings that only work with fencing, each with the value that is used instead."""
     if (policy := find_value(values, "no-quorum-policy")) in ("suicide", "fence"):
-        yield f"no-quorum-policy={policy}"
+        yield f"no-quorum-policy={policy}", "stop"
     for operation in root.iterfind("configuration//op[@on-fail='fence']"):
-        yield f"on-fail=fence of {operation.get('id')}"
+        yield f"on-fail=fence of {operation.get('id')}", "stop"
     for pair in root.iterfind("configuration//meta_attributes/nvpair"):
         if (pair.get("name"), pair.get("value")) in NEED_FENCING:
-            yield f"{pair.get('name')}={pair.get('value')} of {pair.get('id')}"
+            instead = "stop" if pair.get("name") == "on-fail" else "quorum"
+            yield f"{pair.get('name')}={pair.get('value')} of {pair.get('id')}", instead

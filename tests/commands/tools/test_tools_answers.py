@@ -187,7 +187,7 @@ def test_crm_rule_refuses_input_that_is_not_xml() -> None:
             'type="Dummy"/>',
             'type="Dummy"><operations><op id="m" name="monitor" interval="5s" on-fail="fence"/>'
             "</operations></primitive>",
-            "on-fail=fence of m is ignored because fencing is disabled",
+            "on-fail=fence of m acts as 'stop' because fencing is disabled",
         ),
         (
             'type="Dummy"/>',
@@ -198,7 +198,7 @@ def test_crm_rule_refuses_input_that_is_not_xml() -> None:
         (
             "</cluster_property_set>",
             '<nvpair id="q" name="no-quorum-policy" value="suicide"/></cluster_property_set>',
-            "no-quorum-policy=suicide is ignored because fencing is disabled",
+            "no-quorum-policy=suicide acts as 'stop' because fencing is disabled",
         ),
         (
             "</cluster_property_set>",
