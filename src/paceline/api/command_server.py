@@ -34,8 +34,6 @@ from paceline.adapters.clients.command_socket import (
     LINE_BYTES_MAX,
     PING,
     PONG,
-    TOO_LONG,
-    WORDS_MAX,
 )
 from paceline.adapters.process.interrupts import SignalInterrupts
 from paceline.adapters.process.user_ids import UserIds
@@ -356,8 +354,6 @@ def _run_one(
         terminal.send({"in_place": True})
         return 0
     use_time_zone(environment, asked.environment)
-    if len(asked.words) > WORDS_MAX:
-        return _refuse(terminal, TOO_LONG)
     if asked.program in TOOLS:
         _end_with(link, unless=lambda: False, meanwhile=lambda: terminal.send({"alive": True}))
         last = run_served_tool(

@@ -1,15 +1,13 @@
 """Sets of name and value pairs: attributes of resources and nodes, properties, defaults."""
 
-from collections.abc import Callable, Iterable, Mapping
-from functools import partial
-from operator import eq
+from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from lxml import etree
 
 from paceline.cib.names import clean_id
 from paceline.cib.parse.attributes import References, ranked_sets
 from paceline.cib.shared import make_own, resolved
-from paceline.cib.tree import Element, add_element, unique_id
+from paceline.cib.tree import Element, IdPool, add_element, unique_id
 
 SHORT_NAME_CHARACTERS = 20
 """How much of a name is in the ids of cluster options and defaults, as pcs has it."""
@@ -90,41 +88,52 @@ def add_set(
         owner.append(nvset)
     else:
         owner.insert(position, nvset)
-    for name, value in pairs:
-        if value != "":
-            add_pair(root, nvset, name, value)
+    add_pairs(root, nvset, [(name, value) for name, value in pairs if value != ""])
     return nvset
 
 
-def add_pair(
-    root: Element, nvset: Element, name: str, value: str, *, has_short_id: bool = False
+def add_pair(root: Element, nvset: Element, name: str, value: str) -> None:
+    """Add one pair to a set."""
+    add_pairs(root, nvset, [(name, value)])
+
+
+def add_pairs(
+    root: Element, nvset: Element, pairs: Sequence[tuple[str, str]], *, has_short_ids: bool = False
 ) -> None:
-    """Add one pair to a set; with `has_short_id` only the name's beginning is in its id."""
+    """Add pairs to a set; with `has_short_ids` only a name's beginning is in its id."""
+    if not pairs:
+        return
     make_own(nvset)
-    shown = name[:SHORT_NAME_CHARACTERS] if has_short_id else name
-    pair_id = unique_id(root, clean_id(f"{nvset.get('id')}-{shown}"))
-    add_element(nvset, "nvpair", (("id", pair_id), ("name", name), ("value", value)))
+    ids = IdPool(root)
+    for name, value in pairs:
+        shown = name[:SHORT_NAME_CHARACTERS] if has_short_ids else name
+        pair_id = ids.take(clean_id(f"{nvset.get('id')}-{shown}"))
+        add_element(nvset, "nvpair", (("id", pair_id), ("name", name), ("value", value)))
 
 
 def update_set(
     root: Element, nvset: Element, changes: Mapping[str, str], *, has_short_ids: bool = False
 ) -> None:
     """Change, add, or (with an empty value) remove pairs."""
+    present = pairs_of(nvset)
+    differing = {name for name, value in changes.items() if not value or present.get(name) != value}
+    own_pairs([nvset], differing.__contains__)
+    is_borrowing = bool(nvset.get("id-ref")) or nvset.find("nvpair[@id-ref]") is not None
+    existing: dict[str, list[Element]] = {}
+    for pair in nvset.iterfind("nvpair"):
+        existing.setdefault(pair.get("name", ""), []).append(pair)
+    new = []
     for name, value in changes.items():
-        if value == "" or pairs_of(nvset).get(name) != value:
-            own_pairs([nvset], partial(eq, name))
-        elif nvset.get("id-ref") or nvset.find("nvpair[@id-ref]") is not None:
+        if is_borrowing and name not in differing:
             continue  # The value is already right, so what is borrowed stays shared.
-        existing = [pair for pair in nvset.findall("nvpair") if pair.get("name") == name]
-        if value == "":
-            for pair in existing:
-                nvset.remove(pair)
-        elif existing:
-            existing[0].set("value", value)
-            for pair in existing[1:]:
-                nvset.remove(pair)
-        else:
-            add_pair(root, nvset, name, value, has_short_id=has_short_ids)
+        same = existing.get(name, [])
+        if value and same:
+            same.pop(0).set("value", value)
+        elif value:
+            new.append((name, value))
+        for pair in same:
+            nvset.remove(pair)
+    add_pairs(root, nvset, new, has_short_ids=has_short_ids)
 
 
 def _update_with_overriding_sets(

@@ -112,13 +112,15 @@ class IdPool:
         """Avoid the ids that the configuration has now, and the `reserved` ones."""
         self._taken = {value for value, _element in iterate_ids(root)}
         self._taken.update(reserved)
+        self._last_numbers: dict[str, int] = {}
 
     def take(self, wanted: str) -> str:
         """Return `wanted`, or `wanted-1`, `wanted-2`, ... if it is taken."""
-        for number in range(ID_SUFFIX_MAX):
+        for number in range(self._last_numbers.get(wanted, 0), ID_SUFFIX_MAX):
             candidate = f"{wanted}-{number}" if number else wanted
             if candidate not in self._taken:
                 self._taken.add(candidate)
+                self._last_numbers[wanted] = number
                 return candidate
         raise refusal("no-free-id", f"cannot find an unused id that starts with '{wanted}'")
 

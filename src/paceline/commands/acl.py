@@ -9,13 +9,13 @@ from paceline.cib.edit.option_messages import check_choice
 from paceline.cib.names import already_exists, check_id_form, check_new_id
 from paceline.cib.tree import (
     Element,
+    IdPool,
     add_element,
     attributes_of,
     find_section,
     get_section,
     has_id,
     remove,
-    unique_id,
 )
 from paceline.commands.request.contract import (
     Alias,
@@ -186,8 +186,9 @@ def _check_permissions(request: Request, root: Element, permissions: list[Permis
 
 
 def _add_permissions(root: Element, role: Element, permissions: list[Permission]) -> None:
+    ids = IdPool(root)
     for kind, scope, where in permissions:
-        wanted = unique_id(root, f"{role.get('id')}-{kind}")
+        wanted = ids.take(f"{role.get('id')}-{kind}")
         attribute = "xpath" if scope == "xpath" else "reference"
         add_element(role, PERMISSION, (("id", wanted), ("kind", kind), (attribute, where)))
 

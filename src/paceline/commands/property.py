@@ -104,13 +104,14 @@ def _check_changes(request: Request, ports: Ports, changes: dict[str, str], nvse
 
 def _missing(names: Collection[str], nvset: Element) -> list[str]:
     """Return the options that the set has under none of their names."""
-    return [name for name in names if pairs_of(nvset).keys().isdisjoint(names_of(name))]
+    present = pairs_of(nvset)
+    return [name for name in names if present.keys().isdisjoint(names_of(name))]
 
 
 def _warn_of_no_effect(request: Request, root: Element, changes: dict[str, str]) -> None:
     """Warn where another property set overrides a change."""
     sets = option_sets_of(root)
-    for name, value in changes.items():
+    for name, value in changes.items() if len(sets) > 1 else ():
         others = [each for each in possible_values(sets, name) if each not in (value, None)]
         if others and value != "#default":
             request.findings.warn(

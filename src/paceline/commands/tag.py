@@ -1,5 +1,6 @@
 """`tag`: names for several resources at once."""
 
+from collections import Counter
 from collections.abc import Iterable, Sequence
 
 from paceline.cib.edit.constraints import references
@@ -80,7 +81,7 @@ def _check_members(request: Request, root: Element, ids: list[str]) -> None:
 
 
 def _refuse_doubles(request: Request, ids: list[str], verb: str) -> None:
-    doubles = {one for one in ids if ids.count(one) > 1}
+    doubles = {one for one, count in Counter(ids).items() if count > 1}
     if doubles:
         request.findings.error(
             "id-twice", f"Ids to {verb} must be unique, duplicate ids: {quoted_sorted(doubles)}"

@@ -10,15 +10,11 @@ from collections.abc import Callable, Iterator, Mapping
 
 from paceline.adapters.clients.quick_json import dumps, loads
 from paceline.adapters.clients.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket, runtime_dir
+from paceline.model.text.command_size import BYTES_MAX, TOO_LONG
 
 CHUNK_BYTES = 1 << 16
 LAST_LOOK_S = 0.1
-LINE_BYTES_MAX = 1 << 20
-WORDS_MAX = 10_000
-TOO_LONG = (
-    f"the command is too long: it may have up to {WORDS_MAX} arguments and "
-    f"{LINE_BYTES_MAX >> 20} MiB; split it into several commands"
-)
+LINE_BYTES_MAX = BYTES_MAX
 NOT_SERVED = "  Use sudo, or have your user added to the group haclient:  usermod -aG haclient USER"
 UNDO_S_MAX = 30
 """After Ctrl-C: how long to wait for the service to undo a temporary change."""

@@ -14,7 +14,7 @@ from paceline.cib.names import check_new_id, clean_id
 from paceline.cib.nvsets import add_set
 from paceline.cib.options.meta_attributes import OPERATION_OPTIONS
 from paceline.cib.shared import own_operations
-from paceline.cib.tree import Element, add_element, unique_id
+from paceline.cib.tree import Element, IdPool, add_element, unique_id
 from paceline.model.reports import Report, Severity
 from paceline.model.values.booleans import SCHEMA_BOOLEANS, is_true
 from paceline.model.values.durations import parse_duration_ms
@@ -238,20 +238,26 @@ def check_operation_ids(root: Element, operations: Iterable[Mapping[str, str]]) 
 
 
 def add_operation(
-    root: Element, resource: Element, operation: Mapping[str, str], *, is_new_resource: bool = False
+    root: Element,
+    resource: Element,
+    operation: Mapping[str, str],
+    *,
+    is_new_resource: bool = False,
+    ids: IdPool | None = None,
 ) -> Element:
     """Append one operation to a resource's and return its element.
 
     The ids around a check level differ between a resource that is being made and one that is
     changed, because they do in pcs.
     """
-    own_operations(resource)
+    if not is_new_resource:
+        own_operations(resource)
     container = resource.find("operations")
     if container is None:
         container = add_element(resource, "operations", ())
     name, interval = operation["name"], operation.get("interval", "")
-    wanted = operation.get("id") or unique_id(
-        root, clean_id(f"{resource.get('id')}-{name}-interval-{interval}")
+    wanted = operation.get("id") or (ids or IdPool(root)).take(
+        clean_id(f"{resource.get('id')}-{name}-interval-{interval}")
     )
     plain = [
         (key, value) for key, value in operation.items() if key not in ("id", CHECK_LEVEL) and value

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from lxml import etree
 
 from paceline.cib.edit.operations import add_operation
-from paceline.cib.nvsets import add_pair, add_set
+from paceline.cib.nvsets import add_pairs, add_set
 from paceline.cib.parse.attributes import References, read_sets
-from paceline.cib.tree import Element, add_element, find_section, get_section, unique_id
+from paceline.cib.tree import Element, IdPool, add_element, find_section, get_section, unique_id
 from paceline.model.text.plain_text import one_line
 from paceline.model.values.agent_name import AgentName
 from paceline.model.values.booleans import parse_flag
@@ -129,10 +129,10 @@ def create_primitive(
     if meta:
         position = 0 if is_meta_first else None
         nvset = add_set(root, primitive, "meta_attributes", (), position=position)
-        for name, value in sorted(meta.items()):
-            add_pair(root, nvset, name, value)
+        add_pairs(root, nvset, sorted(meta.items()))
+    ids = IdPool(root, reserved=(each["id"] for each in operations if each.get("id")))
     for operation in operations:
-        add_operation(root, primitive, operation, is_new_resource=True)
+        add_operation(root, primitive, operation, is_new_resource=True, ids=ids)
     return primitive
 
 

@@ -14,7 +14,7 @@ from paceline.cib.edit.rule_parsing import (
     OnResource,
 )
 from paceline.cib.names import clean_id
-from paceline.cib.tree import Element, add_element, attributes_of, unique_id
+from paceline.cib.tree import Element, IdPool, add_element, attributes_of
 
 
 def add_rule(
@@ -26,36 +26,46 @@ def add_rule(
     attributes: Sequence[tuple[str, str]] = (),
 ) -> Element:
     """Append a rule to a set or a constraint and return it."""
-    rule = add_element(owner, "rule", (("id", unique_id(root, rule_id)),))
+    return _add_rule(IdPool(root), owner, condition, rule_id, attributes)
+
+
+def _add_rule(
+    ids: IdPool,
+    owner: Element,
+    condition: Condition,
+    rule_id: str,
+    attributes: Sequence[tuple[str, str]],
+) -> Element:
+    rule = add_element(owner, "rule", (("id", ids.take(rule_id)),))
     joined = condition if isinstance(condition, Joined) else None
     rule.set("boolean-op", "and" if joined is None or joined.is_and else "or")
     for name, value in attributes:
         rule.set(name, value)
     for part in (condition,) if joined is None else joined.parts:
-        _add_condition(root, rule, part)
+        _add_condition(ids, rule, part)
     return rule
 
 
-def _add_condition(root: Element, rule: Element, condition: Condition) -> None:
+def _add_condition(ids: IdPool, rule: Element, condition: Condition) -> None:
     base = rule.get("id", "")
     if isinstance(condition, Joined):
-        add_rule(root, rule, condition, f"{base}-rule")
+        _add_rule(ids, rule, condition, f"{base}-rule", ())
         return
     if isinstance(condition, OnResource):
         parts = (condition.standard, condition.provider, condition.type)
         suffix = "-".join(part for part in parts if part)
         pairs = zip(("class", "provider", "type"), parts, strict=True)
-        _add(root, rule, "rsc_expression", f"{base}-rsc-{suffix}", list(pairs))
+        _add(ids, rule, "rsc_expression", f"{base}-rsc-{suffix}", list(pairs))
         return
     if isinstance(condition, OnOperation):
         attributes = [("name", condition.name), ("interval", condition.interval)]
-        _add(root, rule, "op_expression", f"{base}-op-{condition.name}", attributes)
+        _add(ids, rule, "op_expression", f"{base}-op-{condition.name}", attributes)
         return
-    _add_plain(root, rule, condition, f"{base}-expr")
+    _add_plain(ids, rule, condition, f"{base}-expr")
 
 
 def _add_plain(
-    root: Element,
+    ids: IdPool,
     rule: Element,
     condition: Defined | Compare | DateCompare | DateRange | DateSpec,
     wanted: str,
@@ -64,35 +74,35 @@ def _add_plain(
         case Defined():
             operation = "defined" if condition.is_defined else "not_defined"
             attributes = [("operation", operation), ("attribute", condition.attribute)]
-            _add(root, rule, "expression", wanted, attributes)
+            _add(ids, rule, "expression", wanted, attributes)
         case Compare():
             attributes = [("operation", condition.operation), ("attribute", condition.attribute)]
             attributes += [("type", condition.value_type), ("value", condition.value)]
-            _add(root, rule, "expression", wanted, attributes)
+            _add(ids, rule, "expression", wanted, attributes)
         case DateCompare():
             side = "start" if condition.operation == "gt" else "end"
             attributes = [("operation", condition.operation), (side, condition.date)]
-            _add(root, rule, "date_expression", wanted, attributes)
+            _add(ids, rule, "date_expression", wanted, attributes)
         case DateRange():
             attributes = [("operation", "in_range"), ("start", condition.start)]
             attributes += [("end", condition.end)]
-            element = _add(root, rule, "date_expression", wanted, attributes)
+            element = _add(ids, rule, "date_expression", wanted, attributes)
             if condition.duration:
                 inner = f"{element.get('id')}-duration"
-                _add(root, element, "duration", inner, list(condition.duration))
+                _add(ids, element, "duration", inner, list(condition.duration))
         case DateSpec():
             operation_only = [("operation", "date_spec")]
-            element = _add(root, rule, "date_expression", wanted, operation_only)
+            element = _add(ids, rule, "date_expression", wanted, operation_only)
             inner = f"{element.get('id')}-datespec"
-            _add(root, element, "date_spec", inner, list(condition.parts))
+            _add(ids, element, "date_spec", inner, list(condition.parts))
 
 
 def _add(
-    root: Element, owner: Element, tag: str, wanted: str, pairs: Sequence[tuple[str, str]]
+    ids: IdPool, owner: Element, tag: str, wanted: str, pairs: Sequence[tuple[str, str]]
 ) -> Element:
     """Append an element with a free id and those of the pairs that have a value."""
     given = [(name, value) for name, value in pairs if value]
-    return add_element(owner, tag, (("id", unique_id(root, clean_id(wanted))), *given))
+    return add_element(owner, tag, (("id", ids.take(clean_id(wanted))), *given))
 
 
 def same_rule(left: Element, right: Element) -> bool:

@@ -1,6 +1,6 @@
 """`constraint location`: which nodes a resource prefers, avoids, or takes by a rule."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from paceline.cib.edit.constraints import (
     LOCATION,
@@ -14,7 +14,7 @@ from paceline.cib.edit.operations import modern_role
 from paceline.cib.edit.option_messages import bad_score, bad_value, quoted_sorted
 from paceline.cib.edit.remote_nodes import find_node
 from paceline.cib.names import clean_id
-from paceline.cib.tree import Element, remove, unique_id
+from paceline.cib.tree import Element, IdPool, remove
 from paceline.commands.constraint.listing import list_command, location_config
 from paceline.commands.constraint.rule import DISCOVERY, PATTERN_PREFIX, add_with_rule
 from paceline.commands.request.arguments import refuse_twice
@@ -33,7 +33,6 @@ from paceline.commands.request.steps import NODE_NOT_CHECKED
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.reports import Report
 from paceline.model.rights import Right
-from paceline.model.values.node_name import is_same_name
 from paceline.model.values.scores import parse_score
 
 _ROLES = ("Started", "Promoted", "Unpromoted")
@@ -121,31 +120,36 @@ def _prefer(
             _check_score(score)
             wanted.append((node, score if is_wanted else _negate(score)))
         pair = _subject_pair(root, subject, is_forced=request.is_forced)
-        for node, score in wanted:
-            _replace_location(root, pair, node, score)
+        _replace_locations(root, pair, wanted)
         return ""
 
     edit_cib(request, ports, change)
     return Outcome()
 
 
-def _drop_preferences(root: Element, subject: tuple[str, str], node: str, role: str = "") -> None:
-    """Remove the preferences that a new one replaces: with a role, only those for that role."""
-    attribute, value = subject
+def _drop_preferences(
+    root: Element, subject: tuple[str, str], nodes: Iterable[str], role: str = ""
+) -> None:
+    """Remove the preferences that new ones replace: with a role, only those for that role."""
+    (attribute, value), names = subject, {each.lower() for each in nodes}
     for old in list(iterate_constraints(root, (LOCATION,))):
-        is_same = old.get(attribute) == value and is_same_name(old.get("node", ""), node)
+        is_same = old.get(attribute) == value and old.get("node", "").lower() in names
         if is_same and role in ("", modern_role(old.get("role", "Started"))):
             remove(old)
 
 
-def _replace_location(root: Element, subject: tuple[str, str], node: str, score: str) -> None:
-    """Add a preference; an older one of the same resource for the same node goes."""
+def _replace_locations(
+    root: Element, subject: tuple[str, str], scores: Sequence[tuple[str, str]]
+) -> None:
+    """Add a preference for each node; an earlier one of the same resource for that node goes."""
     attribute, value = subject
-    _drop_preferences(root, subject, node)
-    shown = score.removeprefix("+")
-    wanted = unique_id(root, clean_id(f"location-{value}-{node}-{shown}"))
-    pairs = (("id", wanted), (attribute, value), ("node", node), ("score", score))
-    add_constraint(root, LOCATION, pairs)
+    last = {node.lower(): place for place, (node, _) in enumerate(scores)}
+    _drop_preferences(root, subject, last)
+    ids = IdPool(root)
+    for node, score in (scores[place] for place in sorted(last.values())):
+        wanted = ids.take(clean_id(f"location-{value}-{node}-{score.removeprefix('+')}"))
+        pairs = (("id", wanted), (attribute, value), ("node", node), ("score", score))
+        add_constraint(root, LOCATION, pairs)
 
 
 def add(request: Request, ports: Ports) -> Outcome:
@@ -192,7 +196,7 @@ def add(request: Request, ports: Ports) -> Outcome:
             remove(old)
         else:
             check_given_id(root, wanted_id)
-        _drop_preferences(root, (attribute, value), named, role)
+        _drop_preferences(root, (attribute, value), [named], role)
         pairs = (("id", wanted_id), (attribute, value), ("node", named), ("score", score), *extra)
         add_constraint(root, LOCATION, (*pairs, ("role", role)))
         return ""

@@ -20,6 +20,7 @@ from paceline.commands.request.options import (
     parse_words,
 )
 from paceline.model.rights import Right
+from paceline.model.text.command_size import TOO_LONG, is_too_long
 
 _EVERYWHERE = options_by_name((*EVERYWHERE, *SHARED))
 _JSON = options_by_name(("json",))
@@ -28,8 +29,11 @@ _JSON = options_by_name(("json",))
 def read_words(argv: Sequence[str]) -> tuple[ParsedWords, Route | None]:
     """Return the words told apart from their options, and where they lead; None for nowhere.
 
-    Raises UsageError for an option that no command has, and for a value that is missing.
+    Raises UsageError for an option that no command has, for a value that is missing, and for a
+    command that is too long.
     """
+    if is_too_long(argv):
+        raise UsageError(TOO_LONG)
     guess = parse_words(argv, _EVERYWHERE, keeps_unknown=True)
     route = _route(guess)
     if route is None and guess.options.keys() <= _EVERYWHERE.keys():

@@ -1,5 +1,6 @@
 """Reading a command's arguments: `name=value` words and keyword sections."""
 
+from collections import Counter
 from collections.abc import Sequence
 
 from paceline.cib.edit.option_messages import quoted_sorted
@@ -29,7 +30,7 @@ def parse_pairs(words: Sequence[str]) -> dict[str, str]:
 
 def refuse_twice(words: Sequence[str]) -> None:
     """Raise UsageError for words that stand there more than once."""
-    twice = {word for word in words if words.count(word) > 1}
+    twice = {word for word, count in Counter(words).items() if count > 1}
     if twice:
         noun = "argument" if len(twice) == 1 else "arguments"
         raise UsageError(f"duplicate {noun}: {quoted_sorted(twice)}")

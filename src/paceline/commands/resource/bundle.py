@@ -12,7 +12,7 @@ from paceline.cib.edit.option_messages import (
 )
 from paceline.cib.edit.resources import find_resource
 from paceline.cib.names import check_new_id, clean_id
-from paceline.cib.nvsets import add_pair, add_set, find_set, update_first_set
+from paceline.cib.nvsets import add_pairs, add_set, find_set, update_first_set
 from paceline.cib.shared import make_own
 from paceline.cib.tree import (
     Element,
@@ -313,8 +313,7 @@ def _fill(root: Element, bundle: Element, parts: _Parts, *, is_new: bool = False
         return
     position = None if parts.has_own_meta else 0  # as `disable` puts it where there is no set
     made = add_set(root, bundle, "meta_attributes", (), position=position)
-    for name, value in meta.items():  # as in a new resource, also what is empty
-        add_pair(root, made, name, value)
+    add_pairs(root, made, list(meta.items()))  # as in a new resource, also what is empty
 
 
 def _set_options(element: Element, options: Mapping[str, str]) -> None:

@@ -1,5 +1,7 @@
 """`resource group`: members that run together, in order."""
 
+from collections import Counter
+
 from paceline.cib.edit.constraints import references
 from paceline.cib.edit.option_messages import quoted_sorted
 from paceline.cib.edit.resources import (
@@ -72,7 +74,7 @@ def _check_addition(
     if group is None and not form and has_id(root, group_id):
         findings.error("not-a-group", f"'{group_id}' is not a group")
         findings.stop_if_errors()
-    doubles = {one for one in members if members.count(one) > 1}
+    doubles = {one for one, count in Counter(members).items() if count > 1}
     if doubles:
         findings.error(
             "resource-twice",

@@ -23,6 +23,7 @@ from paceline.commands.tools.options import HelpAsked, ToolError
 from paceline.commands.tools.output import with_output_options
 from paceline.commands.tools.table import TOOLS, tells_waits
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
+from paceline.model.text.command_size import TOO_LONG, is_too_long
 from paceline.model.text.safe_output import safe_output
 from paceline.ports.cib_store import CibStore, VersionMovedError
 
@@ -43,6 +44,8 @@ def guard(tool: Tool, name: str, words: Sequence[str], ports: ToolPorts) -> Said
 
     Control characters in what it prints are escaped.
     """
+    if is_too_long(words):
+        return Said(status=EXIT_USAGE, err=f"{name}: {TOO_LONG}")
     write_err = ports.write_err
     ports = ports._replace(write_err=lambda text: write_err(safe_output(text)))
 

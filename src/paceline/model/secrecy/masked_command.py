@@ -13,6 +13,9 @@ from paceline.model.secrecy.secret_names import (
     webhook_secrets,
 )
 from paceline.model.secrecy.secret_word import SECRET_WORD
+from paceline.model.text.command_size import is_too_long
+
+_SHOWN_MAX = 20
 
 
 def command_secrets(words: Sequence[str]) -> Iterator[str]:
@@ -25,7 +28,11 @@ def command_secrets(words: Sequence[str]) -> Iterator[str]:
 
 
 def masked_command(words: Sequence[str], program: str = "pcs") -> str:
-    """Return a command as it can be typed, with its passwords, keys and webhook URLs masked."""
+    """Return a command as it can be typed, with its passwords, keys and webhook URLs masked.
+
+    Of one that is too long to run, only the beginning is shown.
+    """
+    words = (*(each[:_SHOWN_MAX] for each in words[:2]), "...") if is_too_long(words) else words
     return " ".join((program, *(_masked(words, word) for word in words)))
 
 
@@ -55,4 +62,4 @@ def _split(word: str) -> tuple[str, str]:
 
 def _is_webhook(words: Sequence[str], value: str) -> bool:
     """Say whether an alert posts to this value: its URL is its password."""
-    return "alert" in words and is_web_url(value)
+    return is_web_url(value) and "alert" in words
