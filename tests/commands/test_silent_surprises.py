@@ -70,8 +70,9 @@ def test_export_warns_only_if_the_file_has_secrets() -> None:
     pcs.ok("resource create web ocf:pacemaker:Dummy")
     assert pcs("cluster export plain.yaml") == (0, "", "")
     pcs.ok("resource update web password=sesame --force")
-    assert "secrets in clear text. It is readable only by you" in pcs("cluster export new.yaml")[2]
-    assert "keeps the permissions" in pcs("cluster export plain.yaml --force")[2]
+    export = "cluster export --with-secrets"
+    assert "secrets in clear text. It is readable only by you" in pcs(f"{export} new.yaml")[2]
+    assert "keeps the permissions" in pcs(f"{export} plain.yaml --force")[2]
 
 
 def test_dry_run_blames_the_stop_of_a_deleted_resource_on_the_deletion(

@@ -48,10 +48,10 @@ def find_secrets(
 def secrets_of_document(root: Element) -> Iterator[str]:
     """Yield the values in a CIB that are to be masked wherever they turn up."""
     for element in root.iter(etree.Element):
-        for attribute, text in _free_texts(element):
-            if attribute == "value" and _is_webhook_url(element, text):
+        for attribute, text in free_texts(element):
+            if attribute == "value" and is_webhook_url(element, text):
                 yield from webhook_secrets(text)
-            yield from secret_values([(_name_of(element, attribute), text)])
+            yield from secret_values([(name_of(element, attribute), text)])
     for comment in root.iter(etree.Comment):
         yield from embedded_secrets(comment.text or "")
 
@@ -72,13 +72,13 @@ def mask_document(root: Element, secrets: Secrets) -> list[Element]:
     numbers: dict[str, int] = {}
     changed = []
     for element in root.iter(etree.Element):
-        for attribute, text in _free_texts(element):
-            name = _name_of(element, attribute)
+        for attribute, text in free_texts(element):
+            name = name_of(element, attribute)
             if text == SECRET_WORD:
                 continue
             if is_secret_name(name) and name in compared:
                 shown = f"{MASK}{numbers.setdefault(text, len(numbers) + 1)}"
-            elif attribute == "value" and _is_webhook_url(element, text):
+            elif attribute == "value" and is_webhook_url(element, text):
                 shown = MASK
             else:
                 shown = secrets.mask_value(name, text)
@@ -123,21 +123,22 @@ def _is_score(name: str, value: str) -> bool:
     return bool(resource_of(name)) and (value.lstrip("-").isdecimal() or value.endswith("INFINITY"))
 
 
-def _free_texts(element: Element) -> list[tuple[str, str]]:
+def free_texts(element: Element) -> list[tuple[str, str]]:
+    """Return the element's attributes that could hold a secret, with their values."""
     is_score = _is_score(element.get("name", ""), element.get("value", ""))
     if is_score and next(element.iterancestors("node", "node_state"), None) is not None:
         return []
     return [(name, str(text)) for name, text in element.items() if text and name in _FREE_TEXT]
 
 
-def _name_of(element: Element, attribute: str) -> str:
+def name_of(element: Element, attribute: str) -> str:
     """Return the name whose value this attribute holds, or "" if it is not such a value."""
     name, value = _NAMED_VALUES.get(str(element.tag), ("", ""))
     is_literal = element.get("value-source", "literal") == "literal"
     return element.get(name, "") if attribute == value and is_literal else ""
 
 
-def _is_webhook_url(element: Element, text: str) -> bool:
+def is_webhook_url(element: Element, text: str) -> bool:
     """Say whether an alert posts to this value. An alert agent gets its URL in the same places."""
     if element.tag != "recipient" and not is_web_url(text):
         return False

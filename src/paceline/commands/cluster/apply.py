@@ -6,7 +6,9 @@ from contextlib import nullcontext
 from functools import partial
 
 from paceline.cib.access.masking import secrets_of_document
-from paceline.cib.diff.compare import Difference, difference_records, differences, things_of
+from paceline.cib.access.placeholders import hide_secrets
+from paceline.cib.access.shown_changes import shown_things
+from paceline.cib.diff.compare import Difference, difference_records, differences
 from paceline.cib.edit.option_messages import bad_value
 from paceline.cib.edit.resources import find_resource, is_stonith
 from paceline.cib.edit.service_maintenance import is_commanded, mark_commanded
@@ -46,6 +48,7 @@ from paceline.commands.request.waiting import (
 from paceline.commands.resource.meta import disable_wholly
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
+from paceline.model.secrecy.secret_word import PLACEHOLDER
 from paceline.model.text.file_text import unpacked_name
 from paceline.model.values.json import JsonRecord
 from paceline.ports.cib_store import CibSnapshot
@@ -152,8 +155,7 @@ def _keep_maintenance(request: Request, wanted: Element, current: Element) -> No
 def _differences(
     current: Element, wanted: Element, commands: Sequence[Sequence[str]]
 ) -> tuple[Difference, ...]:
-    sections = sections_of(commands)
-    return differences(things_of(current, sections), things_of(wanted, sections))
+    return differences(*shown_things(current, wanted, sections_of(commands)))
 
 
 def difference_lines(found: Sequence[Difference]) -> list[str]:
@@ -181,8 +183,7 @@ def plan(request: Request, ports: Ports) -> Outcome:
     if wants_json(request):
         from paceline.foresight.records import action_records, forecast_record  # the scheduler
 
-        sections = sections_of(commands)
-        records = difference_records(things_of(current, sections), things_of(wanted, sections))
+        records = difference_records(*shown_things(current, wanted, sections_of(commands)))
         told: JsonRecord = {"differences": records, "warnings": [*warnings]}
         if (follows := forecast_of(ports, snapshot, steps)) is not None:
             return as_json({**told, **forecast_record(follows)})
@@ -326,8 +327,16 @@ def export(request: Request, ports: Ports) -> Outcome:
     from paceline.commands.cluster.declarative.export import describe  # few commands need YAML
 
     root = in_todays_words(read_cib(ports))
+    if not request.has("with-secrets"):
+        hide_secrets(root)
     with request.waits.saying("Checking the exported commands on a copy of the configuration."):
         text = describe(root, request.waits, ports, form=wanted)
+    if PLACEHOLDER in text:
+        message = (
+            f"Secrets are written as {PLACEHOLDER}, for which 'cluster apply' keeps the present "
+            "value. For another cluster, export with --with-secrets."
+        )
+        request.findings.inform("secrets-left-out", message)
     if not request.arguments:
         return Outcome(text=text.rstrip("\n"), is_exact=True)
     if ports.files.exists(path) and not (request.is_forced or request.has("overwrite")):
@@ -337,7 +346,7 @@ def export(request: Request, ports: Ports) -> Outcome:
         return Outcome(text=f"Would write the configuration to '{path}'.")
     is_new = not ports.files.exists(path)
     ports.files.write(path, text)
-    if next(secrets_of_document(root), None) is not None:
+    if request.has("with-secrets") and next(secrets_of_document(root), None) is not None:
         mode = "It is readable only by you" if is_new else "It keeps the permissions that it had"
         message = f"'{path}' contains passwords or other secrets in clear text. {mode}"
         request.findings.warn("secrets-exported", message)
@@ -379,8 +388,10 @@ COMMANDS = (
         right=Right.READ,
         is_in_place=True,
         arguments="[<file>] [--output-format cmd|yaml|json]",
-        options=("force", "overwrite", "output-format"),
+        options=("force", "overwrite", "output-format", "with-secrets"),
         help="Export the configuration as commands, YAML or JSON.",
-        details="A file name that ends in .yaml or .yml also selects YAML.",
+        details="A file name that ends in .yaml or .yml also selects YAML. Passwords, tokens and "
+        f"webhook URLs are written as {PLACEHOLDER}, for which 'cluster apply' keeps the present "
+        "value. --with-secrets writes them in clear text, as another cluster needs them.",
     ),
 )

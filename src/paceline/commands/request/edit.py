@@ -1,6 +1,5 @@
 """Change the configuration: read, change, check, push; again where it moved meanwhile."""
 
-import difflib
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
@@ -189,10 +188,9 @@ def _check_valid(request: Request, before: bytes, root: Element, stored: Element
 
 def _difference(before: bytes, after: bytes) -> str:
     """Return what would change in the configuration, as lines taken away and added."""
-    lines = difflib.unified_diff(
-        before.decode().splitlines(), after.decode().splitlines(), "now", "then", lineterm="", n=2
-    )
-    return "\n".join(lines)
+    from paceline.cib.access.shown_changes import shown_difference  # Few commands need it.
+
+    return shown_difference(before, after)
 
 
 def _edited(document: bytes, change: Change | None) -> Element | None:

@@ -8,7 +8,8 @@ Tools must start fast, so everything else is imported only when a configuration 
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
-from paceline.model.secrecy.secret_word import SECRET_WORD
+from paceline.model.errors import refusal
+from paceline.model.secrecy.secret_word import PLACEHOLDER, SECRET_WORD
 from paceline.ports.cib_store import CibSnapshot, CibStore, PushOutcome
 
 if TYPE_CHECKING:
@@ -54,6 +55,7 @@ class SecretKeeper:
     def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:
         """Replace the configuration. Raises what the store raises, and InvalidRequestError."""
         before = self._last
+        _check_placeholders(before.document if before else b"", document)
         if before is None or (change := self._find_change(before, document)) is None:
             return self._store.push(document, based_on=based_on, is_forced=is_forced)
         # The values go first: the same change may restart the resource with another address.
@@ -66,7 +68,8 @@ class SecretKeeper:
         return outcome
 
     def preview(self, before: CibSnapshot, after: bytes) -> list[str]:
-        """Return what a dry run says about secrets."""
+        """Return what a dry run says about secrets. Raises InvalidRequestError."""
+        _check_placeholders(before.document, after)
         change = self._find_change(before, after)
         return [] if change is None else [*change.forecasts(), *change.exposures()]
 
@@ -77,4 +80,15 @@ class SecretKeeper:
 
         return find_change(
             before.document, after, lambda name: self.is_live and self._is_typed(name)
+        )
+
+
+def _check_placeholders(before: bytes, after: bytes) -> None:
+    """An exported file that a shell or a batch runs would set its passwords to the placeholder."""
+    word = PLACEHOLDER.encode()
+    if word in after and after.count(word) > before.count(word):
+        raise refusal(
+            "masked-value",
+            f"'{PLACEHOLDER}' stands for a secret that an export has left out",
+            advice="  Give the real value, or keep the present one with:  pcs cluster apply FILE",
         )

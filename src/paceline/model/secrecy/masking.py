@@ -73,6 +73,7 @@ class Secrets:
         """Mask `values`. `public` are names that must stay readable, such as ids and nodes."""
         found = {part for value in values for part in _parts(value)} - {"", MASK, SECRET_WORD}
         self._values = sorted(found)
+        self._runs = [_longest_run(value) for value in self._values]
         self._public = {name.lower() for name in public} if found else set()
         self._public |= {part for name in self._public for part in re.split("[-_.:]", name)}
 
@@ -133,8 +134,8 @@ class Secrets:
         return value in self._values and isinstance(name, str) and is_secret_name(name)
 
     def _spans(self, text: str, *, escaped: bool = True) -> Iterator[Span]:
-        for value in self._values:
-            if len(value) > len(text) or _longest_run(value) not in text:
+        for value, run in zip(self._values, self._runs, strict=True):
+            if run not in text or len(value) > len(text):
                 continue
             is_ordinary = self._is_ordinary(value)
             is_distinct = not is_ordinary and _is_distinct(value)

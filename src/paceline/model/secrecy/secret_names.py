@@ -32,10 +32,14 @@ _LOGIN = re.compile(r"://[^\s/:@]*:([^\s/]+)@|Authorization: *\w+ +([\w.~+/=-]+)
 _DIRECTIVE = re.compile(
     rf"""(?:sshpass\ +-p\ *|(?:insecure-password|BindPassword|binddn_passwd)[ \t]+){_ARGUMENT}
     | (?:curl\ .{{0,200}}?(?<=\ )(?:-u\ *|--user[ =])|stats\ auth\ +)["']?[^\s:]+:([^\s"']+)
-    | Authorization\ +["']?(?:Basic|Bearer)\ +([\w.~+/=-]+)""",
+    | Authorization\ +["']?(?:Basic|Bearer)\ +([\w.~+/=-]+)
+    | https?://([\w%.~-]{{16,}})@
+    | [?&](?:\w{{0,40}}_)?token=(\d+)\b
+    | https://(?:hooks\.[\w.-]+|[\w./-]{{1,200}}?/webhook(?:s|b2))/([^\s"']{{16,}})""",
     re.VERBOSE,
 )
-"""A password as sshpass, curl, haproxy, Apache and nginx take it. Each form has one group."""
+"""A password as sshpass, curl, haproxy, Apache and nginx take it, a token in a URL, and the path of
+a chat service's webhook. Each form has one group."""
 _WORD = re.compile(r"""(?:"[^"]*"|'[^']*'|\\.|\S)+""")
 _QUOTING = re.compile(r""""([^"]*)"|'([^']*)'|\\(.)""")
 _URL_TOKEN = re.compile(r"[\w%.~-]{16,}")

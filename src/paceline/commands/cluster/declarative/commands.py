@@ -6,12 +6,12 @@ gives the one that is wanted; what the files do not speak of stays as it is.
 """
 
 import copy
-import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from typing import NamedTuple
 
+from paceline.cib.access.placeholders import restore_secrets
 from paceline.cib.diff.compare import Thing, things_of
 from paceline.cib.edit.constraints import BY_HAND, LOCATION, iterate_constraints
 from paceline.cib.edit.live_records import live_record_names
@@ -36,6 +36,8 @@ from paceline.cib.validate import new_errors
 from paceline.commands.cluster.declarative.xml_parts import TOOL, put_part, section_of
 from paceline.commands.dispatch.working_copy import Attempt, WorkingCopy
 from paceline.commands.request.contract import Ports
+from paceline.model.secrecy.masked_command import command_secrets, masked_command
+from paceline.model.secrecy.masking import Secrets
 from paceline.ports.waits import Waits
 
 GROUPS: dict[str, tuple[str, ...]] = {
@@ -58,8 +60,10 @@ NODE_STATES = ("standby", "maintenance")
 MANAGED = frozenset(
     (*(one.name for one in CLUSTER_OPTIONS if one.is_managed), MONITORING_FROM, MONITORING_TOKENS)
 ) | {ACKNOWLEDGED, SYNCED}
-
-
+WITHOUT_SECRET = (
+    "  Write the real value into the file. To copy a configuration to another cluster, export it "
+    "with:  pcs cluster export --with-secrets FILE"
+)
 EXPORTED_WITHOUT_FORCE = (["constraint"], ["resource", "clone"], ["alert", "recipient"])
 """Commands that the first release exported without the `--force` that they were made with."""
 
@@ -112,6 +116,8 @@ def play(
     for section in sections:
         _empty(base, section, records)
     wanted, problems = run_on(base, commands, waits, ports, forcing)
+    if not problems:
+        problems = [f"{each}\n{WITHOUT_SECRET}" for each in restore_secrets(wanted, current)]
     _keep_what_is_by_hand(current, wanted, sections)
     _keep_equal(current, wanted, sections)
     _keep_order(current, wanted)
@@ -136,10 +142,16 @@ def run_on(
         ):
             said = working.play(words, attempt).said
         if said.problem is not None:
-            problems.append(f"{shlex.join(words)}\n{said.problem}")
+            problems.append(_quoted(words, said.problem))
         if said.if_forced is not None and forcing is not None:
-            forcing.warnings.append(f"{shlex.join(words)}\n{said.if_forced}")
+            forcing.warnings.append(_quoted(words, said.if_forced))
     return parse_cib(working.document()), problems
+
+
+def _quoted(words: Sequence[str], said: str) -> str:
+    """Return a command and what it said, without its secrets: this may go to a pipeline's log."""
+    line = f"{TOOL} ... {section_of(words)}" if section_of(words) else masked_command(words, "")
+    return f"{line.lstrip()}\n{Secrets(command_secrets(words)).mask(said)}"
 
 
 class _Said(NamedTuple):
