@@ -235,12 +235,13 @@ class Answerer:
         stamp_of: ProcessStamp | None = None,
         figures: Callable[[], dict[str, str]] = dict,
         is_engine_blocked: Callable[[], bool] = lambda: False,
+        is_engine_hung: Callable[[], bool] = lambda: False,
         find_engine_outage: Callable[[], EngineOutage | None] = lambda: None,
         reports: Callable[[], tuple[NodeReport, ...]] = tuple,
         run_aside: RunAside = asyncio.to_thread,
     ) -> None:
         """Answer for this node; `figures` are those of the adapters, for people."""
-        self._is_engine_blocked = is_engine_blocked
+        self._is_engine_blocked, self._is_engine_hung = is_engine_blocked, is_engine_hung
         self._find_engine_outage = find_engine_outage
         self._figures = figures
         self._reports = reports
@@ -421,6 +422,7 @@ class Answerer:
             status = replace(
                 shown.status,
                 is_engine_blocked=self._is_engine_blocked(),
+                is_engine_hung=self._is_engine_hung(),
                 engine_outage=self._find_engine_outage(),
                 reports=reports,
             )
@@ -453,7 +455,8 @@ class Answerer:
     async def _watch(self, ask: AskWatch) -> Json:
         def mark() -> str:
             life = f"{self._identity.boot_id}/{self._identity.incarnation}"
-            return f"{life}/{self._driver.changes}/{self._is_engine_blocked():d}"
+            trouble = self._is_engine_blocked() + self._is_engine_hung()
+            return f"{life}/{self._driver.changes}/{trouble}"
 
         await self._driver.wait_until(lambda: mark() != ask.seen, timeout_ms=ask.timeout_ms)
         return {"ok": True, "mark": mark()}

@@ -21,6 +21,10 @@ BLOCKED = (
     "changed or recovered. If the Corosync log ends with 'A new membership was formed' on all "
     "nodes, its synchronization is stuck; restart Corosync on one node to force a new membership"
 )
+HUNG = (
+    "Corosync does not answer, so the other nodes have probably dropped this one. Its resources "
+    "keep running. To end that: systemctl kill --signal=KILL corosync"
+)
 
 
 class EngineLink:
@@ -41,7 +45,9 @@ class EngineLink:
         self._node_id: NodeId | None = None
         self._readings: set[asyncio.Task[None]] = set()
         self._reading_problem = ""
-        self.engine = CorosyncEngine(self.hear, on_blocked=self._on_blocked, on_reloaded=on_timers)
+        self.engine = CorosyncEngine(
+            self.hear, on_blocked=self._on_blocked, on_hung=self._on_hung, on_reloaded=on_timers
+        )
         self.restarter = EngineRestarter(os.environ, clock, notes.say)
         self.is_blocked = False
         """Corosync runs, but passes nothing on, so the cluster cannot decide."""
@@ -113,3 +119,9 @@ class EngineLink:
             self._notes.say("error", "engine-blocked", BLOCKED)
         else:
             self._notes.say("notice", "engine-free", "Corosync is accepting messages again")
+
+    def _on_hung(self, is_hung: bool) -> None:
+        if is_hung:
+            self._notes.say("error", "engine-hung", HUNG)
+        else:
+            self._notes.say("notice", "engine-free", "Corosync no longer hangs")

@@ -541,7 +541,8 @@ class Daemon:
             find_plan_error=trial,
             probe_network=self._survey.hear,
             figures=figures,
-            is_engine_blocked=lambda: link.is_blocked,
+            is_engine_blocked=lambda: link.is_blocked or link.engine.is_hung,
+            is_engine_hung=lambda: link.engine.is_hung,
             find_engine_outage=link.restarter.find_outage,
             reports=lambda: self._address_watch.refresh(reporter.reports(), identity.node),
         )

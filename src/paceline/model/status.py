@@ -328,6 +328,8 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     behind: tuple[NodeName, ...] = ()
     is_engine_blocked: bool = False
     """Corosync lives on this node and takes no messages: the cluster can decide nothing."""
+    is_engine_hung: bool = False
+    """It does not even answer, so the members and the quorum in this status are out of date."""
     engine_outage: EngineOutage | None = None
     refusals: tuple[Refusal, ...] = ()
     """What the interlock has refused, until a cleanup of the resource."""

@@ -41,5 +41,7 @@ class Engine(Protocol):
 EngineEventHandler = Callable[[EngineEvent | NodesConfigured], None]
 """Takes one engine event; it must not block."""
 
+ENGINE_HUNG = "engine-hung"
+"""Among the daemon's internals: "true" while Corosync runs but does not answer."""
 ENTRY_BYTES_MAX = 64 * 1024 * 1024
 """The largest entry: a state transfer of a cluster of 5000 resources, compressed, with room."""

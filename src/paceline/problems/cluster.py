@@ -29,7 +29,21 @@ from paceline.problems.services import services
 def quorum_problems(known: Known) -> Iterator[Problem]:
     """Yield what keeps this partition from acting."""
     view = known.view
-    if view.is_engine_blocked:
+    if view.is_engine_hung:
+        yield Problem(
+            code="corosync-hung",
+            severity=Severity.ERROR,
+            title=f"Corosync on {view.local_node} does not answer",
+            cause=f"Corosync on {view.local_node} does not answer, so this status is out of date."
+            " The other nodes have probably dropped this one, whose resources keep running.",
+            remedies=(
+                Remedy(
+                    text=f"Look at the status on another node. Then end Corosync on "
+                    f"{view.local_node} with 'systemctl kill --signal=KILL corosync'"
+                ),
+            ),
+        )
+    elif view.is_engine_blocked:
         yield Problem(
             code="corosync-blocked",
             severity=Severity.ERROR,

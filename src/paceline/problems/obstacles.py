@@ -28,7 +28,14 @@ OBSTACLES = (
     "leaves-after-server", "no-quorum", "waits-for-fencing",
 )  # fmt: skip
 """Causes for which something that is wanted does not happen."""
-BLOCKING = ("corosync-blocked", "corosync-down", "node-silent", "address-awaited", "address-held")
+BLOCKING = (
+    "corosync-blocked",
+    "corosync-hung",
+    "corosync-down",
+    "node-silent",
+    "address-awaited",
+    "address-held",
+)
 NEED_OTHERS = ("no-quorum", "waiting-for-node")
 """The problems that hold up every command."""
 RECENT_MS = 15 * 60_000

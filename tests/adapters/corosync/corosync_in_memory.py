@@ -163,6 +163,11 @@ class MemoryConnection:
     def set_text(self, key: str, _value: str) -> None:
         self._wait_for_answer(key)
 
+    def number(self, _key: str) -> int:
+        assert asyncio._get_running_loop() is None, "a request blocks the loop"
+        assert self._corosync.answering.wait(60)
+        return 0
+
     def refuse(self) -> None:
         self._wait_for_answer("veto")
 

@@ -101,6 +101,17 @@ class BlockedCib(LostCib):
         return snapshot._replace(status=replace(snapshot.status, is_engine_blocked=True))
 
 
+class HungCib(LostCib):
+    """The same while Corosync does not answer."""
+
+    def read(self) -> CibSnapshot:
+        """Return it."""
+        snapshot = super().read()
+        assert snapshot.status is not None
+        status = replace(snapshot.status, is_engine_blocked=True, is_engine_hung=True)
+        return snapshot._replace(status=status)
+
+
 class LostNode(CommandLine):
     """A prompt in a cluster whose second node is lost, or as `store` says."""
 
@@ -193,6 +204,13 @@ def test_status_names_the_node_whose_daemon_is_silent() -> None:
 
 def test_status_says_that_nothing_can_be_changed_when_corosync_takes_no_messages() -> None:
     assert "WARNINGS:\nCorosync is not accepting messages" in BlockedNode(CIB.decode()).ok("status")
+
+
+def test_status_claims_no_quorum_while_corosync_hangs() -> None:
+    pcs = LostNode(CIB.decode())
+    pcs.store = HungCib
+    said = pcs.ok("status")
+    assert "does not answer, so this status is out of date" in said and "with quorum" not in said
 
 
 def test_status_is_one_error_when_the_cluster_is_stopped_here() -> None:

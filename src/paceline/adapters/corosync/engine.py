@@ -15,12 +15,13 @@ from paceline.adapters.corosync.cpg import CpgCallbacks
 from paceline.adapters.corosync.framing import PackedEntry, Reassembler, unpack
 from paceline.adapters.corosync.library import CorosyncError, Result
 from paceline.adapters.corosync.nodelist import NodeList
+from paceline.adapters.corosync.pulse import Pulse
 from paceline.adapters.corosync.sending import SendQueue
 from paceline.adapters.corosync.votequorum import Votes
 from paceline.adapters.thread_pool import start_threads
 from paceline.model.errors import InvariantError, UnreachableError
 from paceline.model.identifiers import NodeId, NodeName
-from paceline.ports.engine import ENTRY_BYTES_MAX, EngineEventHandler
+from paceline.ports.engine import ENGINE_HUNG, ENTRY_BYTES_MAX, EngineEventHandler
 from paceline.replica.events import (
     Delivered,
     Departure,
@@ -45,6 +46,9 @@ LEAVE_SECONDS_MAX = 2.0
 
 NOT_TRIED = "not connected yet"
 GATHER_KEY = "runtime.force_gather"
+PULSE_KEY = "runtime.config.totem.token"
+PAUSE_MS_MAX = 60_000
+"""How much longer than a new ring takes Corosync may synchronize before it counts as hung."""
 
 AnswerT = TypeVar("AnswerT")
 
@@ -66,23 +70,27 @@ class CorosyncEngine:
         loop: asyncio.AbstractEventLoop | None = None,
         group: str = GROUP,
         on_blocked: Callable[[bool], None] = lambda is_blocked: None,
+        on_hung: Callable[[bool], None] = lambda is_hung: None,
         on_reloaded: Callable[[], None] = lambda: None,
     ) -> None:
         """Give events to `handler`; nothing happens before `start`.
 
         `on_blocked` is told when Corosync has taken no message for long, and when it does again.
+        `on_hung` is told when it has been silent for so long that the others have dropped it.
         `on_reloaded` is told when its nodes or timers have changed.
         """
         self._handler = handler
         self._loop = loop or asyncio.get_running_loop()
         self._group = group
         self._on_blocked = on_blocked
+        self._on_hung = on_hung
         self._on_reloaded = on_reloaded
         self._threads = start_threads("corosync", 2)
         self._requests = start_threads("corosync-requests")
         self._stopping = threading.Event()
         self._connection: Connection | None = None
         self._queue: SendQueue | None = None
+        self._pulse: Pulse | None = None
         self._fds: tuple[int, ...] = ()
         self._reassembler = Reassembler()
         self._checksums = ChecksumChoice()
@@ -108,6 +116,11 @@ class CorosyncEngine:
         One that answers "try again" is there: it is synchronizing, which can take 30 s.
         """
         return self._connection is None and self._has_failed
+
+    @property
+    def is_hung(self) -> bool:
+        """Say whether Corosync runs but does not answer, so that its last word is out of date."""
+        return self._pulse is not None and self._pulse.is_hung
 
     def send(self, payload: bytes) -> bool:
         """Queue one entry for the group; False where the queue is full.
@@ -170,6 +183,7 @@ class CorosyncEngine:
         queue = self._queue
         return {
             "engine": "connected" if self._connection else f"disconnected: {self._last_error}",
+            ENGINE_HUNG: str(self.is_hung).lower(),
             "entries-to-send": str(0 if queue is None else len(queue)),
             "send-retries": str(0 if queue is None else queue.try_again_count),
             "frames-dropped": str(self._reassembler.dropped_frames),
@@ -235,6 +249,13 @@ class CorosyncEngine:
             self._on_send_error,
             self._on_blocked,
         )
+        self._pulse = Pulse(
+            self._loop,
+            ask=functools.partial(self._request, lambda each: each.cmap.number(PULSE_KEY)),
+            is_paused=connection.cmap.is_paused,
+            limit_ms=lambda paused: self.ring_ms() + PAUSE_MS_MAX if paused else self.notice_ms(),
+            on_hung=self._on_hung,
+        )
         self._handler(EngineConnected(address=connection.address))
         self._handler(connection.node_list.configured)
         if self._connection is not connection:
@@ -252,6 +273,9 @@ class CorosyncEngine:
         if self._queue is not None:
             self._queue.close()
             self._queue = None
+        if self._pulse is not None:
+            self._pulse.close()
+            self._pulse = None
         for item in self._waiting:
             if isinstance(item, asyncio.Future):
                 item.cancel()

@@ -80,10 +80,10 @@ class MonitoringSite:
                     return _as_replica(await self._health.get(), path[3], request.query.get("lag"))
                 if what != "metrics":
                     return _verdict(await self._health.get(), what, path[3])
-                if text := await self._metrics.get():
-                    return web.Response(
-                        body=text, headers={**HEADERS, "Content-Type": CONTENT_TYPE}
-                    )
+                status, text = await self._metrics.get()
+                if text:
+                    headers = {**HEADERS, "Content-Type": CONTENT_TYPE}
+                    return web.Response(status=status, body=text, headers=headers)
         except TimeoutError:
             LOG.warning("request for /%s timed out after %d s", what, ANSWER_S_MAX)
         return plain(
@@ -119,11 +119,12 @@ class MonitoringSite:
         return plain(HTTPStatus.UNAUTHORIZED, text, {"WWW-Authenticate": "Bearer"})
 
 
-def _scrape(run: Run) -> bytes:
+def _scrape(run: Run) -> tuple[HTTPStatus, bytes]:
     said = run(("monitoring", "metrics"))
     if not said.is_ok:
-        LOG.warning("unable to collect metrics: %s", " ".join(said.lines))
-    return "".join(said.out).encode()
+        LOG.warning("unable to collect metrics: %s", " ".join("".join(said.err).splitlines()))
+    status = HTTPStatus.OK if said.is_ok else HTTPStatus.SERVICE_UNAVAILABLE
+    return status, "".join(said.out).encode()
 
 
 def _as_replica(health: Health | None, name: str, limit: str | None) -> web.Response:

@@ -35,6 +35,7 @@ from paceline.model.host.sbd_devices import devices_in, parse
 from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
 from paceline.model.status import last_real_fencings
+from paceline.ports.engine import ENGINE_HUNG
 from paceline.ports.node_calls import FileName
 from paceline.problems.finder import find_problems
 from paceline.problems.known import Known
@@ -44,7 +45,7 @@ EPISODES_MAX = 200
 
 
 def metrics(request: Request, ports: Ports) -> Outcome:
-    """Show all figures of this node, also where no cluster runs."""
+    """Show all figures of this node, also where no cluster runs. Fail if they are stale."""
     if request.arguments:
         raise UsageError
     is_json = wants_json(request)
@@ -72,9 +73,14 @@ def metrics(request: Request, ports: Ports) -> Outcome:
         gauge("paceline_build_info", "The Paceline version.", [({"version": __version__}, 1)]),
         gauge("paceline_daemon_up", "1 if the daemon on this node responds.", bool(internals)),
     ]
+    status = 1 if _is_hung(internals) else None
     if is_json:
-        return as_json({"metrics": metric_records(families)})
-    return Outcome(text="\n".join(metric_lines(families)))
+        return as_json({"metrics": metric_records(families)}, status=status)
+    return Outcome(text="\n".join(metric_lines(families)), status=status)
+
+
+def _is_hung(internals: dict[str, str]) -> bool:
+    return internals.get(ENGINE_HUNG) == "true"
 
 
 def _read_internals(ports: Ports) -> dict[str, str]:
@@ -97,8 +103,13 @@ def _collectors(
             raise UnreachableError("the daemon on this node is not responding")
         return gather(ports, ports.cib.read())
 
+    def of_corosync() -> Iterable[Family]:
+        if _is_hung(internals):
+            raise UnreachableError("Corosync on this node does not answer")
+        return corosync_families(engine.quorum_text(), engine.links_text())
+
     yield "pacemaker", lambda: _of_cluster(known(), internals)
-    yield "corosync", lambda: corosync_families(engine.quorum_text(), engine.links_text())
+    yield "corosync", of_corosync
     yield "history", lambda: _of_history(ports, known() if internals else None)
     if settings := ports.open_node().files.read(FileName.SBD_CONFIG):
         yield "sbd", lambda: _of_sbd(ports, settings.decode(errors="replace"))

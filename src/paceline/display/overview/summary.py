@@ -97,7 +97,7 @@ def _facts(now: Situation) -> tuple[str, ...]:
     facts = (
         f"{online} of {count_text(len(view.nodes), 'node')} online",
         f"{sum(serves.values())} of {count_text(len(serves), 'resource')} active",
-        "quorum" if view.is_quorate else "no quorum",
+        "quorum unknown" if view.is_engine_hung else "quorum" if view.is_quorate else "no quorum",
         "fencing enabled" if view.is_fencing_enabled else "fencing disabled",
     )
     return facts if now.has_reasons else facts[::2]  # The others need the whole configuration.

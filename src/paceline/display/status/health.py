@@ -38,6 +38,8 @@ def health_of(
     view: StatusView, name: str, problems: Sequence[Problem], databases: Sequence[Database] = ()
 ) -> Health:
     """Return how the node is. Nothing serves where the others may take over at any moment."""
+    if view.is_engine_hung:
+        return Health(problem="Corosync on this node does not answer")
     node = view.node(name)
     if node is None or not node.is_online or node.is_pending:
         return Health(problem="this node has not joined the cluster")

@@ -50,6 +50,7 @@ OUTCOME_WORDS: Mapping[str, str] = {
 def version_text(view: StatusView) -> str:
     """Return `(version X) - partition with quorum`."""
     quorum = "partition with quorum" if view.is_quorate else "partition WITHOUT quorum"
+    quorum = "quorum UNKNOWN, Corosync hangs" if view.is_engine_hung else quorum
     mixed = "MIXED-VERSION " if view.is_mixed else ""
     return f"(version {view.version}) - {mixed}{quorum}"
 

@@ -89,6 +89,7 @@ class StatusView(Struct, frozen=True, kw_only=True):
     left_running: Mapping[str, Set[NodeName]] = {}
     """The stopped members on which a resource may still be running, by its name."""
     is_engine_blocked: bool = False
+    is_engine_hung: bool = False
     """Corosync takes no messages here."""
     blocking_records: tuple[BlockingRecord, ...] = ()
     refusals: tuple[Refusal, ...] = ()
@@ -302,6 +303,7 @@ def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> Sta
         silent=tuple(node.name for node in status.nodes if node.is_silent),
         restarting=tuple(x.name for x in status.nodes if x.is_silent and x.is_restarting),
         is_engine_blocked=status.is_engine_blocked,
+        is_engine_hung=status.is_engine_hung,
         connectivity=expected_connectivity(configuration, now.nodes),
         lost=tuple(node.name for node in status.nodes if node.is_lost and not node.is_online),
     )  # fmt: skip

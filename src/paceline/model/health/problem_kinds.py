@@ -40,6 +40,7 @@ PROBLEM_KINDS = {
     "interlock-refused": ProblemKind(Alert.NEVER, InStatus.LISTED),
     "no-progress": ProblemKind(Alert.NEVER, InStatus.LISTED),
     "corosync-blocked": ProblemKind(Alert.NEVER, InStatus.LISTED),
+    "corosync-hung": ProblemKind(Alert.NEVER, InStatus.LISTED),
     "corosync-down": ProblemKind(Alert.NEVER, InStatus.LISTED),
     "waiting-for-node": ProblemKind(Alert.NEVER, InStatus.LISTED),
     "adoption": ProblemKind(Alert.NEVER, InStatus.LISTED),
