@@ -45,6 +45,11 @@ echo 'global { usage-count no; }' >/etc/drbd.d/global_common.conf
 cat >/etc/drbd.d/data.res <<END
 resource data {
     device /dev/drbd0; disk /dev/vdc; meta-disk internal; net { ping-timeout 50; }
+    disk { fencing resource-and-stonith; }
+    handlers {
+        fence-peer /usr/lib/drbd/crm-fence-peer.sh;
+        after-resync-target /usr/lib/drbd/crm-unfence-peer.sh;
+    }
     on worker1 { address 172.16.1.31:7789; }
     on worker2 { address 172.16.1.32:7789; }
 }

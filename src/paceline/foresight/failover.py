@@ -16,6 +16,7 @@ from paceline.foresight.standbys import failing_starts, find_standbys
 from paceline.model.corosync.votes import Votes
 from paceline.model.history import Timings
 from paceline.model.resource_tree import primitives_in, with_inner
+from paceline.model.service.readiness import RISKS
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.replica.log.interlock import Limits
@@ -140,6 +141,9 @@ def _arrival(now: Snapshot, service: Service, node: str) -> Failover:
         return Failover(UNKNOWN, node, f"{node} is examined only for services of 'service add'")
     if result is None or result.unchecked:
         return Failover(UNKNOWN, node, f"{node} has not been examined")
+    results = (each for each in now.status.readiness if each.resource == main)
+    if risks := [x.text for each in results for x in each.obstacles if x.code in RISKS]:
+        return Failover(UNKNOWN, node, risks[0])
     if marks_of(now.status.nodes, main).get(node) in FAILED_MARKS:
         return Failover(UNKNOWN, node, f"its check has recently failed on {node}")
     if result.failed:

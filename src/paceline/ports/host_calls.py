@@ -91,7 +91,8 @@ class DiskState(Struct, frozen=True, kw_only=True):
     """A block device that exists.
 
     `content` is blkid's name for a file system, volume or partition table, and "" if it found no
-    signature. If the device cannot be read, as on a DRBD secondary, `problem` says why.
+    signature. It is `sbd` for an sbd device. If the device cannot be read, as on a DRBD secondary,
+    `problem` says why. Releases before 0.8.0 leave the fields after that empty.
     """
 
     content: str = ""
@@ -99,6 +100,17 @@ class DiskState(Struct, frozen=True, kw_only=True):
     size_bytes: int = 0
     mounted_at: tuple[str, ...] = ()
     problem: str = ""
+    names: tuple[str, ...] = ()
+    """All paths that lead to it."""
+    layers: tuple[str, ...] = ()
+    """Itself, and then all that it is made of. A disk is `wwn:WWN` if it has one, and anything else
+    has the name that this node's kernel gives it."""
+    bases: tuple[str, ...] = ()
+    """The whole disks among the layers."""
+    holders: tuple[str, ...] = ()
+    """What is made of it, such as partitions, volumes, a multipath device or DRBD."""
+    head: str = ""
+    """A checksum of its beginning, where the superblock is."""
 
 
 class Listener(Struct, frozen=True, kw_only=True):

@@ -26,7 +26,7 @@ from paceline.model.resource_tree import own_meta, primitives_in, virtual_ips, w
 from paceline.model.service import user_commands as names
 from paceline.model.service.check_settings import parse_target
 from paceline.model.service.preference import PREFER, PREFER_AFTER, preference_ids
-from paceline.model.service.services import NEEDS, WARM, Service, ban_id
+from paceline.model.service.services import NEEDS, WARM, WITHOUT_FENCING, Service, ban_id
 from paceline.model.stateless import is_marked
 from paceline.services.checks.configured import read_all_checks
 from paceline.services.databases import OPTION_PARAMETERS, parameter_value
@@ -38,9 +38,9 @@ _OF_COMMANDS = (
     *names.COMMANDS, names.CHECK_USER, names.CHECK_INTERVAL, names.CHECK_TIMEOUT, names.HOOK_TIMEOUT
 )  # fmt: skip
 _ADDRESSES = ("address", "more-addresses")
-_SWITCHES = (WARM, "stateless")
+_SWITCHES = (WARM, "stateless", WITHOUT_FENCING)
 _PARAMETERS = {
-    "device": "device", "directory": "directory", "export-options": "options", "unit": "",
+    "directory": "directory", "export-options": "options", "unit": "",
     **OPTION_PARAMETERS,
 }  # fmt: skip
 """The parameter that a built-in recipe makes of an option. "" stands for the agent."""
@@ -143,6 +143,8 @@ def _syntax_faults(edit: Edit) -> Iterator[Fault]:
 
 def _is_in_record_only(edit: Edit, option: str) -> bool:
     service = edit.service
+    if option == WITHOUT_FENCING:
+        return True
     if option == PREFER_AFTER:
         return _is_built_in(edit) or service.resources[0] in read_preferences(edit.after)
     has_commands = _is_built_in(edit) and service.kind in names.KINDS
@@ -156,10 +158,10 @@ def _is_built_in(edit: Edit) -> bool:
 def _value_faults(edit: Edit) -> Iterator[Fault]:
     for option, value in edit.changed.items():
         try:
-            if value and _is_in_record_only(edit, option):
-                _check_value(option, value)
-            elif value not in ("", "yes") and option in _SWITCHES and _is_built_in(edit):
+            if value not in ("", "yes") and option in _SWITCHES and _is_built_in(edit):
                 yield edit.fault(option, "is either 'yes' or left out", "yes|no")
+            elif value and _is_in_record_only(edit, option):
+                _check_value(option, value)
         except ValueError as error:
             yield edit.fault(option, f"is invalid: {str(error).removeprefix(f'--{option}: ')}")
 

@@ -19,6 +19,7 @@ from paceline.model.service.readiness import (
     FIREWALL,
     NO_ROUTE,
     NOT_STREAMING,
+    OTHER_IDS,
     Firewall,
     Obstacle,
     Readiness,
@@ -132,6 +133,16 @@ def with_seen(own: Readiness, results: Iterable[Readiness]) -> Readiness:
     return replace(own, seen=tuple(sorted(crc32(each.encode()) for each in subjects)))
 
 
+def other_ids_obstacle(account: str, own: tuple[str, str], other: tuple[str, str]) -> Obstacle:
+    """Return the obstacle for an account that differs. The pairs are a node and the ids there."""
+    return Obstacle(
+        code=OTHER_IDS,
+        text=f"the {account} has the id {own[1]} on {own[0]} and {other[1]} on {other[0]}, so the "
+        "files on the disk would belong to another account after a failover",
+        advice=f"Give it the same id on {own[0]} with usermod or groupmod, and chown its files",
+    )
+
+
 def _examined(results: Iterable[Readiness], resource: str) -> list[Readiness]:
     return [each for each in results if each.resource == resource and not each.unchecked]
 
@@ -180,6 +191,10 @@ def _lacks(own: Readiness, other: Readiness, results: Sequence[Readiness]) -> It
             command="ip route show default; ip -6 route show default",
         )
         yield _Lack("route", obstacle)
+    theirs = dict(other.accounts if other.is_active else ())
+    for name, ids in (each for each in own.accounts if theirs.get(each[0], each[1]) != each[1]):
+        obstacle = other_ids_obstacle(name, (own.node, ids), (other.node, theirs[name]))
+        yield _Lack(name, obstacle)
     if own.setup and other.setup:
         yield from _lacking_content(own.node, own.setup, other.node, other.setup)
         yield from _lacking_sockets(own.node, own.setup, other.node, other.setup)

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from tests.commands.examples.example_cluster import AGENTS, ExampleCluster
+from tests.commands.service.hosts_with_drbd import QUESTIONS, Drbd
 from tests.commands.service.hosts_with_postgresql import install_postgresql
 from tests.commands.service.hosts_with_servers import DISK, RUNNING, install
 from tests.commands.system_in_memory import MemorySystem
@@ -29,9 +30,22 @@ from paceline.ports.setup_calls import MachineRead
 
 NODES = ("node1", "node2")
 WEB = "paceline service add web --address 192.168.222.30/24"
-NFS = f"paceline service add nfs --address 192.168.222.50/24 --device {DISK}"
+NFS = f"paceline service add nfs --address 192.168.222.50/24 --device {DISK} --without-fencing"
 STATUS_PAGE = "/etc/apache2/conf-enabled/paceline-status.conf"
-LOOKS = ("apache2ctl", "nginx", "haproxy", "httpd", "blkid", "blockdev", "find", "ip", "openssl")
+LOOKS = (
+    "drbdsetup",
+    "getent",
+    "uname",
+    "apache2ctl",
+    "nginx",
+    "haproxy",
+    "httpd",
+    "blkid",
+    "blockdev",
+    "find",
+    "ip",
+    "openssl",
+)
 
 
 class Cluster(ExampleCluster):
@@ -51,7 +65,7 @@ class Cluster(ExampleCluster):
             " ".join(each.argv) if isinstance(each, RunProgram) else each.path
             for each in self.system(name).changes
             if (
-                each.argv[0] not in LOOKS and each.argv[1] not in ("cat", "show")
+                each.argv[0] not in LOOKS and each.argv[1] not in ("cat", "show", *QUESTIONS)
                 if isinstance(each, RunProgram)
                 else each.path != earlier_units.PATH
             )
@@ -293,19 +307,10 @@ def test_mount_point_with_files_an_fstab_line_and_other_exports_are_refused(
 
 
 def test_drbd_is_promoted_before_the_group_and_probed_below_its_device(cluster: Cluster) -> None:
-    answers = {
-        "sh-dev": "/dev/drbd0",
-        "dstate": "UpToDate/UpToDate",
-        "role": "Secondary/Secondary",
-        "sh-ll-dev": "/dev/vdc",
-        "dump": "fence-peer x;",
-        "--probe": "TYPE=ext4\nUUID=u",
-    }
-    for system in map(cluster.system, NODES):
-        system.programs |= {"drbdadm", "/usr/lib/ocf/resource.d/linbit/drbd"}
-        system.units["drbd"] = UnitState(is_installed=True)
-        system.run = lambda program: HostChanged(out=answers.get(program.argv[1], ""))
-    line = "paceline service add nfs --address 192.168.222.50 --drbd data --dry-run"
+    mirrors = [Drbd(cluster.system(name), name) for name in NODES]
+    line = (
+        "paceline service add nfs --address 192.168.222.50 --drbd data --without-fencing --dry-run"
+    )
     said = cluster.run(line)
     assert "device=/dev/drbd0 directory=/srv/nfs fstype=ext4" in said
     assert "+ pcs constraint order promote nfs-drbd-clone then start nfs" in said
@@ -316,7 +321,7 @@ def test_drbd_is_promoted_before_the_group_and_probed_below_its_device(cluster: 
     assert mistakes(cluster) == []
     cluster.run("paceline service remove nfs")
     assert "<primitive" not in cluster.run("paceline cluster cib scope=resources")
-    answers["dstate"] = "Inconsistent/UpToDate"
+    mirrors[0].dstate = "Inconsistent/UpToDate"
     assert "is Inconsistent/UpToDate on node1" in cluster.run(line, 1)
 
 

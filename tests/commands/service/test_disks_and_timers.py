@@ -3,6 +3,7 @@
 import json
 
 import pytest
+from tests.commands.service.hosts_with_drbd import Drbd
 from tests.commands.service.hosts_with_servers import DISK, RUNNING
 from tests.commands.service.test_add import NODES, WEB, Cluster, mistakes
 from tests.commands.service.test_needs import DB, watch, where
@@ -11,7 +12,7 @@ from tests.commands.service.test_update import members
 from paceline.model.service.decision import find_decision
 from paceline.ports.host_calls import DiskState, HostChanged, PathKind, PathState, UnitState
 
-UPLOADS = f"--device {DISK} --directory /srv/uploads"
+UPLOADS = f"--device {DISK} --directory /srv/uploads --without-fencing"
 TARGET = "/etc/systemd/system/paceline-timer-cron.target"
 INSTALLED = UnitState(is_installed=True)
 
@@ -48,17 +49,8 @@ def test_disk_is_mounted_before_the_server_and_is_kept(cluster):
 
 @pytest.mark.safety("0.5.0")
 def test_file_system_on_drbd_is_seen_in_spite_of_a_stale_cache(cluster):
-    said = {"sh-dev": "/dev/drbd0", "sh-ll-dev": "/dev/sdb", "dstate": "UpToDate/UpToDate"}
-    said |= {"role": "Secondary/Secondary", "dump": "fence-peer"}
-    for system in map(cluster.system, NODES):
-        system.programs |= {"drbdadm", "mkfs.ext4", "/usr/lib/ocf/resource.d/linbit/drbd"}
-
-        def run(program, system=system):
-            is_flushed = any("--flushbufs" in getattr(x, "argv", ()) for x in system.changes)
-            content = "TYPE=xfs" if is_flushed and program.argv[0] == "blkid" else ""
-            return HostChanged(out=said.get(program.argv[1], content))
-
-        system.run = run
+    for name in NODES:
+        Drbd(cluster.system(name), name, content="xfs")
     refusal = cluster.run(f"{WEB} --drbd data --directory /srv/uploads --format ext4", 1)
     assert "holds data (xfs)" in refusal
 

@@ -2,7 +2,7 @@
 
 import pytest
 from tests.commands.service.hosts_with_servers import DISK
-from tests.commands.service.test_add import NFS, NODES, WEB, Cluster
+from tests.commands.service.test_add import NODES, WEB, Cluster
 from tests.commands.service.test_recipe_plugins import built, folder, install  # noqa: F401
 
 from paceline.ports.host_calls import DiskState, PathKind, PathState
@@ -11,6 +11,7 @@ pytestmark = pytest.mark.safety("0.8.0")
 
 MOUNT = f"--device {DISK} --directory /srv/data"
 UNIT = f"paceline service add unit cache --unit redis-server {MOUNT}"
+NFS = f"paceline service add nfs --address 192.168.222.50/24 --device {DISK}"
 HOSTS = "pcmk_host_list=node1,node2 --force"
 SBD = f"pcs stonith create sbd fence_sbd devices=/dev/disk/by-id/scsi-sbd {HOSTS}"
 HYPERVISOR = f"pcs stonith create kvm fence_virsh ip=host username=root {HOSTS}"
@@ -62,7 +63,7 @@ def test_one_virtual_machine_among_bare_metal_is_named(tmp_path):
 
 def test_device_does_not_count_while_fencing_is_disabled_or_it_is_banned(tmp_path):
     cluster = guests(tmp_path, HYPERVISOR)
-    assert "while fencing is disabled" in cluster.refused(UNIT)
+    assert "fencing is disabled" in cluster.refused(UNIT)
     cluster.run(ENABLE)
     cluster.run("pcs constraint location kvm avoids node1")
     said = cluster.refused(UNIT)

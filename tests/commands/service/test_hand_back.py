@@ -85,7 +85,7 @@ def test_timer_of_a_web_server_returns_to_one_node(pair: Pair):
 
 
 def test_unit_of_an_earlier_service_with_the_same_name_stays_off(pair: Pair):
-    disk = f"--device {DISK} --directory /srv/x --format xfs"
+    disk = f"--device {DISK} --without-fencing --directory /srv/x --format xfs"
     pair.run(f"paceline service add unit dns --unit redis-server {disk}")
     pair.run("paceline service remove dns --yes")
     pair.run(f"{DNS} --warm")
@@ -106,7 +106,10 @@ def test_timer_that_the_service_no_longer_has_returns_too(pair: Pair):
     ("options", "state"),
     [
         ("", UnitState(is_active=True)),
-        (f"--device {DISK} --directory /srv/x --format xfs", UnitState(is_enabled=True)),
+        (
+            f"--device {DISK} --without-fencing --directory /srv/x --format xfs",
+            UnitState(is_enabled=True),
+        ),
     ],
 )
 def test_unit_that_is_in_use_on_the_standby_is_refused(pair: Pair, options: str, state: UnitState):
@@ -153,7 +156,11 @@ FILESYSTEM = f"pcs resource create data Filesystem device={DISK} directory=/srv 
 @pytest.mark.parametrize(
     ("name", "lines", "advice"),
     [
-        ("dns", [f"{DNS} --device {DISK} --directory /srv/x --format xfs"], f"{DISK} at /srv/x"),
+        (
+            "dns",
+            [f"{DNS} --device {DISK} --without-fencing --directory /srv/x --format xfs"],
+            f"{DISK} at /srv/x",
+        ),
         ("nfs", [f"{NFS} --format xfs"], "systemctl enable --now nfs-server"),
         ("web", [WEB, f"{FILESYSTEM} group web"], "the resource data"),
         ("web", [WEB, FILESYSTEM, "pcs constraint colocation add web with data"], "resource data"),

@@ -26,7 +26,8 @@ ADDS = {
     "web": "web it --address 192.168.222.30/24",
     "warm": "web it --address 192.168.222.30/24 --warm",
     "unit": "unit it --unit redis-server --address 192.168.222.40/24 --port 6379",
-    "nfs": f"nfs it --address 192.168.222.50/24 --device {test_add.DISK} --format xfs",
+    "nfs": f"nfs it --address 192.168.222.50/24 --device {test_add.DISK} --format xfs "
+    "--without-fencing",
     "postgresql": "postgresql it --address 192.168.222.60/24 --synchronous",
 }
 ODD_TEXTS = ("x y,=/:", "9" * 4400, "-1")

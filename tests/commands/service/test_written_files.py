@@ -74,7 +74,7 @@ def test_disk_of_the_service_is_neither_reported_nor_synced(cluster):
     for system in map(cluster.system, NODES):
         system.disks[DISK] = DiskState(size_bytes=1 << 30, content="ext4", uuid="1")
         system.paths[DISK] = PathState(kind=PathKind.BLOCK_DEVICE)
-    cluster.run(f"{WEB} --device {DISK} --directory /srv/content/uploads")
+    cluster.run(f"{WEB} --device {DISK} --without-fencing --directory /srv/content/uploads")
     write(cluster, "srv/content/uploads/a.png")
     assert found(cluster) == {}
     cluster.run("paceline service sync web")

@@ -26,6 +26,7 @@ from paceline.adapters.executor.fence_actions import FenceActions, why_skipped, 
 from paceline.adapters.executor.fence_plugins import PluginCallError
 from paceline.adapters.executor.inspection import Inspector, find_script_fault
 from paceline.adapters.executor.lsb import lsb_command
+from paceline.adapters.executor.mounts import probe_command, wanted_uuid, why_not_mounted
 from paceline.adapters.executor.ocf import agent_path, metadata_command, ocf_command
 from paceline.adapters.executor.operation_log import (
     OpenOperation,
@@ -266,6 +267,8 @@ class AgentRunner:
                 self._spawn_task(self._run_container(operation, agent, replica, secrets, on_answer))
             case "ocf" if is_virtual_ip(action):
                 self._run_address(operation, agent, secrets, on_answer)
+            case "ocf" if wanted_uuid(action):
+                self._spawn_task(self._run_mount(operation, agent, secrets, on_answer))
             case "ocf":
                 self._run_ocf(operation, agent, secrets, on_answer)
             case "lsb":
@@ -429,6 +432,16 @@ class AgentRunner:
                 break
         on_answer(answer)
 
+    async def _run_mount(
+        self, operation: Operation, agent: Agent, secrets: Secrets, on_answer: AnswerHandler
+    ) -> None:
+        command = probe_command(operation.action, self._base)
+        output = await self._output_of(f"{operation.operation_id} blkid", command)
+        if why := why_not_mounted(operation.action, output):
+            on_answer(not_run(why))
+        else:
+            self._run_ocf(operation, agent, secrets, on_answer)
+
     async def _run_container(
         self,
         operation: Operation,
@@ -502,7 +515,7 @@ class AgentRunner:
         result: asyncio.Future[bytes] = self._loop.create_future()
         self._start(
             operation_id,
-            "journal",
+            command.name,
             command,
             lambda how: result.set_result(b"" if how.status else how.output),
             lambda _answer: result.set_result(b""),

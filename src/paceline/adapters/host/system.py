@@ -15,6 +15,7 @@ from typing import assert_never
 
 from paceline.adapters.auth.expiry import expiry_ms
 from paceline.adapters.executor.service import UNIT_FOLDERS, has_unit_file, unit_name
+from paceline.adapters.host.block_devices import read_disk
 from paceline.adapters.host.handshakes import try_handshakes
 from paceline.adapters.host.neighbors import find_hardware, read_interfaces
 from paceline.adapters.host.os_release import read_os_release
@@ -27,7 +28,6 @@ from paceline.model.service.user_commands import UserCommand, failure_text
 from paceline.ports.host_calls import (
     ITEMS_MAX,
     TEXT_BYTES_MAX,
-    DiskState,
     HostChange,
     HostChanged,
     HostInspected,
@@ -44,7 +44,6 @@ from paceline.ports.host_calls import (
 
 ASK_MS_MAX = 20_000
 SITES_MAX, SITE_MS_MAX, SLOW_SITE_MS_MAX = 10, 2_000, 30_000
-_BLKID_NOTHING_FOUND = 2
 _UNIT = re.compile(r"[A-Za-z0-9_][A-Za-z0-9:_.@\\-]*")
 
 
@@ -74,7 +73,7 @@ class LocalSystem:
             programs={name: found for name in request.programs if (found := self._which(name))},
             units=self._units(request.units),
             paths=_paths(request.paths, with_text=False) | _paths(request.files, with_text=True),
-            disks={path: self._disk(path) for path in request.disks if _is_disk(path)},
+            disks={x: read_disk(self._run, x) for x in request.disks if _is_disk(x)},
             addresses=tuple(interfaces),
             interfaces=interfaces,
             certificates={path: ms for path in request.certificates if (ms := _expiry_ms(path))},
@@ -182,32 +181,6 @@ class LocalSystem:
                 triggers=tuple(found.get("TriggeredBy", "").split()),
             )
         return states
-
-    def _disk(self, path: str) -> DiskState:
-        mounts = self._run("findmnt", "-nr", "-o", "TARGET", "--source", path).out
-        mounted_at = tuple(mounts.decode(errors="replace").split())
-        # blkid gives the same exit status for an empty device and for one that it cannot open.
-        try:
-            with open(path, "rb", buffering=0) as device:
-                # Another node may have written since this one cached the disk as blank.
-                os.posix_fadvise(device.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-                device.read(512)
-                size = device.seek(0, os.SEEK_END)
-        except OSError as error:
-            return DiskState(mounted_at=mounted_at, problem=error.strerror or str(error))
-        done = self._run("blkid", "--probe", "--output", "export", path)
-        if done.rc not in (0, _BLKID_NOTHING_FOUND):
-            problem = done.err.decode(errors="replace").strip() or f"blkid exited with {done.rc}"
-            return DiskState(size_bytes=size, mounted_at=mounted_at, problem=problem)
-        lines = done.out.decode(errors="replace").splitlines()
-        found = dict(line.split("=", 1) for line in lines if "=" in line)
-        table = f"{found['PTTYPE']} partition table" if "PTTYPE" in found else ""
-        return DiskState(
-            content=found.get("TYPE") or table,
-            uuid=found.get("UUID", ""),
-            size_bytes=size,
-            mounted_at=mounted_at,
-        )
 
     def _find_hardware(self, texts: Sequence[str]) -> dict[str, str]:
         addresses = {}

@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from paceline.adapters.setup.programs import Programs
+from paceline.model.host.sbd_devices import MAGIC
 from paceline.ports.setup_calls import Disk
 
 _SHARED_IDS = ("dm-uuid-mpath-*", "wwn-*", "nvme-eui.*", "scsi-*", "virtio-*")
 """Names in /dev/disk/by-id that are the same on all machines which see a disk, the best first."""
-_SBD_MAGIC = b"SBD_SBD_"
 _BLKID_NOTHING_FOUND = 2
 
 
@@ -62,10 +62,10 @@ def _describe(programs: Programs, path: str) -> Disk:
         with open(os.open(path, os.O_RDONLY | os.O_EXCL | os.O_CLOEXEC), "rb") as device:
             # Another node may have written since this one cached the first block.
             os.posix_fadvise(device.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-            magic, size = device.read(len(_SBD_MAGIC)), device.seek(0, os.SEEK_END)
+            magic, size = device.read(len(MAGIC)), device.seek(0, os.SEEK_END)
     except OSError as error:
         return Disk(path=path, content=f"cannot be opened: {error.strerror}")
-    if magic == _SBD_MAGIC:
+    if magic == MAGIC:
         header, slots = (programs.output("sbd", "-d", path, verb) for verb in ("dump", "list"))
         if found := re.search(r"^UUID\s*: (\S+)", header, re.MULTILINE):
             nodes = tuple(re.findall(r"^\d+\t(\S+)", slots, re.MULTILINE))

@@ -31,6 +31,7 @@ from paceline.cib.options.cluster_options import (
 from paceline.cib.options.node_attributes import PATCH_PROGRESS, WHOLE_STOP
 from paceline.cib.parse.option_names import FENCE_TESTS, HOLD
 from paceline.model.health.node_report import REPORT_ATTRIBUTE, NodeReport
+from paceline.model.host.file_system import FILE_SYSTEM
 from paceline.model.idle_monitors import IDLE_INTERVAL
 from paceline.model.postgresql import attributes as postgresql
 from paceline.model.postgresql.report import Report
@@ -162,6 +163,12 @@ FEATURES = (
         effect="decides how often the agent checks an address that the kernel shows in its place",
         need=Need.NO_MORE,
         names=(OwnName(Place.META, IDLE_INTERVAL, WORD, parse_duration_ms),),
+    ),
+    Feature(
+        write="change the meta attribute `paceline-file-system`",
+        effect="decides which file system a device must hold to be mounted",
+        need=Need.NO_MORE,
+        names=(OwnName(Place.META, FILE_SYSTEM, LINE),),
     ),
     Feature(
         write="set the meta attribute `paceline-stateless`",

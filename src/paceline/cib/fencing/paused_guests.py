@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from paceline.cib.fencing.agents import Levels
-from paceline.cib.fencing.devices import KDUMP, SELF_FENCING_AGENTS, FenceDevice, levels_for
+from paceline.cib.fencing.devices import KDUMP, SELF_FENCING_AGENTS, FenceDevice
 from paceline.cib.fencing.shared_disks import SharedDisk, find_disk, find_shared_disks, may_use_disk
 from paceline.cib.fencing.unfencing_marks import DISKS
 from paceline.model.activation import Activation
@@ -66,14 +66,14 @@ class Exposure(NamedTuple):
         The disks below a volume group or a pool are unknown. They count as covered if a device
         lists a disk that no resource names, or lists none and so finds them by itself.
         """
-        lists = [_listed(each) for each in devices if each.agent_type in RESERVATION_AGENTS]
+        lists = [listed_disks(each) for each in devices if each.agent_type in RESERVATION_AGENTS]
         listed = [disk for each in lists for disk in each]
-        spare = [x for x in listed if not any(_is_on(device, x) for device in self.named)]
+        spare = [x for x in listed if not any(is_on(device, x) for device in self.named)]
         has_spare = bool(spare) or not all(lists)
         return tuple(
             each
             for each in self.disks
-            if not (any(_is_on(each.device, x) for x in listed) if each.device else has_spare)
+            if not (any(is_on(each.device, x) for x in listed) if each.device else has_spare)
         )
 
     def _is_reached(self, level: Sequence[FenceDevice]) -> bool:
@@ -135,31 +135,19 @@ def find_exposure(
     return exposure_of(configuration, target, records, held | served, is_seen=is_seen)
 
 
-def find_unprotected(
-    configuration: Configuration,
-    status: ClusterStatus,
-    resources: Collection[str],
-    nodes: Iterable[str],
-) -> dict[NodeName, Exposure]:
-    """Return the nodes that no device could fence if they were paused with these primitives."""
+def exposure_with(configuration: Configuration, resources: Collection[str]) -> Exposure:
+    """Return the disks that a node has in use if it runs these primitives."""
     configured = tuple(find_shared_disks(configuration))
-    exposure = Exposure(
+    return Exposure(
         disks=tuple(each for each in configured if each.resource in resources),
         named=tuple(each.device for each in configured if each.device),
     )
-    found = {}
-    for node in map(NodeName, nodes if exposure.disks else ()):
-        attributes = _attributes(configuration, status, node)
-        others = (each.name for each in configuration.nodes if each.name != node)
-        ways = [levels_for(configuration, node, attributes, executor=each) for each in others]
-        if ways and node in status.pausable and not any(map(exposure.reaching_levels, ways)):
-            found[node] = exposure
-    return found
 
 
-def _attributes(
+def attributes_of(
     configuration: Configuration, status: ClusterStatus, node: NodeName
 ) -> tuple[tuple[str, str], ...]:
+    """Return the node attributes that fencing levels may refer to."""
     sets = (one for each in configuration.nodes if each.name == node for one in each.attributes)
     transient = (pair for each in status.nodes if each.name == node for pair in each.attributes)
     return (*(pair for one in sets for pair in one.pairs), *transient)
@@ -208,11 +196,13 @@ def _agents(level: Sequence[FenceDevice]) -> list[str]:
     return [each.agent_type for each in level]
 
 
-def _listed(device: FenceDevice) -> list[str]:
-    return dict(device.parameters).get(DISKS, "").replace(",", " ").split()
+def listed_disks(device: FenceDevice) -> list[str]:
+    """Return the disks on which a device has reservations, as far as it names them."""
+    listed = dict(device.parameters).get(DISKS, "").replace(",", " ").split()
+    return listed if device.agent_type in RESERVATION_AGENTS else []
 
 
-def _is_on(device: str, disk: str) -> bool:
+def is_on(device: str, disk: str) -> bool:
     """Say whether a device is this disk or a partition of it, by their names."""
     partition = r"(-part\d+)?" if disk.startswith("/dev/disk/") else _PARTITION
     return bool(re.fullmatch(re.escape(disk) + partition, device))

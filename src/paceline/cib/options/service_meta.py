@@ -3,6 +3,7 @@
 import re
 from typing import NamedTuple
 
+from paceline.model.host.file_system import FILE_SYSTEM
 from paceline.model.service.services import OTHER_RESOURCES
 
 SERVICE = "paceline-service"
@@ -48,7 +49,7 @@ def is_check_url(attribute: str) -> bool:
 
 
 def is_service_meta(attribute: str) -> bool:
-    """Say whether an attribute is one of this module's."""
+    """Say whether an attribute is one that `service` sets."""
     of_check = check_attributes(check_name_in(attribute))
-    of_record = (SERVICE, KIND, ORIGIN, RESOURCES, OPTIONS, FILES, EXCLUDED_FILES)
+    of_record = (SERVICE, KIND, ORIGIN, RESOURCES, OPTIONS, FILES, EXCLUDED_FILES, FILE_SYSTEM)
     return attribute in (*of_record, FAILOVER_CHOSEN, FAILOVER_AFTER, *of_check)

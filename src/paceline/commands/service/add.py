@@ -19,7 +19,7 @@ from paceline.commands.request.waiting import check_wait
 from paceline.commands.service.absent_nodes import for_adding, warn_of_units
 from paceline.commands.service.addresses import with_interfaces
 from paceline.commands.service.answers import NEEDS, all_options, declaration, read_answers
-from paceline.commands.service.disk_fencing import check_disk_fencing
+from paceline.commands.service.disk_fencing import check_fencing
 from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import (
     BUILT_IN,
@@ -32,6 +32,7 @@ from paceline.commands.service.kinds import (
     why_unavailable,
 )
 from paceline.commands.service.lookup import make_job
+from paceline.commands.service.mounts import record_file_systems
 from paceline.commands.service.needs import check_needs, check_needs_run, order_changes
 from paceline.commands.service.parts import render
 from paceline.commands.service.plugins import Kinds, load_plugins
@@ -69,6 +70,7 @@ from paceline.commands.service.state import (
     wait_for_check,
     wait_until_running,
 )
+from paceline.commands.service.storage import check_new_storage
 from paceline.commands.service.sync.choosing import advise_on_files, agree_on_files
 from paceline.commands.service.take_over import (
     Found,
@@ -139,6 +141,7 @@ def _add(recipe: Recipe, job: Job) -> str:
         if was_serving(found) and plan.prepare is None and has_given_up(job, plan.resources):
             raise _undo(recipe, job, plan, found, error) from error
         raise
+    record_file_systems(job, plan.resources)
     if plan.finish is not None:
         plan.finish()
     if not job.is_configured:
@@ -249,7 +252,8 @@ def _set_up(recipe: Recipe, job: Job, plan: Plan) -> Found:
     )
     result = job.steps.check_configure((*render(*plan.parts), *settings))
     plan.check_result(result)
-    check_disk_fencing(job, plan, result, job.members)
+    check_fencing(recipe, job, plan, result)
+    check_new_storage(job, plan, result)
     check_can_finish(job.ports, job.request.waits, [configuring(parse_cib(result))])
     found = agree_on_units(job, dict.fromkeys(job.nodes, (*plan.units, *plan.timers)))
     offer_ports(job, plan)

@@ -29,18 +29,28 @@ NEEDS = Option(
     help="Services that must run before it starts, such as its database, separated by commas",
     type=OptionType.NAMES,
 )
+WITHOUT_FENCING = Option(
+    name=services.WITHOUT_FENCING,
+    label="Run without fencing",
+    is_advanced=True,
+    help="Go on although fencing does not cover the data, which a failover can then destroy",
+    type=OptionType.SWITCH,
+)
 _LISTS = (OptionType.ADDRESSES, OptionType.NAMES)
 """`none` empties them."""
 
 
 def all_options(recipe: Recipe) -> tuple[Option, ...]:
-    """Return a recipe's options, and those that every kind has."""
-    return (*recipe.options, NEEDS, NODES)
+    """Return a recipe's options, and those that every kind has. Any plug-in may have a disk."""
+    names = {each.name for each in recipe.options}
+    lacks_consent = recipe.is_of_plugin and WITHOUT_FENCING.name not in names
+    return (*recipe.options, *[WITHOUT_FENCING] * lacks_consent, NEEDS, NODES)
 
 
 def changeable_of(recipe: Recipe) -> tuple[str, ...]:
     """Return the names of the options that `service update` can change."""
-    return (*recipe.changeable, NEEDS.name)
+    common = (each.name for each in (NEEDS, WITHOUT_FENCING) if each in all_options(recipe))
+    return (*recipe.changeable, *common)
 
 
 def is_removable(option: Option) -> bool:

@@ -27,7 +27,7 @@ from paceline.display.status.view import StatusView, find_resources, primitives
 from paceline.foresight.failover import YES
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
-from paceline.model.service.readiness import SERVER_SILENT, Obstacle, Readiness
+from paceline.model.service.readiness import RISKS, SERVER_SILENT, Obstacle, Readiness
 from paceline.model.service.services import ADDRESS_KIND, Service
 from paceline.model.temporary_change import Purpose
 from paceline.model.values.node_name import find_name
@@ -166,7 +166,7 @@ def _check_can_start(
 ) -> None:
     """Refuse to stop a server that would not start again."""
     for node, obstacle in _examine(Steps(request, ports), ports, service):
-        if node in nodes and obstacle.code != SERVER_SILENT:
+        if node in nodes and obstacle.code not in (SERVER_SILENT, *RISKS):
             lines = (f"nothing was restarted, because {obstacle.text}", *obstacle.evidence)
             raise refusal("not-ready", "\n  ".join(lines), advice=_FIX_OR_FORCE)
 

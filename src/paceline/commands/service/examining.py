@@ -18,12 +18,16 @@ from paceline.commands.service.addresses import (
     is_reached_at,
 )
 from paceline.commands.service.answers import plan_recorded
+from paceline.commands.service.disk_fencing import examine_fencing
 from paceline.commands.service.kinds import find_recipe_of, why_unavailable
 from paceline.commands.service.lookup import configured_primitives, parameter_of
+from paceline.commands.service.mounts import MOUNTED
+from paceline.commands.service.parts import resources_in
 from paceline.commands.service.plugins import recipe_failure
 from paceline.commands.service.preflight import check_software, check_unused_ports
 from paceline.commands.service.preparing import find_missing_files
 from paceline.commands.service.recipe import Job, Plan, address_of
+from paceline.commands.service.storage import examine_storage
 from paceline.commands.service.sync.watching import examine_files
 from paceline.commands.service.unit_timeouts import read_unit_timeouts
 from paceline.commands.service.user_commands import examine_commands
@@ -38,6 +42,7 @@ from paceline.model.service.readiness import (
     BAD_ADDRESS,
     BAD_INTERFACE,
     FILE_MISSING,
+    RISKS,
     SERVER_SILENT,
     Obstacle,
     Readiness,
@@ -49,7 +54,7 @@ from paceline.ports.host_calls import HostInspected, RunProgram
 OBSTACLES_MAX, LINES_MAX, LINE_LENGTH_MAX = 10, 5, 300
 """A result must stay one small message."""
 _DEFAULT_ROUTES = ("default", "0.0.0.0/0", "0/0", "::/0")
-_FROM_A_MOVE = ("running-outside", "port-in-use", BAD_ADDRESS, SERVER_SILENT, "timer")
+_FROM_A_MOVE = ("running-outside", "port-in-use", BAD_ADDRESS, SERVER_SILENT, "timer", MOUNTED)
 """The service itself causes these obstacles and hints while it starts or stops."""
 
 
@@ -78,7 +83,10 @@ def examine(job: Job, service: Service, node: str, view: StatusView) -> Readines
         found += () if result.is_outdated else _missing_files(job, plan)
         # A warm server runs on every node, so only the addresses tell a standby.
         parts = _parts(view, (main,) if service.is_warm else service.resources)
-        if not _has_part(parts, node):
+        is_standby = not _has_part(parts, node)
+        result = examine_storage(job, plan, result, view, is_standby=is_standby)
+        examine_fencing(job, resources_in(plan.parts), service)
+        if is_standby:
             found += () if service.is_warm else _rivals(job, plan, host)
             found += _addresses(job, parts, host)
     except InvalidRequestError as error:
@@ -144,6 +152,7 @@ def _obstacle(report: Report) -> Obstacle:
         evidence=tuple(lines[:LINES_MAX]),
         advice=step[1] if step else advice,
         command=step[2] if step else "",
+        is_shared=report.code in RISKS,
     )
 
 

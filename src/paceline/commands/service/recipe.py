@@ -265,6 +265,8 @@ class Plan:
     """Further ports that clients may use. A standby's firewall is examined for them too."""
     programs: tuple[str, ...] = ()
     units: tuple[str, ...] = ()
+    users: tuple[str, ...] = ()
+    """The accounts that write to its disk, beside a unit's own. All nodes need the same ids."""
     timers: tuple[str, ...] = ()
     """They are taken over like `units`. One that runs on a standby does not make it unready."""
     files: tuple[OwnFile, ...] = ()

@@ -1,23 +1,27 @@
 """Prepare a new or reinstalled node for the services that `service add` has made."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import has_id
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.edit import read_cib
-from paceline.commands.service.answers import plan_recorded
+from paceline.commands.service.answers import NODES, plan_recorded
+from paceline.commands.service.disk_fencing import examine_fencing
+from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import find_recipe_of, get_recipe_of, why_unavailable
-from paceline.commands.service.lookup import make_job
+from paceline.commands.service.lookup import make_job, read_configured
+from paceline.commands.service.mounts import check_new_node, find_mounts
 from paceline.commands.service.preparing import disable_units, prepare_nodes
 from paceline.commands.service.recipe import Job, ban
+from paceline.foresight.fence_waits import primitives_of
 from paceline.model.errors import InvalidRequestError
 from paceline.model.findings import Findings
-from paceline.model.reports import Severity
+from paceline.model.reports import Report, Severity
 from paceline.model.service.services import Service, ban_id
-from paceline.services.records import check_unambiguous, present_answers, read_services
+from paceline.services.records import check_unambiguous, present_answers, read_services, record_of
 
 
 def refit_services(request: Request, ports: Ports, node: str) -> None:
@@ -42,17 +46,45 @@ def extend_services(request: Request, ports: Ports, node: str) -> None:
             if missing := [e for e in service.resources if not has_id(root, ban_id(e, node))]:
                 job.steps.configure([ban(resource, node) for resource in missing])
             continue
+        if why := _find_danger(service, job, node):
+            others = ",".join(each for each in job.nodes if each != node)
+            record = record_of(replace(service, answers={**service.answers, NODES.name: others}))
+            bans = (ban(resource, node) for resource in service.resources)
+            job.steps.configure([*bans, ("resource", "meta", service.resources[0], *record)])
+            request.findings.warn(
+                "service-not-prepared",
+                f"service '{job.name}' is kept off {node}: {why}\n  Fix that, then run: "
+                f"{request.program} service update {job.name} --nodes {others},{node}",
+            )
+            continue
         findings = Findings(is_forced=False)
         try:
             _refit(service, replace(job, request=replace(request, findings=findings)), node)
         except InvalidRequestError as error:
-            reports = (*findings.reports, *error.reports)
-            why = "; ".join(each.message for each in reports if each.severity is Severity.ERROR)
+            why = _errors_in((*findings.reports, *error.reports))
             request.findings.warn(
                 "service-not-prepared",
                 f"service '{job.name}' cannot run on {node} yet: {why}\n"
                 f"  Fix that, then run: {request.program} service add {service.kind} {job.name}",
             )
+
+
+def _find_danger(service: Service, job: Job, node: str) -> str:
+    """Return why the service's disk would not be safe with an added node, or ""."""
+    recipe, configuration = get_recipe_of(service), read_configured(job)
+    resources = primitives_of(configuration, service.resources)
+    is_fixed = NODES.name not in {*recipe.changeable} - {*recipe.fixed_options(service.answers)}
+    if is_fixed or not find_mounts(configuration, resources):
+        return ""
+    quiet = for_one_node(job, node)
+    check_new_node(quiet, node, resources)
+    examine_fencing(quiet, resources, service)
+    return _errors_in(quiet.request.findings.reports)
+
+
+def _errors_in(reports: Iterable[Report]) -> str:
+    errors = (each for each in reports if each.severity is Severity.ERROR)
+    return "; ".join(each.message for each in errors)
 
 
 def _services(request: Request, ports: Ports) -> Iterator[tuple[Service, Job]]:

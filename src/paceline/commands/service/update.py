@@ -33,6 +33,7 @@ from paceline.commands.service.addresses import find_network_problem, with_inter
 from paceline.commands.service.answers import (
     NEEDS,
     NODES,
+    WITHOUT_FENCING,
     all_options,
     changeable_of,
     declaration,
@@ -46,7 +47,7 @@ from paceline.commands.service.differences import (
     idle_interval_changes,
     resource_changes,
 )
-from paceline.commands.service.disk_fencing import check_disk_fencing, has_new_disk
+from paceline.commands.service.disk_fencing import check_fencing, has_new_data
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.firewall import offer_ports
 from paceline.commands.service.kinds import (
@@ -87,6 +88,7 @@ from paceline.commands.service.shared_options import (
     read_for,
 )
 from paceline.commands.service.state import wait_for_check, wait_until_running, wait_until_settled
+from paceline.commands.service.storage import check_new_nodes
 from paceline.commands.service.sync.configured import forget_generation
 from paceline.commands.service.take_over import Found, agree_on_units, taking_over
 from paceline.commands.service.unit_timeouts import with_unit_timeouts
@@ -152,8 +154,8 @@ def update(request: Request, ports: Ports, *, announces_outage: bool = False) ->
     )
     result = job.steps.check_configure(commands)
     plan.check_result(result)
-    nodes = job.members if has_new_disk(job, result) else {*job.members} - {*before.members}
-    check_disk_fencing(job, plan, result, sorted(nodes))
+    if added or request.has(WITHOUT_FENCING.name) or has_new_data(job, plan, result):
+        check_fencing(recipe, job, plan, result)
     check_can_finish(job.ports, job.request.waits, [configuring(parse_cib(result))])
     timers = tuple(each for each in plan.timers if each not in old.timers)
     found = agree_on_units(
@@ -248,6 +250,7 @@ def _check_changes(job: Job, plan: Plan, before: Job, *, is_port_new: bool) -> l
         for problem in (find_network_problem(x, node, host) for x in addresses_in(job.answers)):
             if problem:
                 job.error("bad-address", problem)
+    check_new_nodes(job, plan, added)
     wanted = InspectHost(units=plan.units, with_network=True)
     for node, host in job.inspect(wanted).items() if is_port_new else ():
         others = tuple(each for each in host.listeners if each.program not in plan.programs)
@@ -383,7 +386,7 @@ def _advice(job: Job) -> str:
 def _command(recipes: Iterable[Recipe]) -> Command:
     own = (x for each in recipes for x in each.options if x.name in each.changeable)
     first = (declaration(ADDRESS), declaration(MORE_ADDRESSES), "port=<port>", declaration(NODES))
-    options = merge_declarations((*first, declaration(NEEDS), *map(declaration, own)))
+    options = merge_declarations((*first, *map(declaration, (NEEDS, *own, WITHOUT_FENCING))))
     return Command(
         words="service update",
         handler=update,

@@ -12,7 +12,7 @@ from paceline.commands.request.snapshots import cluster_of, status_of
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.absent_nodes import without_absent
 from paceline.commands.service.answers import plan_recorded
-from paceline.commands.service.disk_fencing import disk_fencing_lines
+from paceline.commands.service.disk_fencing import fencing_lines
 from paceline.commands.service.examination_round import examine_services
 from paceline.commands.service.examining import for_one_node
 from paceline.commands.service.kinds import find_recipe_of, get_recipe_of, why_unavailable
@@ -23,6 +23,7 @@ from paceline.commands.service.lookup import (
     read_configured,
     unknown_service,
 )
+from paceline.commands.service.mounts import record_file_systems
 from paceline.commands.service.preparing import disable_units, write_files
 from paceline.commands.service.recipe import Job
 from paceline.commands.service.settings import add_missing_failover
@@ -86,7 +87,7 @@ def verify(request: Request, ports: Ports) -> Outcome:
         timeouts = [x for each in own for x in each.unit_timeouts]
         for problem in unit_timeout_problems(now.configuration, main, timeouts):
             lines += (f"  warning: {problem.title}", f"    -> {remedy_text(problem.remedies[0])}")
-        lines += disk_fencing_lines(now, service, job.members)
+        lines += fencing_lines(job, now, service)
         lines += (f"  {each}" for each in caveat_lines(now, main))
     return Outcome(text="\n".join(lines) if asked else "No services.", status=status)
 
@@ -227,6 +228,7 @@ def repair(request: Request, ports: Ports) -> Outcome:
         if is_periodic and is_in_maintenance(read_configured(whole), service):
             continue
         add_missing_failover(whole, service)
+        record_file_systems(whole, service.resources)
         for job in (for_one_node(whole, node) for node in without_absent(whole).nodes):
             try:
                 plan = plan_recorded(get_recipe_of(service), job)
@@ -297,7 +299,8 @@ COMMANDS = (
         arguments="[<name>]",
         options=("local", "dry-run"),
         help="Write the missing files that Paceline keeps on the nodes for a service.",
-        details="It also keeps the service's units from starting at boot, and restarts nothing. "
+        details="It also keeps the service's units from starting at boot, records the UUID of its "
+        "file system if that is missing, and restarts nothing. "
         "Each node does that by itself when it finds a file missing. --local repairs only this "
         "node.",
     ),

@@ -2,6 +2,8 @@
 
 from collections.abc import Mapping
 
+MAGIC = b"SBD_SBD_"
+"""How an sbd device begins. blkid does not know it."""
 DEVICES_SAFE = 3
 """Without its Pacemaker watcher, sbd resets a node that loses half of its devices: sbd(8)."""
 

@@ -20,6 +20,9 @@ INTERVAL_MS = 30_000
 FILE_MISSING, SERVER_SILENT, NOT_STREAMING = "file-missing", "no-answer", "not-streaming"
 CERTIFICATE_EXPIRED, FIREWALL, NO_ROUTE = "certificate-expired", "firewall", "no-route"
 BAD_ADDRESS, BAD_INTERFACE = "bad-address", "bad-interface"
+DATA_UNFENCED, DRBD_UNSAFE, OTHER_IDS = "data-unfenced", "drbd-unsafe", "other-ids"
+RISKS = (DATA_UNFENCED, DRBD_UNSAFE)
+"""With these, a failover can lose data. A planned move is safe, so no node is avoided for them."""
 
 
 class Obstacle(Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -122,6 +125,8 @@ class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """Those that `service sync` copies. None if there are none, or while a sync changes them."""
     unit_timeouts: tuple[UnitTimeout, ...] = ()
     """Only those that are longer than usual."""
+    accounts: tuple[tuple[str, str], ...] = ()
+    """For a service with a disk, such as `user redis`, each with its numeric ids."""
 
     @property
     def may_catch_up(self) -> bool:

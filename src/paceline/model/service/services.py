@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 WARM = "warm"
 """The answer that records a warm move policy, for every kind."""
+WITHOUT_FENCING = "without-fencing"
 NEEDS = "needs"
 """The answer that names the services that it needs, for every kind."""
 FIRST_KINDS = ("web", "unit", "nfs", "postgresql")

@@ -9,6 +9,7 @@ must know: parameters, time limit, expected result. Where everything will be the
 from paceline.cib.dates import parse_date_ms
 from paceline.cib.fencing.devices import order_fencers
 from paceline.cib.parse.attributes import duration_ms_or, score_or
+from paceline.model.host import file_system
 from paceline.model.identifiers import ActionId, NodeName, ResourceId
 from paceline.model.plan import (
     FENCES_REMOTE,
@@ -471,6 +472,8 @@ def agent_meta(
         values["op_target_rc"] = str(action.target_rc)
     values.update(action.notify_meta)
     values.update(idle_meta(rsc, action.interval_ms))
+    if action.task == "start" and file_system.FILE_SYSTEM in rsc.meta:
+        values[file_system.ACTION_META] = rsc.meta[file_system.FILE_SYSTEM]
     if rsc.bundle is not None:
         values["bundle"] = rsc.bundle.id
     if node is not None and rsc.meta.get("container-attribute-target") == "host":

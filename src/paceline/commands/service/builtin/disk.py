@@ -1,6 +1,6 @@
 """The file system of a service, on a shared disk or on DRBD: its options, checks and resources.
 
-A disk is formatted only with `--format`, and only if blkid finds no signature on it on any node.
+A disk is formatted only with `--format`, and only if it is blank and unused on every node.
 """
 
 from collections.abc import Mapping
@@ -8,9 +8,20 @@ from dataclasses import dataclass, replace
 from posixpath import normpath
 from shlex import quote
 
-from paceline.commands.request.edit import read_cib
-from paceline.commands.request.snapshots import options_of
+from paceline.commands.service.builtin.disk_identity import (
+    check_same_disk,
+    check_unclaimed,
+    lasting_name,
+)
+from paceline.commands.service.drbd import ask_drbd, check_in_sync
 from paceline.commands.service.lookup import configured_primitives, parameter_of
+from paceline.commands.service.mounts import (
+    Mount,
+    check_disk_is_free,
+    check_fstab,
+    check_mount_point,
+    inspect_mount,
+)
 from paceline.commands.service.parts import (
     Clone,
     Colocation,
@@ -21,12 +32,11 @@ from paceline.commands.service.parts import (
 )
 from paceline.commands.service.recipe import Job, Option, OptionType, report_missing
 from paceline.model.errors import refusal
+from paceline.model.host.file_system import FILE_SYSTEM, record_of
 from paceline.ports.host_calls import (
     DiskState,
-    HostInspected,
     InspectHost,
     MakeDirectory,
-    PathKind,
     RunProgram,
 )
 
@@ -42,8 +52,8 @@ OPTIONS = (
     Option(
         name="device",
         label="Shared disk",
-        help="Shared disk, preferably as /dev/disk/by-id/... Virtual machines need the "
-        "hypervisor as a fence device, or reservations on this disk",
+        help="Shared disk, preferably as /dev/disk/by-id/... It needs fencing: on virtual "
+        "machines, the hypervisor or reservations on this disk",
         type=OptionType.PATH,
     ),
     Option(
@@ -73,6 +83,7 @@ class Disk:
     device: str
     directory: str
     fstype: str = ""
+    uuid: str = ""
     is_blank: bool = False
     drbd: str = ""
     owner: str = "root"
@@ -102,68 +113,33 @@ def check_disk(job: Job, directory: str) -> Disk:
     disk = Disk(device=device, directory=normpath(directory), drbd=drbd)
     if job.is_configured:
         return disk
+    states: dict[str, DiskState] = {}
     if drbd:
         disk, states = _check_drbd(job, disk)
-    programs = (f"mkfs.{wanted}",) if wanted else ()
-    hosts = job.inspect(
-        InspectHost(
-            programs=programs, paths=(disk.directory,), files=("/etc/fstab",), disks=(disk.device,)
-        )
-    )
-    if not drbd:
-        states = _check_shared(job, disk, hosts)
-    for node, host in hosts.items():
-        _check_mount_point(job, disk, node, host, states.get(node, DiskState()).uuid)
+    hosts, how = {}, _moving_steps(disk, wanted or "ext4")
+    for node in job.nodes:
+        mount = Mount(disk.device, disk.directory, uuid=states[node].uuid if drbd else "")
+        hosts[node] = host = inspect_mount(job, node, mount, reads_disk=not drbd)
+        if not drbd:
+            check_disk_is_free(job, node, device, host.disks.get(device))
+            states[node] = host.disks.get(device, DiskState())
+        check_mount_point(job, node, mount, host, how)
+        check_fstab(job, node, mount, host)
+        check_unclaimed(job, node, disk.device, states[node])
     _check_unused(job, disk)
     job.request.findings.stop_if_errors()
-    disk = _check_content(job, disk, states)
-    first, host = next(iter(hosts.items()))
-    if disk.is_blank and not host.programs:
-        report_missing(job, first, host, f"mkfs.{wanted}", _MKFS_PACKAGES[wanted])
-    if not options_of(read_cib(job.ports), job.ports.now_ms()).fencing_enabled:
-        job.request.findings.warn(
-            "fencing-disabled",
-            f"fencing is disabled: after a network failure two nodes can mount {disk.device} at "
-            "once, which destroys the file system",
-        )
+    disk, first = _check_content(job, disk, states), job.nodes[0]
+    if disk.is_blank:
+        host = job.on(first).inspect(InspectHost(programs=(f"mkfs.{wanted}",)))[first]
+        if not host.programs:
+            report_missing(job, first, host, f"mkfs.{wanted}", _MKFS_PACKAGES[wanted])
+    mount_point = hosts[first].paths.get(disk.directory)
     return replace(
         disk,
-        owner=host.paths[disk.directory].owner if disk.directory in host.paths else "root",
+        device=disk.device if drbd else lasting_name(job, device, states.values()),
+        owner=mount_point.owner if mount_point else "root",
         unmade=tuple(node for node, each in hosts.items() if disk.directory not in each.paths),
     )
-
-
-def examine_disk(job: Job, node: str) -> None:
-    """Record why a node could not mount the disk of a configured service. It is not read."""
-    device, drbd = job.answers["device"], job.answers["drbd"]
-    if device and not job.hosts.inspect((node,), InspectHost(paths=(device,)))[node].paths:
-        advice = f"To list the disks, run on {node}: ls -l /dev/disk/by-id"
-        job.error("no-disk", f"the disk {device} is missing on {node}", advice)
-    if drbd:
-        state = job.hosts.query(node, RunProgram(argv=("drbdadm", "dstate", drbd))).out.strip()
-        if not state.startswith("UpToDate"):
-            message = f"DRBD resource '{drbd}' is {state or 'down'} on {node}, not UpToDate"
-            job.error("drbd-not-ready", message, f"To see why, run on {node}: drbdadm status")
-
-
-def _check_shared(job: Job, disk: Disk, hosts: Mapping[str, HostInspected]) -> dict[str, DiskState]:
-    states = {node: host.disks[disk.device] for node, host in hosts.items() if host.disks}
-    for node in hosts:
-        if node not in states:
-            job.error(
-                "no-disk",
-                f"{disk.device} is not a block device on {node}",
-                f"To list the disks, run on {node}: ls -l /dev/disk/by-id",
-            )
-        elif problem := states[node].problem:
-            job.error("disk-unreadable", f"cannot read {disk.device} on {node}: {problem}")
-        elif places := states[node].mounted_at:
-            job.error(
-                "disk-mounted",
-                f"{disk.device} is mounted on {node} at {places[0]}",
-                f"Run on {node}: umount {places[0]}",
-            )
-    return states
 
 
 def _check_drbd(job: Job, disk: Disk) -> tuple[Disk, dict[str, DiskState]]:
@@ -172,26 +148,22 @@ def _check_drbd(job: Job, disk: Disk) -> tuple[Disk, dict[str, DiskState]]:
     if name.startswith("-") or name == "all":
         raise refusal("invalid-answer", f"--drbd: '{name}' is not the name of a DRBD resource")
     for node, host in job.inspect(InspectHost(programs=("drbdadm",), units=("drbd",))).items():
-
-        def drbdadm(verb: str, node: str = node) -> str:
-            done = job.hosts.query(node, RunProgram(argv=("drbdadm", verb, name)))
-            return "" if done.status else done.out.strip()
-
         if not host.programs:
             report_missing(job, node, host, "drbdadm", "drbd-utils")
-        elif len(devices := drbdadm("sh-dev").split()) != 1:
+        elif len(devices := ask_drbd(job, node, "sh-dev", name).split()) != 1:
             job.error(
                 "no-drbd",
                 f"{node} has no DRBD resource '{name}' with one volume",
                 "Define it in /etc/drbd.d, or name the nodes that have it with --nodes.",
             )
-        elif not (state := drbdadm("dstate")).startswith("UpToDate"):
-            job.error(
-                "drbd-not-ready",
-                f"DRBD resource '{name}' is {state or 'down'} on {node}, not UpToDate",
-                f"Bring it up with 'drbdadm up {name}', and let its first sync finish.",
+        elif states and devices[0] != disk.device:
+            message = (
+                f"DRBD resource '{name}' is {devices[0]} on {node}, and {disk.device} elsewhere"
             )
-        elif not drbdadm("role").startswith("Secondary"):
+            job.error("no-drbd", message, "Give it the same device on all nodes in /etc/drbd.d.")
+        elif not check_in_sync(job, node, name):
+            continue
+        elif not ask_drbd(job, node, "role", name).startswith("Secondary"):
             job.error(
                 "drbd-primary",
                 f"DRBD resource '{name}' is primary on {node}",
@@ -205,13 +177,7 @@ def _check_drbd(job: Job, disk: Disk) -> tuple[Disk, dict[str, DiskState]]:
             )
         else:
             disk = replace(disk, device=devices[0])
-            states[node] = _probe_backing_disk(job, node, drbdadm("sh-ll-dev"))
-            if "fence-peer" not in drbdadm("dump"):
-                job.request.findings.warn(
-                    "drbd-unfenced",
-                    f"DRBD resource '{name}' has no fence-peer handler on {node}: "
-                    "outdated data could be promoted",
-                )
+            states[node] = _probe_backing_disk(job, node, ask_drbd(job, node, "sh-ll-dev", name))
     job.request.findings.stop_if_errors()
     return disk, states
 
@@ -226,8 +192,12 @@ def _probe_backing_disk(job: Job, node: str, path: str) -> DiskState:
     if done.status not in (0, _BLKID_NOTHING_FOUND) or done.err:
         job.error("disk-unreadable", f"cannot read {path} on {node}: {done.err.strip()}")
     found = dict(line.split("=", 1) for line in done.out.splitlines() if "=" in line)
+    below = job.on(node).inspect(InspectHost(disks=(path,)))[node].disks.get(path, DiskState())
+    content = found.get("TYPE") or found.get("PTTYPE", "")
     return DiskState(
-        content=found.get("TYPE") or found.get("PTTYPE", ""), uuid=found.get("UUID", "")
+        content=below.content if below.content == "sbd" else content,
+        uuid=found.get("UUID", ""),
+        layers=below.layers,
     )
 
 
@@ -251,51 +221,19 @@ def _moving_steps(disk: Disk, fstype: str) -> str:
     return "\n  ".join(lines)
 
 
-def _check_mount_point(job: Job, disk: Disk, node: str, host: HostInspected, uuid: str) -> None:
-    directory, state = disk.directory, host.paths.get(disk.directory)
-    if state is not None and state.kind is not PathKind.DIRECTORY:
-        job.error("bad-mount-point", f"{directory} is not a directory on {node}")
-    elif state is not None and (state.is_mount_point or not state.is_empty):
-        job.error(
-            "bad-mount-point",
-            f"{directory} is {'a mount point' if state.is_mount_point else 'not empty'} on {node}, "
-            "and the disk would hide its files",
-            f"On {node}, unmount it. Or choose another --directory."
-            if state.is_mount_point
-            else _moving_steps(disk, job.answers["format"] or "ext4"),
-        )
-    fstab = host.paths["/etc/fstab"].text if "/etc/fstab" in host.paths else ""
-    for words in (line.partition("#")[0].split() for line in fstab.splitlines()):
-        is_ours = len(words) > 3 and (
-            words[0] in (disk.device, f"UUID={uuid}") or normpath(words[1]) == directory
-        )
-        if is_ours and "noauto" not in words[3].split(","):
-            job.error(
-                "in-fstab",
-                f"/etc/fstab on {node} mounts {words[0]} at {words[1]} at boot",
-                "Remove that line: only the cluster may mount it.",
-            )
-
-
 def _check_unused(job: Job, disk: Disk) -> None:
-    """Refuse a disk that another resource names, such as a stopped file system."""
+    """Refuse a mount point or a DRBD resource that another resource names."""
     for primitive in configured_primitives(job):
-        values = {parameter_of(primitive, name) for name in ("device", "devices", "directory")}
-        used = (
-            {disk.device, disk.directory} & values
-            if primitive.agent.agent_class != "stonith"
-            else set()
-        )
-        if disk.drbd and parameter_of(primitive, "drbd_resource") == disk.drbd:
-            used.add(disk.drbd)
-        if used:
-            job.error("disk-in-use", f"{min(used)} is already used by resource '{primitive.id}'")
+        for name, value in (("directory", disk.directory), ("drbd_resource", disk.drbd)):
+            if value and normpath(parameter_of(primitive, name)) == value:
+                job.error("disk-in-use", f"{value} is already used by resource '{primitive.id}'")
 
 
 def _check_content(job: Job, disk: Disk, states: Mapping[str, DiskState]) -> Disk:
     """Return the disk with its file system. Raises InvalidRequestError."""
-    _check_same_disk(disk, states)
-    content, wanted = states[job.nodes[0]].content, job.answers["format"]
+    check_same_disk(disk.device, states)
+    first, wanted = states[job.nodes[0]], job.answers["format"]
+    content = first.content
     if not content and not wanted:
         advice = "  To create one, repeat the command with --format ext4 or --format xfs"
         raise refusal("disk-blank", f"{disk.device} has no file system", advice=advice)
@@ -309,21 +247,7 @@ def _check_content(job: Job, disk: Disk, states: Mapping[str, DiskState]) -> Dis
         )
     if content and wanted:
         job.request.progress(f"{disk.device} already has an {content} file system, which is kept.")
-    return replace(disk, fstype=content or wanted, is_blank=not content)
-
-
-def _check_same_disk(disk: Disk, states: Mapping[str, DiskState]) -> None:
-    if len({(each.content, each.uuid, each.size_bytes) for each in states.values()}) > 1:
-        seen = "".join(
-            f"\n  {node}: {each.content or 'blank'} {each.uuid}".rstrip()
-            + (f", {each.size_bytes} bytes" if each.size_bytes else "")
-            for node, each in states.items()
-        )
-        raise refusal(
-            "different-disks",
-            f"{disk.device} is not the same disk on all nodes:{seen}",
-            advice="  Name a disk that all nodes share, by its path in /dev/disk/by-id.",
-        )
+    return replace(disk, fstype=content or wanted, is_blank=not content, uuid=first.uuid)
 
 
 def prepare_disk(job: Job, disk: Disk, folder: str = "") -> None:
@@ -331,7 +255,8 @@ def prepare_disk(job: Job, disk: Disk, folder: str = "") -> None:
     first, change = job.nodes[0], job.hosts.change
     for node in disk.unmade:
         change(node, MakeDirectory(path=disk.directory))
-    if not disk.is_blank and not folder:
+    is_shared = not disk.drbd and len(job.nodes) > 1
+    if not (disk.is_blank or folder or is_shared):
         return
     if disk.drbd:
         change(first, RunProgram(argv=("drbdadm", "primary", disk.drbd)))
@@ -343,15 +268,16 @@ def prepare_disk(job: Job, disk: Disk, folder: str = "") -> None:
             _run_mounted(job, disk, "chown", f"{disk.owner}:", disk.directory)
         if folder:
             _run_mounted(job, disk, "mkdir", "-p", f"{disk.directory}/{folder}")
+        elif is_shared and not disk.is_blank:
+            _run_mounted(job, disk, "true")
     finally:
         if disk.drbd:
             change(first, RunProgram(argv=("drbdadm", "secondary", disk.drbd)))
-    if disk.is_blank and not disk.drbd and not job.steps.is_dry_run:
-        # Blank disks of one size look alike. Only now can it be seen whether they are one disk.
+    if is_shared and not job.steps.is_dry_run:
+        # Blank disks look alike, and so do clones. But mkfs or a mount has changed the superblock.
         hosts = job.inspect(InspectHost(disks=(disk.device,)))
-        _check_same_disk(
-            disk, {node: host.disks.get(disk.device, DiskState()) for node, host in hosts.items()}
-        )
+        states = {node: host.disks.get(disk.device, DiskState()) for node, host in hosts.items()}
+        check_same_disk(disk.device, states)
 
 
 def _run_mounted(job: Job, disk: Disk, *argv: str) -> None:
@@ -368,6 +294,7 @@ def disk_parts(job: Job, disk: Disk) -> tuple[Part, ...]:
         id=f"{name}-fs",
         agent="ocf:heartbeat:Filesystem",
         parameters={"device": disk.device, "directory": disk.directory, "fstype": disk.fstype},
+        meta={FILE_SYSTEM: record_of(disk.device, disk.uuid)},
         group=name,
     )
     if not disk.drbd:

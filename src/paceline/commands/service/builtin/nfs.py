@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from ipaddress import ip_interface
 
+from paceline.commands.service.answers import WITHOUT_FENCING
 from paceline.commands.service.builtin import disk as disks
 from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.parts import Operation, Resource
@@ -110,7 +111,6 @@ def plan(job: Job) -> Plan:
         ports=(PORT,),
         units=("nfs-server",),
         files=tuple(OwnFile(node, _DROP_IN, _DROP_IN_TEXT) for node in tracking),
-        examine=lambda node: disks.examine_disk(job, node),
         prepare=prepare,
         notes=(f"To mount it on a client in {clients}: mount -t nfs4 {host}:/ /mnt",),
     )
@@ -198,6 +198,7 @@ RECIPE = Recipe(
             help="Options from exports(5)",
             default="rw,sync",
         ),
+        WITHOUT_FENCING,
     ),
     plan=plan,
     changeable=("address", "nodes"),

@@ -75,13 +75,14 @@ def with_timers(job: Job, plan: Plan) -> Plan:
     services = read_services(read_configuration(read_cib(job.ports)))
     had = timers_in(services[job.name].answers) if job.name in services else ()
     _check_names(timers, {x.name: timers_in(x.answers) for x in services.values()}, job.name)
+    earlier_nodes = (services[job.name].nodes if job.name in services else ()) or job.nodes
     files = []
     for node in job.nodes:
         for timer in timers:
             settings = _show(job, node, timer)
-            unit = settings.get("Unit") or f"{timer.removesuffix('.timer')}.service"
+            unit = _unit_of(timer, settings)
             files.append(OwnFile(node, _path(timer), target_text(timer, unit)))
-            if timer not in had:
+            if timer not in had or node not in earlier_nodes:
                 _check_new(job, plan, node, timer, settings, unit)
     gone = tuple(_path(x) for x in had if _path(x) not in map(_path, timers))
     return replace(
@@ -157,13 +158,8 @@ def _check_new(
         job.error("not-installed", message, advice)
     elif taken := managed & {timer, unit, unit.removesuffix(".service")}:
         raise refusal("already-managed", f"--timer: the cluster itself starts {min(taken)}")
-    elif not _stops_in_time(shown := _show(job, node, unit)):
-        limit = shown.get("TimeoutStopUSec")
-        job.error(
-            "slow-stop",
-            f"{unit} on {node} may take too long to stop ({limit}), and the node would be fenced",
-            f"Set TimeoutStopSec to {STOP_MS_MAX // 1000} or less with: systemctl edit {unit}",
-        )
+    elif fault := _find_slow_stop(job, node, unit):
+        job.error("slow-stop", *fault)
     if settings.get("Persistent") == "yes" and node == job.nodes[0]:
         job.request.findings.warn(
             "timer-persistent",
@@ -172,9 +168,19 @@ def _check_new(
         )
 
 
-def _stops_in_time(settings: UnitSettings) -> bool:
-    limit_ms = settings.timeout_ms("stop")
-    return limit_ms is not None and limit_ms <= STOP_MS_MAX
+def _unit_of(timer: str, settings: UnitSettings) -> str:
+    return settings.get("Unit") or f"{timer.removesuffix('.timer')}.service"
+
+
+def _find_slow_stop(job: Job, node: str, unit: str) -> tuple[str, str] | None:
+    settings = _show(job, node, unit)
+    limit_ms, limit = settings.timeout_ms("stop"), settings.get("TimeoutStopUSec")
+    if limit_ms is not None and limit_ms <= STOP_MS_MAX:
+        return None
+    return (
+        f"{unit} on {node} may take too long to stop ({limit}), and the node would be fenced",
+        f"Set TimeoutStopSec to {STOP_MS_MAX // 1000} or less with: systemctl edit {unit}",
+    )
 
 
 def _examine(job: Job, plan: Plan, node: str) -> Setup | None:
@@ -201,3 +207,5 @@ def _find_faults(job: Job, node: str) -> Iterator[tuple[str, str]]:
         elif is_wanted and not state.is_active and serving_nodes(view, (_member_id(job, timer),)):
             message = f"the timer {timer} is not running on {node}, the active node"
             yield message, f"Run on {node}: systemctl start {timer}"
+        elif fault := _find_slow_stop(job, node, _unit_of(timer, _show(job, node, timer))):
+            yield fault

@@ -7,6 +7,7 @@ from functools import partial
 from shlex import quote
 
 from paceline.commands.service import warm
+from paceline.commands.service.answers import WITHOUT_FENCING
 from paceline.commands.service.builtin import disk as disks
 from paceline.commands.service.builtin import timers
 from paceline.commands.service.cleanup import remove_files
@@ -146,7 +147,6 @@ def _member(job: Job, suffix: str, unit: str) -> Resource:
 
 
 def _examine(job: Job, unit: str, node: str) -> Setup:
-    disks.examine_disk(job, node)
     return read_setup(job, node, read_unit(job, node, unit))
 
 
@@ -182,6 +182,7 @@ _RECIPE = Recipe(
         *PREFER_OPTIONS,
         *disks.OPTIONS,
         disks.DIRECTORY,
+        WITHOUT_FENCING,
         timers.OPTION,
     ),
     plan=plan,

@@ -8,7 +8,7 @@ from contextlib import suppress
 from paceline.commands.peers.files import send_files
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.edit import read_cib
-from paceline.commands.request.snapshots import options_of
+from paceline.commands.service.answers import WITHOUT_FENCING
 from paceline.commands.service.builtin.postgresql.removal import after_remove, unset_attributes
 from paceline.commands.service.builtin.postgresql.replication import (
     describe,
@@ -289,13 +289,6 @@ def _check_cluster(job: Job) -> None:
     _check_mode(job)
     if job.answers["from"] not in ("", *job.nodes):
         job.error("not-a-node", f"{job.answers['from']} is not one of the service's nodes")
-    has_fencing = options_of(read_cib(job.ports), job.ports.now_ms()).fencing_enabled
-    if not has_fencing and not job.answers["without-fencing"]:
-        job.error(
-            "no-fencing",
-            "fencing is disabled, so a partition could leave two primaries and lose commits",
-            "Set up fencing first. For a trial, add --without-fencing.",
-        )
     _clients(job)
 
 
@@ -488,14 +481,7 @@ RECIPE = Recipe(
         Option(
             name="clients", label="Allowed clients", help="Network that may log in with a password"
         ),
-        Option(
-            name="without-fencing",
-            label="Run without fencing",
-            is_advanced=True,
-            help="Go on although fencing is disabled, which can lose commits",
-            type=OptionType.FLAG,
-            is_saved=False,
-        ),
+        WITHOUT_FENCING,
         OWN_POLICY,
     ),
     plan=plan,

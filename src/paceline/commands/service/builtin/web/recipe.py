@@ -14,6 +14,7 @@ from msgspec import structs
 from paceline.commands.request.questions import ask_value
 from paceline.commands.service import stateless, warm
 from paceline.commands.service.addresses import is_reached_at
+from paceline.commands.service.answers import WITHOUT_FENCING
 from paceline.commands.service.builtin import disk as disks
 from paceline.commands.service.builtin import timers
 from paceline.commands.service.builtin.web import servers
@@ -127,7 +128,6 @@ def plan(job: Job) -> Plan:
     check, find_check = choose_check(job, layout, hosts, text, port)
 
     def examine(node: str) -> Setup | None:
-        disks.examine_disk(job, node)
         return _examine(job, layout, node, hosts[node], configs[node], port)
 
     planned = Plan(
@@ -148,6 +148,7 @@ def plan(job: Job) -> Plan:
         more_ports=tuple(usual_ports(job, layout, hosts[job.nodes[0]], text) - {port}),
         programs=layout.processes,
         units=(layout.unit,),
+        users=tuple(servers.read_user(text).split()[:1]),
         files=tuple(files),
         examine=examine,
         synced=synced_files(job, layout, configs[job.nodes[0]], is_unit=is_unit),
@@ -325,6 +326,7 @@ _RECIPE = Recipe(
         *PREFER_OPTIONS,
         *disks.OPTIONS,
         replace(disks.DIRECTORY, help="Mount point of the disk, such as the folder for uploads"),
+        WITHOUT_FENCING,
         timers.OPTION,
         SYNC_FILES,
         Option(
