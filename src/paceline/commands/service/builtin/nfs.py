@@ -8,7 +8,7 @@ NFS 3 clients to reclaim, from the virtual IP.
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from ipaddress import ip_interface
+from ipaddress import IPv4Network, IPv6Network, ip_interface, ip_network
 
 from paceline.commands.service.answers import WITHOUT_FENCING
 from paceline.commands.service.builtin import disk as disks
@@ -44,6 +44,16 @@ _DROP_IN_TEXT = """\
 [Unit]
 PartOf=nfs-server.service
 """
+_PRIVATE = (
+    "10.0.0.0/8",
+    "172.16.0.0/12",
+    "192.168.0.0/16",
+    "169.254.0.0/16",
+    "fc00::/7",
+    "fe80::/10",
+)
+"""RFC 1918, RFC 4193 and link-local addresses. Providers share 100.64.0.0/10 among customers."""
+_KERBEROS = re.compile(r"^(?!.*sec=[\w:]*(sys|none)).*sec=krb5")
 _PIPEFS = "/var/lib/nfs/rpc_pipefs"
 _TIMEOUTS = (
     Operation(name="start", timeout="120s"),
@@ -72,7 +82,7 @@ def plan(job: Job) -> Plan:
     for node, each in hosts.items():
         _check_node(job, node, each)
     disk = disks.check_disk(job, job.answers["directory"] or f"/srv/{name}")
-    clients = job.answers["clients"] or _network_of(job, hosts[job.nodes[0]])
+    clients = job.answers["clients"] or _default_clients(job, hosts[job.nodes[0]])
 
     host = f"[{address}]" if ":" in address else address
 
@@ -136,12 +146,28 @@ def _check_node(job: Job, node: str, host: HostInspected) -> None:
             )
 
 
-def _network_of(job: Job, host: HostInspected) -> str:
-    """Return the node's network that has the virtual IP."""
+def _default_clients(job: Job, host: HostInspected) -> str:
+    """Return the node's network that has the virtual IP, and record an error if that is public."""
     wanted = ip_interface(job.answers["address"])
     networks = (ip_interface(each).network for each in host.addresses)
     found = [each for each in networks if wanted.ip in each and each.num_addresses > 1]
-    return str(found[0] if found else wanted.network)
+    network = found[0] if found else wanted.network
+    is_new = not job.is_configured or job.request.has("address")
+    needs_login = _KERBEROS.search(job.answers["export-options"])
+    if is_new and not needs_login and not any(_is_part(network, each) for each in _PRIVATE):
+        job.error(
+            "public-export",
+            f"{network} is a public network, and NFS would let every host in it use the files "
+            "without a password",
+            f"Name the hosts that may mount it: --clients HOST-OR-NETWORK. If all hosts in that "
+            f"network are yours: --clients {network}",
+        )
+    return str(network)
+
+
+def _is_part(network: IPv4Network | IPv6Network, whole: str) -> bool:
+    outer = ip_network(whole)
+    return network.network_address in outer and network.prefixlen >= outer.prefixlen
 
 
 def _scope(job: Job) -> str:
@@ -190,7 +216,8 @@ RECIPE = Recipe(
         Option(
             name="clients",
             label="Allowed clients",
-            help="Hosts that may mount it, as in exports(5) (default: the virtual IP's network)",
+            help="Hosts that may mount it, as in exports(5) (default: the virtual IP's network, "
+            "if that is private)",
         ),
         Option(
             name="export-options",
@@ -201,7 +228,7 @@ RECIPE = Recipe(
         WITHOUT_FENCING,
     ),
     plan=plan,
-    changeable=("address", "nodes"),
+    changeable=("address", "nodes", "clients"),
     fixed_options=disks.fixed_options,
     after_remove=after_remove,
 )
