@@ -16,7 +16,7 @@ from paceline.adapters.corosync.redundancy import Redundancy
 from paceline.adapters.executor.environment import AgentFolders
 from paceline.adapters.executor.service import unit_name
 from paceline.adapters.host.boot_units import boot_links, is_enabled
-from paceline.adapters.host.disks import short_disks
+from paceline.adapters.host.disks import ResourceDisks, short_disks
 from paceline.adapters.host.node_files import LocalNodeFiles
 from paceline.adapters.host.systemctl import SystemctlServices
 from paceline.adapters.interfaces import InterfaceMemory, InterfaceWatch
@@ -36,9 +36,11 @@ from paceline.model.health.node_report import (
     Link,
     NodeReport,
     SharedFile,
+    WrittenFolder,
 )
 from paceline.model.resource_tree import virtual_ips
 from paceline.ports.node_calls import FileName, Service, ServiceAction
+from paceline.services.written_folders import written_folders
 
 NETWORK_HOLD_MS = 1_500
 """A link or a carrier must be down at two looks. A node's links never come up all at once."""
@@ -127,6 +129,8 @@ class SelfCheck:
         self._paths = node_paths(environment)
         self._files = LocalNodeFiles(self._paths)
         self._written = (self._paths.state, log_folder, self._paths.runtime)
+        self._data_folders: tuple[WrittenFolder, ...] = ()
+        self._resource_disks = ResourceDisks()
         self._interface_watch = InterfaceWatch()
         self._interfaces = InterfaceMemory()
         self._returning = ReturningInterfaces()
@@ -169,7 +173,9 @@ class SelfCheck:
             ),
             disks=tuple(
                 replace(each, since_ms=since_ms(f"disk {each.folder} {each.is_full}"))
-                for each in short_disks(self._written)
+                for each in short_disks(
+                    self._written, self._resource_disks.look(self._data_folders)
+                )
             ),
             api_down_since_ms=0 if self._is_api_up() else since_ms("api", SERVICE_HOLD_MS),
         )
@@ -334,4 +340,5 @@ class SelfCheck:
                 read = read_configuration(parse_cib(configuration))
                 self._interfaces.follow_virtual(virtual_ips(read.resources).values())
                 self._needs = needs_of(read)
+                self._data_folders = written_folders(read)[:NAMES_MAX]
         return is_new

@@ -115,16 +115,19 @@ def disk_problem(name: str, disk: Disk) -> Problem:
     text = f"Free some space on {name}; this shows what uses it"
     command = f"{join(('du', '-xh', '-d', '2', mount))} | sort -h | tail"
     if disk.lacks == "inodes":
-        what, text = (
-            "is full (no free inodes)",
-            f"Delete files on {name}; this shows where they are",
-        )
+        what = "is full (no free inodes)" if disk.is_full else what.replace("%", "% of its inodes")
+        text = f"Delete files on {name}; this shows where they are"
         command = f"{join(('du', '-x', '--inodes', '-d', '2', mount))} | sort -n | tail"
     elif disk.lacks == "writes":
         what, text = "is read-only", f"Repair the file system on {name}; this shows its errors"
         command = "journalctl -k -p warning"
     when = "" if disk.is_full else "When it is full, "
     cause = f"{when}Paceline cannot write to {disk.folder}, and services there may fail to start."
+    if disk.resources:
+        cause = (
+            f"{when}{names_text(disk.resources)} cannot store data in {disk.folder}. A failover"
+            " does not help if the other node has the same disk, or a copy of it."
+        )
     return Problem(
         code="disk-full" if disk.is_full else "disk-low",
         severity=Severity.ERROR if disk.is_full else Severity.WARNING,

@@ -15,7 +15,10 @@ MIB = 1024 * 1024
 DISK_FULL_BYTES = 8 * MIB
 """With less than this free, a configuration change or a log rotation may not fit."""
 DISK_LOW_BYTES, DISK_LOW_PERCENT = 1024 * MIB, 10
-"""A disk is nearly full below both, so that neither a small nor a huge disk raises false alarms."""
+"""A disk is nearly full below both, so that neither a small nor a huge disk raises false alarms.
+
+For the data of a resource the share alone counts, also of the inodes: data grows with its disk.
+"""
 COROSYNC_CONF, COROSYNC_KEY, REMOTE_KEY = "corosync.conf", "corosync-key", "remote-key"
 """The names of the shared files."""
 UNREACHED_NETWORK, UNREACHED_GATEWAY = "network", "gateway"
@@ -59,11 +62,19 @@ class DeadInterface(Struct, frozen=True, kw_only=True, omit_defaults=True):
     since_ms: int = 0
 
 
+class WrittenFolder(Struct, frozen=True, kw_only=True):
+    """A folder with the data of a primitive. A mount point counts only while it is mounted."""
+
+    resource: str
+    path: str
+    is_mount_point: bool = False
+
+
 class Disk(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """A file system that the cluster writes to, and that is short of `lacks`.
 
     `lacks` is `space`, `inodes` or `writes` (mounted read-only). `folder` is the cluster's folder
-    on it, and `mount` its mount point.
+    on it, and `mount` its mount point. `resources` are the primitives that have their data there.
     """
 
     folder: str
@@ -71,6 +82,7 @@ class Disk(Struct, frozen=True, kw_only=True, omit_defaults=True):
     lacks: str = "space"
     is_full: bool = False
     since_ms: int = 0
+    resources: tuple[str, ...] = ()
 
 
 class QuorumDevice(Struct, frozen=True, kw_only=True, omit_defaults=True):
