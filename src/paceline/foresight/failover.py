@@ -22,6 +22,7 @@ from paceline.model.snapshot import Snapshot
 from paceline.replica.log.interlock import Limits
 from paceline.services.databases import read_databases
 from paceline.services.failover.marks import FAILED_MARKS, marks_of
+from paceline.services.left_behind import left_behind_by, places_text
 from paceline.services.readiness import find_result
 
 YES, NO, UNKNOWN = "yes", "no", "unknown"
@@ -29,6 +30,8 @@ YES, NO, UNKNOWN = "yes", "no", "unknown"
 
 class Failover(NamedTuple):
     """`state` is yes, no or unknown. `node` is where the service would go, if that is known.
+
+    With `no`, it would run there, but without the data that `why` names.
 
     `caveat` is a sentence about the one kind of loss that the service would not survive.
     """
@@ -43,6 +46,8 @@ class Failover(NamedTuple):
         """The rest of a sentence that begins with the service's name."""
         if self.state == YES:
             return f"can fail over to {self.node}"
+        if self.state == NO and self.node:
+            return f"would fail over to {self.node} without its data: {self.why}"
         return f"{'cannot' if self.state == NO else 'may be unable to'} fail over: {self.why}"
 
     @property
@@ -139,6 +144,8 @@ def _arrival(now: Snapshot, service: Service, node: str) -> Failover:
     result = find_result(now.status.readiness, main, node)
     if not service.kind:
         return Failover(UNKNOWN, node, f"{node} is examined only for services of 'service add'")
+    if left := left_behind_by(service, now.status.readiness):
+        return Failover(NO, node, places_text(left))
     if result is None or result.unchecked:
         return Failover(UNKNOWN, node, f"{node} has not been examined")
     results = (each for each in now.status.readiness if each.resource == main)

@@ -23,6 +23,7 @@ from paceline.model.service.readiness import CERTIFICATE_EXPIRED, SERVER_SILENT,
 from paceline.model.service.services import Service
 from paceline.model.status import NodeKind, NodeStatus
 from paceline.problems.known import Known
+from paceline.problems.local_data import local_data_problems
 from paceline.problems.network import dead_interfaces_under
 from paceline.problems.service_files import file_problems
 from paceline.problems.unit_timeouts import unit_timeout_problems
@@ -99,6 +100,7 @@ def readiness_problems(known: Known) -> Iterator[Problem]:
         for each in results:
             if each.failed and each.node not in holders:
                 yield _failed_earlier(service, each)
+        yield from local_data_problems(service, results)
         yield from _differences(service, results, holders)
         timeouts = [x for each in results for x in each.unit_timeouts]
         yield from unit_timeout_problems(known.snapshot.configuration, main, timeouts)

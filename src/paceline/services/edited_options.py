@@ -26,7 +26,14 @@ from paceline.model.resource_tree import own_meta, primitives_in, virtual_ips, w
 from paceline.model.service import user_commands as names
 from paceline.model.service.check_settings import parse_target
 from paceline.model.service.preference import PREFER, PREFER_AFTER, preference_ids
-from paceline.model.service.services import NEEDS, WARM, WITHOUT_FENCING, Service, ban_id
+from paceline.model.service.services import (
+    LOCAL_DATA,
+    NEEDS,
+    WARM,
+    WITHOUT_FENCING,
+    Service,
+    ban_id,
+)
 from paceline.model.stateless import is_marked
 from paceline.services.checks.configured import read_all_checks
 from paceline.services.databases import OPTION_PARAMETERS, parameter_value
@@ -38,7 +45,7 @@ _OF_COMMANDS = (
     *names.COMMANDS, names.CHECK_USER, names.CHECK_INTERVAL, names.CHECK_TIMEOUT, names.HOOK_TIMEOUT
 )  # fmt: skip
 _ADDRESSES = ("address", "more-addresses")
-_SWITCHES = (WARM, "stateless", WITHOUT_FENCING)
+_SWITCHES = (WARM, "stateless", WITHOUT_FENCING, LOCAL_DATA)
 _PARAMETERS = {
     "directory": "directory", "export-options": "options", "unit": "",
     **OPTION_PARAMETERS,
@@ -148,7 +155,8 @@ def _is_in_record_only(edit: Edit, option: str) -> bool:
     if option == PREFER_AFTER:
         return _is_built_in(edit) or service.resources[0] in read_preferences(edit.after)
     has_commands = _is_built_in(edit) and service.kind in names.KINDS
-    return has_commands and option in (*_OF_COMMANDS, *("sync-files",) * (service.kind == "web"))
+    of_kind = {"web": "sync-files", "unit": LOCAL_DATA}.get(service.kind)
+    return has_commands and option in (*_OF_COMMANDS, of_kind)
 
 
 def _is_built_in(edit: Edit) -> bool:

@@ -4,7 +4,7 @@ import pytest
 from tests.commands.service.hosts_with_servers import DISK
 from tests.commands.service.test_add import NODES, Cluster
 
-ADD = f"paceline service add nfs --device {DISK} --format xfs --address"
+ADD = f"paceline service add nfs --device {DISK} --format xfs --without-fencing --address"
 
 
 def in_network(folder, prefix, length):

@@ -15,6 +15,7 @@ from tests.commands.service.test_site_layouts import RELEASE, ROOT, SYNC, cluste
 from tests.commands.service.test_unit_timeouts import ADD as UNIT
 from tests.commands.service.test_unit_timeouts import set_unit
 from tests.commands.service.test_verify import fail_start
+from tests.commands.service.units_with_files import UnitHost
 from tests.problems.advice.following import Case, Step, follow
 
 from paceline.daemon.stored_attributes import with_stored
@@ -109,7 +110,13 @@ def splits_brain(shell: Shell) -> None:
     shell.replicas.agent = agent
 
 
+def stores_data(shell: Shell) -> None:
+    host = UnitHost(shell.system("node1"), shell.system("node1").folder / "data")
+    host.write("/var/lib/redis/dump.rdb")
+
+
 CASES = {
+    "unit has stored data": Case("local-data", [UNIT, stores_data], options=SITE),
     "file of the service deleted": Case(
         "not-ready", [WEB, lambda x: x.system("node2").paths.pop(STATUS_PAGE)], options=SITE
     ),

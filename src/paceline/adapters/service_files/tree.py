@@ -13,6 +13,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from paceline.adapters.service_files.attributes import Accounts, describe
+from paceline.model.host.mounts import SHARED_TYPES, mounts_of
 from paceline.model.service.file_tree import Entry, Kind, parent_of
 
 CHUNK_BYTES = 1 << 16
@@ -21,7 +22,6 @@ LINKS_MAX = 40
 FOLDER_FLAGS = os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW
 GONE = (errno.ENOENT, errno.ENOTDIR, errno.ELOOP)
 """There is no such file, or something else has taken the place of a folder."""
-_SHARED_TYPES = b"nfs nfs4 cifs smb3 gfs2 ocfs2 ceph fuse.ceph-fuse fuse.glusterfs lustre".split()
 
 
 class UnsupportedFileError(OSError):
@@ -63,8 +63,8 @@ class Tree:
     def shared_mounts(self) -> set[bytes]:
         """Return where file systems are mounted that several nodes can use at once."""
         with suppress(FileNotFoundError):
-            rows = map(bytes.split, (self.root / "proc/self/mounts").read_bytes().splitlines())
-            return {row[1].replace(rb"\040", b" ") for row in rows if row[2] in _SHARED_TYPES}
+            table = os.fsdecode((self.root / "proc/self/mounts").read_bytes())
+            return set(map(os.fsencode, mounts_of(table, SHARED_TYPES)))
         return set()
 
     @contextmanager

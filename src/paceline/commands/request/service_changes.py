@@ -16,6 +16,7 @@ from paceline.model.identifiers import base_name
 from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.service.services import Service
 from paceline.ports.cib_store import CibSnapshot
+from paceline.services.left_behind import left_behind_by, places_text
 from paceline.services.readiness import find_obstacles
 from paceline.services.records import read_services
 
@@ -43,6 +44,9 @@ def move_warnings(request: Request, ports: Ports, before: CibSnapshot, after: by
     found = []
     for service, node in _moves(ports, now, after):
         obstacles = find_obstacles(now.status.readiness, service.resources[0]).get(node)
+        if left := left_behind_by(service, now.status.readiness):
+            why = places_text(left)
+            found.append(f"Service '{service.name}' moves to {node} without its data: {why}.")
         if obstacles != ():
             why = f"is not ready: {obstacles[0].text}" if obstacles else "could not be examined"
             found.append(

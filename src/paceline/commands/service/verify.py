@@ -12,6 +12,7 @@ from paceline.commands.request.snapshots import cluster_of, status_of
 from paceline.commands.request.steps import DRY_RUN_NOTICE
 from paceline.commands.service.absent_nodes import without_absent
 from paceline.commands.service.answers import plan_recorded
+from paceline.commands.service.data_faults import with_data_faults
 from paceline.commands.service.disk_fencing import fencing_lines
 from paceline.commands.service.examination_round import examine_services
 from paceline.commands.service.examining import for_one_node
@@ -72,6 +73,8 @@ def verify(request: Request, ports: Ports) -> Outcome:
         _withdraw_others(ports, known, results)
     now = cluster_of(ports.cib.read(), ports.now_ms())
     results = [_with_probe(_judged(each, known.readiness), now) for each in results]
+    for service, _ in services:
+        results = with_data_faults(now, service, results)
     for service, _ in () if request.has("local") else services:
         results = _with_left_out(ports, service, results)
     status = int(len(services) < len(asked) or any(x.obstacles or x.unchecked for x in results))

@@ -74,6 +74,7 @@ PROBLEM_KINDS = {
     "hook-failed": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "not-ready": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "readiness-hint": ProblemKind(Alert.NEVER, InStatus.HINTED),
+    "local-data": ProblemKind(Alert.SETTING, InStatus.HINTED),
     "unit-timeout": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "readiness-unknown": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "failed-earlier": ProblemKind(Alert.NEVER, InStatus.HINTED, is_reminder=True),

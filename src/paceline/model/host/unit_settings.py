@@ -16,6 +16,8 @@ _PROPERTIES = (
     "DynamicUser", "Environment", "EnvironmentFiles", "WorkingDirectory", "RootDirectory",
     "RootImage", *OWN_FOLDERS, *NEEDS, "TimeoutStartUSec", "TimeoutStopUSec", "TimeoutUSec",
     "NotifyAccess", "ExecCondition", "ExecStartPre", "ExecStartPost", "ExecStop", "ExecStopPost",
+    "ReadWritePaths", "ReadOnlyPaths", "InaccessiblePaths", "BindPaths", "BindReadOnlyPaths",
+    "ProtectSystem", "ProtectHome", "ConsistsOf", "BoundBy", "MainPID",
 )  # fmt: skip
 _SPAN_UNITS_MS = {
     "y": 31_557_600_000, "month": 2_629_800_000, "w": 604_800_000, "d": 86_400_000, "h": 3_600_000,
@@ -70,10 +72,18 @@ class UnitSettings:
     def arguments(self, variables: Mapping[str, str]) -> list[str]:
         """Return the main command's arguments. systemd shows no quotes, so spaces always split."""
         found = _COMMAND.search(self.get("ExecStart"))
-        line = re.sub(
-            r"\$\{?(\w+)\}?", lambda x: variables.get(x[1], ""), found[2] if found else ""
-        )
-        return [each.strip("\"'") for each in line.split()[1:]]
+        return _expand(found[2] if found else "", variables)[1:]
+
+    def commands(self, variables: Mapping[str, str]) -> list[list[str]]:
+        """Return the words of all commands of a start, including each one of a shell's list."""
+        found = _COMMAND.findall(f"{self.get('ExecStartPre')}\n{self.get('ExecStart')}")
+        parts = (part for _, line in found for part in re.split(r";|&&|\|\|", line))
+        return [words for each in parts if (words := _expand(each, variables))]
+
+
+def _expand(line: str, variables: Mapping[str, str]) -> list[str]:
+    expanded = re.sub(r"\$\{?(\w+)\}?", lambda x: variables.get(x[1], ""), line)
+    return [each.strip("\"'") for each in expanded.split()]
 
 
 def show_words(*units: str) -> tuple[str, ...]:

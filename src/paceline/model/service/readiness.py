@@ -58,6 +58,17 @@ class Connection(Struct, frozen=True, kw_only=True, omit_defaults=True):
     is_virtual: bool = False
 
 
+class UnitData(Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """Where a unit keeps data on one node, apart from the disks that the cluster mounts."""
+
+    local: tuple[str, ...] = ()
+    """The folders and volumes on the node's own disks that have some."""
+    shared: tuple[str, ...] = ()
+    """The mount points of the network file systems that the unit uses."""
+    mounts: tuple[str, ...] = ()
+    """Those of all network file systems that the node has, or mounts on demand."""
+
+
 class Setup(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What should be the same on all nodes of a service.
 
@@ -78,6 +89,8 @@ class Setup(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The server could not name its files, so some may be left out."""
     is_serving: bool = False
     """The warm server passes the service's check at the node's own address."""
+    unit_data: UnitData | None = None
+    """None if it was not looked for, as by releases before 0.8.0."""
 
 
 class UnitTimeout(Struct, frozen=True, kw_only=True):

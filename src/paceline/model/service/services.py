@@ -3,6 +3,8 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+LOCAL_DATA = "local-data"
+"""The option of a unit with which each node may have its own data."""
 WARM = "warm"
 """The answer that records a warm move policy, for every kind."""
 WITHOUT_FENCING = "without-fencing"

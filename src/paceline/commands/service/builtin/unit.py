@@ -6,10 +6,13 @@ from dataclasses import replace
 from functools import partial
 from shlex import quote
 
+from msgspec import structs
+
 from paceline.commands.service import warm
 from paceline.commands.service.answers import WITHOUT_FENCING
 from paceline.commands.service.builtin import disk as disks
 from paceline.commands.service.builtin import timers
+from paceline.commands.service.builtin.unit_data import option as local_data
 from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.parts import Resource
@@ -76,6 +79,7 @@ def plan(job: Job) -> Plan:
                 f"Install it there. To check, run on {node}: systemctl cat {quote(unit)}",
             )
     disk = disks.check_optional_disk(job)
+    local_data.check_data(job, unit)
     triggers = sorted({each for host in hosts.values() for each in host.units[unit].triggers})
     # The unit may need its sockets. Timers and paths only start it, which the cluster does now.
     sockets = [each for each in triggers if each.endswith(".socket")]
@@ -147,7 +151,8 @@ def _member(job: Job, suffix: str, unit: str) -> Resource:
 
 
 def _examine(job: Job, unit: str, node: str) -> Setup:
-    return read_setup(job, node, read_unit(job, node, unit))
+    setup = read_setup(job, node, read_unit(job, node, unit))
+    return structs.replace(setup, unit_data=local_data.examine_data(job, node, unit))
 
 
 def default_name(answers: Mapping[str, str]) -> str:
@@ -183,6 +188,7 @@ _RECIPE = Recipe(
         *disks.OPTIONS,
         disks.DIRECTORY,
         WITHOUT_FENCING,
+        local_data.OPTION,
         timers.OPTION,
     ),
     plan=plan,
@@ -195,6 +201,7 @@ _RECIPE = Recipe(
         "prefer-after",
         "warm",
         "stateless",
+        local_data.OPTION.name,
         "timer",
     ),
     hint_codes=(timers.HINT,),
