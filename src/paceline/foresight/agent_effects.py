@@ -9,7 +9,8 @@ from functools import partial
 from msgspec.structs import replace
 
 from paceline.cib.parse.attributes import number_or
-from paceline.foresight.events import change_node
+from paceline.foresight.events import change_node, set_attributes, values_of
+from paceline.foresight.promotion_scores import is_promotable, with_scores
 from paceline.foresight.world import Step
 from paceline.model import elections
 from paceline.model.identifiers import base_name
@@ -20,6 +21,7 @@ from paceline.model.service.server_answer import (
     find_call_id,
     parse_server_answer,
 )
+from paceline.model.serving import serving_in
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import NodeStatus
 
@@ -38,33 +40,20 @@ def attribute_of_agent(agent_type: str, name: str, given: Mapping[str, str]) -> 
     return {}
 
 
-def is_promotable(action: PlannedAction) -> bool:
-    """Say whether an action is for an instance of a promotable clone."""
-    return any(name == "promoted_max" for name, _ in action.meta)
-
-
-def gets_score(snapshot: Snapshot, action: PlannedAction) -> bool:
-    """Say whether an action starts a promotable instance that has no promotion score there yet."""
-    if action.task != "start" or action.agent is None or not is_promotable(action):
-        return False
-    there = (node for node in snapshot.status.nodes if node.name == action.node)
-    return all(f"master-{action.resource}" not in dict(node.attributes) for node in there)
-
-
 def with_agent_effects(snapshot: Snapshot, steps: Sequence[Step], promotion_score: str) -> Snapshot:
     """Return the cluster with the attributes that these steps leave behind.
 
-    A promotable instance that starts without a score gets `promotion_score`, unless that is empty.
+    A promotable instance that starts without a known score gets `promotion_score`, if any.
     """
     points = _best_answers(snapshot)
+    serving = serving_in(snapshot.status) if any(is_promotable(x.action) for x in steps) else {}
     for step in steps:
         action = step.action
         if action.kind is not ActionKind.RESOURCE or action.agent is None or step.lines:
             continue
         given = dict(action.parameters)
         own = attribute_of_agent(action.agent.agent_type, action.resource, given)
-        if action.task == "start" and promotion_score and is_promotable(action):
-            own[f"master-{action.resource}"] = promotion_score
+        snapshot = with_scores(snapshot, action, serving, promotion_score)
         if own and action.task in ("start", "stop"):
             snapshot = change_node(snapshot, action.node, partial(_after, action, own))
         if action.task == "promote" and action.agent.provider == elections.PROVIDER:
@@ -80,22 +69,13 @@ def with_agent_effects(snapshot: Snapshot, steps: Sequence[Step], promotion_scor
 def _with_election(snapshot: Snapshot, action: PlannedAction) -> Snapshot:
     """Record a promotion as a transient attribute, which hides the node's permanent one."""
     name = f"{base_name(action.resource)}-{elections.ELECTION}"
-    pairs = (
-        *((x.name, one.pairs) for x in snapshot.configuration.nodes for one in x.attributes),
-        *((x.name, x.attributes) for x in snapshot.status.nodes),
-    )
-    known = elections.parse_elections({x: y for x, own in pairs for key, y in own if key == name})
+    known = elections.parse_elections(values_of(snapshot, name))
     if [each.node for each in elections.find_standing(known)] in ([], [action.node]):
         return snapshot
     won = elections.next_election(action.node, known, snapshot.status.now_ms // 1000)
     followed = elections.format_followed(won.followed or ())
     value = f"timeline={won.timeline} time={won.time_s} {followed}"
-
-    def record(node: NodeStatus) -> NodeStatus:
-        values = dict(node.attributes) | {name: value}
-        return replace(node, attributes=tuple(sorted(values.items())))
-
-    return change_node(snapshot, action.node, record)
+    return set_attributes(snapshot, action.node, {name: value})
 
 
 def _best_answers(snapshot: Snapshot) -> dict[str, int]:

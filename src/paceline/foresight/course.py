@@ -10,11 +10,11 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from paceline.cib.fencing.ability import Obstacle, Unfenceable, find_unfenceable
-from paceline.foresight.agent_effects import gets_score
-from paceline.foresight.databases import find_waiting_commits
+from paceline.foresight.databases import STOP_PAUSE_MS, find_waiting_commits
 from paceline.foresight.duration import Estimate, estimate, times_of
 from paceline.foresight.events import Events, OperationResult, apply_events
 from paceline.foresight.outage import ExpectedOutage, Turn, find_outages, turns_of
+from paceline.foresight.promotion_scores import gets_score
 from paceline.foresight.rounds import Rounds, is_fencing
 from paceline.foresight.world import Step
 from paceline.model.activation import ActiveRole
@@ -69,6 +69,7 @@ class Course(Rounds):
         self._at_first = _serving(now.status)
         self._turns: dict[Service, list[Turn]] = {}
         self._handed_over: set[Service] = set()
+        self._pauses: dict[tuple[str, bool], ExpectedOutage] = {}
         self._unknown = 0
         self._do_devices_work, self._with_reasons = do_devices_work, with_reasons
 
@@ -77,16 +78,26 @@ class Course(Rounds):
         for change in changes:
             self._take(change(self.snapshot))
             self.settle()
+            self._note_pauses()
         return self
 
     def outages(self) -> tuple[ExpectedOutage, ...]:
         """Return the outages of the services that were up at first, the longest first."""
         found = find_outages(self._turns, self._at_first, at_least=self._handed_over)
         down = {each[:2] for each in found if each.away_ms is None}
-        waiting = {
-            x[:2]: x for x in find_waiting_commits(self._now, self.snapshot) if x[:2] not in down
-        }
-        return (*waiting.values(), *(each for each in found if each[:2] not in waiting))
+        waiting = {x[:2]: x for x in self._find_waits() if x.away_ms is None and x[:2] not in down}
+        told = {*waiting, *(each[:2] for each in found)}
+        pauses = (each for key, each in self._pauses.items() if key not in told)
+        return (*waiting.values(), *(each for each in found if each[:2] not in waiting), *pauses)
+
+    def _find_waits(self) -> list[ExpectedOutage]:
+        return list(find_waiting_commits(self._now, self.snapshot, self.unfenced))
+
+    def _note_pauses(self) -> None:
+        """Commits that wait for a standby may go on later, as at the end of its restart."""
+        for each in self._find_waits():
+            pause_ms = (each.away_ms or STOP_PAUSE_MS) + self.estimate.likely_ms * bool(self.fenced)
+            self._pauses[each[:2]] = each._replace(away_ms=pause_ms, why="")
 
     def _take(self, changed: Snapshot) -> None:
         """Go on from a state that no action has led to."""

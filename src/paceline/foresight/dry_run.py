@@ -5,6 +5,7 @@ outage depends on something that cannot be known, each case is forecast with its
 """
 
 from collections.abc import Collection, Iterator, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from msgspec import Struct
@@ -13,14 +14,15 @@ from msgspec.structs import replace
 from paceline.cib.fencing.ability import Obstacle, Unfenceable
 from paceline.display.dates import length_text
 from paceline.display.reasons.explanation import is_hindered, short_reason
-from paceline.foresight.agent_effects import gets_score
 from paceline.foresight.course import Change, Course
+from paceline.foresight.databases import without_unfit_successors
 from paceline.foresight.design.members import members_of
 from paceline.foresight.design.settings import find_unstartable
 from paceline.foresight.duration import Estimate, estimate_line
 from paceline.foresight.events import Events, OperationResult, apply_events
 from paceline.foresight.known_failures import RC_ERROR, known_failures
 from paceline.foresight.outage import ExpectedOutage, outage_lines
+from paceline.foresight.promotion_scores import gets_score
 from paceline.foresight.report import summary_lines
 from paceline.foresight.summary import Change as Action
 from paceline.foresight.summary import changes
@@ -32,6 +34,7 @@ from paceline.model.identifiers import base_name
 from paceline.model.plan import PlannedAction
 from paceline.model.serving import Service, serving_in
 from paceline.model.snapshot import Snapshot
+from paceline.model.text.previews import ANYWAY, WHY
 from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.run import run
 from paceline.scheduler.transition.plan import make_plan
@@ -43,7 +46,6 @@ NO_STATUS = (
 )
 NOTHING = "This change would cause no cluster actions."
 THEN = "The cluster would then:"
-ANYWAY = "Actions that are pending with or without this change:"
 REASONS_MAX = 10
 """For so many resources it is said why; `paceline why` has all."""
 SCORES = {"the highest": "999999", "a low": "1"}
@@ -107,7 +109,9 @@ def forecast(
         return None
     timings, votes = timings or Timings(), votes or present_ring(now)
     course = Course(now, timings, votes, with_reasons=True).follow(steps)
-    if doomed := _doomed_starts(course):
+    if course.fenced:
+        steps = (*steps[:-1], partial(_electing, steps[-1], now, course.fenced))
+    if (doomed := _doomed_starts(course)) or course.fenced:
         course = Course(now, timings, votes, failing=doomed, with_reasons=True).follow(steps)
     remaining = {each.id for each in members_of(course.snapshot.configuration)}
     deleted = {each.id for each in members_of(now.configuration)} - remaining
@@ -160,10 +164,14 @@ def forecast_lines(found: Forecast | None) -> list[str]:
     if found.risks and not found.outages:
         lines.append("Otherwise no outage is expected.")
     if found.reasons:
-        lines += ["Why:", *(f"  {each}" for each in found.reasons)]
+        lines += [WHY, *(f"  {each}" for each in found.reasons)]
     if found.pending:
         lines += [ANYWAY, *_bullets(found.pending)]
     return lines
+
+
+def _electing(step: Change, now: Snapshot, lost: Sequence[str], cluster: Snapshot) -> Snapshot:
+    return without_unfit_successors(now, step(cluster), lost)
 
 
 def _doomed_starts(hoped: Course) -> list[OperationResult]:

@@ -10,6 +10,7 @@ from paceline.model.history import FENCE, PROBE, UNFENCE, Timings
 from paceline.model.identifiers import ActionId, base_name
 from paceline.model.plan import ActionKind, Plan, PlannedAction
 from paceline.model.status import ClusterStatus
+from paceline.model.text.previews import ESTIMATE
 
 OWN_ACTIONS = frozenset({ActionKind.PSEUDO, ActionKind.CLUSTER})
 """Kinds of actions that take no time of their own."""
@@ -130,12 +131,11 @@ def estimate_line(found: Estimate) -> str:
     """Return the estimate as people read it."""
     likely, limit = _seconds(found.likely_ms), _seconds(found.limit_ms)
     if not found.limit_ms:
-        return "Estimated duration: negligible."
+        return f"{ESTIMATE} negligible."
     if found.unknown and not found.likely_ms:
-        return f"Estimated duration: unknown; at most {limit} (operation timeouts)."
+        return f"{ESTIMATE} unknown; at most {limit} (operation timeouts)."
     text = (
-        f"Estimated duration: about {likely}, based on earlier runs; at most {limit} (operation"
-        " timeouts)."
+        f"{ESTIMATE} about {likely}, based on earlier runs; at most {limit} (operation timeouts)."
     )
     if found.unknown:
         text += f" ({found.unknown} of the operations never ran before.)"

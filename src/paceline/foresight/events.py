@@ -4,7 +4,7 @@ Each changes a snapshot and says so in the words that `crm_simulate` uses.
 """
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -120,6 +120,24 @@ def change_node(
     nodes[known] = change(nodes[known])
     kept = tuple(nodes[each] for each in sorted(nodes))
     return replace(snapshot, status=replace(snapshot.status, nodes=kept))
+
+
+def set_attributes(snapshot: Snapshot, name: str, values: Mapping[str, str]) -> Snapshot:
+    """Return the snapshot with transient attributes of a node, which hide its permanent ones."""
+
+    def change(node: NodeStatus) -> NodeStatus:
+        return replace(node, attributes=tuple(sorted({**dict(node.attributes), **values}.items())))
+
+    return change_node(snapshot, name, change)
+
+
+def values_of(snapshot: Snapshot, attribute: str) -> dict[str, str]:
+    """Return the value of an attribute on each node that has it, transient or permanent."""
+    pairs = (
+        *((x.name, one.pairs) for x in snapshot.configuration.nodes for one in x.attributes),
+        *((x.name, x.attributes) for x in snapshot.status.nodes),
+    )
+    return {node: value for node, own in pairs for key, value in own if key == attribute}
 
 
 def _up(node: NodeStatus) -> NodeStatus:

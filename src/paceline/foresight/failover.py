@@ -26,6 +26,7 @@ from paceline.services.left_behind import left_behind_by, places_text
 from paceline.services.readiness import find_result
 
 YES, NO, UNKNOWN = "yes", "no", "unknown"
+NO_OTHER_NODE = "no other node may run it"
 
 
 class Failover(NamedTuple):
@@ -93,7 +94,7 @@ def foresee_failovers(
             elif unfit:
                 found[service.name] = Failover(NO, why=next(iter(unfit.values())))
             else:
-                why = "no other node may run it" if has_quorum else "quorum would be lost"
+                why = NO_OTHER_NODE if has_quorum else "quorum would be lost"
                 found[service.name] = Failover(NO, why=why)
     return found
 

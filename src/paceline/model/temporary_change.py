@@ -55,7 +55,13 @@ class Owner(NamedTuple):
 
     def describe(self) -> str:
         """Return such as "a command on worker1 (process 4711)"."""
+        if self == DRY_RUN:
+            return "this command"
         return f"a command on {self.node}" + (f" (process {self.pid})" if self.pid else "")
+
+
+DRY_RUN = Owner("dry-run")
+"""The owner of a change that is only foreseen."""
 
 
 class TemporaryChange(NamedTuple):

@@ -8,6 +8,7 @@ the composite command is too.
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
+from itertools import dropwhile
 
 from paceline.cib.tree import Element, parse_cib, serialize
 from paceline.commands.request.cib_in_memory import CibInMemory
@@ -105,6 +106,16 @@ class Steps:
         """
         cib = None if document is None else CibInMemory(document)
         return self._call(words, _StepTerminal(request=self._request, is_shown=False), cib)
+
+    def forecast_of(self, *words: str) -> str:
+        """Return what the cluster would do after a command. Raises InvalidRequestError."""
+        words = (*words, "--dry-run")
+        if not (result := self.read(*words)).is_ok:
+            raise step_failure(words, result)
+        if warnings := result.err.strip():
+            self._request.findings.inform("step-output", warnings)
+        # The difference of the XML comes first, and means nothing for a service.
+        return "\n".join(dropwhile(lambda x: x[:1] in "-+@ ", result.out.splitlines())).rstrip()
 
     def forecast(self) -> list[str]:
         """Return what the cluster would do after the changes of a dry run."""

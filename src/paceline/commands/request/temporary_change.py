@@ -23,7 +23,7 @@ from paceline.commands.request.unfenced import (
 from paceline.commands.request.waiting import wait_limit_ms
 from paceline.model.errors import InvalidRequestError, PacelineError
 from paceline.model.findings import Findings
-from paceline.model.temporary_change import Owner, Purpose, TemporaryChange, spelled
+from paceline.model.temporary_change import DRY_RUN, Owner, Purpose, TemporaryChange, spelled
 from paceline.ports.cib_store import CibStore
 from paceline.ports.daemon import Daemon
 from paceline.ports.interrupts import Interrupts
@@ -55,7 +55,7 @@ class Temporary(NamedTuple):
 
     def planned(self) -> tuple[Change, Change]:
         """Return the edits that begin and end the change, for a forecast."""
-        return partial(self.begin, Owner("dry-run")), partial(self.end, Owner("dry-run"))
+        return partial(self.begin, DRY_RUN), partial(self.end, DRY_RUN)
 
 
 def check_can_end(ports: ClusterPorts, waits: Waits, change: Temporary, limit_ms: int) -> None:
@@ -66,7 +66,7 @@ def check_can_end(ports: ClusterPorts, waits: Waits, change: Temporary, limit_ms
 
     def naming(subject: str) -> TemporaryChange:
         subjects.append(subject)
-        return TemporaryChange(change.purpose, subject, Owner("dry-run"))
+        return TemporaryChange(change.purpose, subject, DRY_RUN)
 
     change.add(changed := parse_cib(read.document), naming)
     steps = [configuring(changed)]

@@ -20,6 +20,7 @@ from paceline.commands.request.service_failures import clear_service_failures
 from paceline.commands.request.waiting import wait_for_change, wait_limit_ms, wait_until_idle
 from paceline.commands.status.status import read_view
 from paceline.display.status.view import StatusView, primitives
+from paceline.foresight.cleanups import without_failures
 from paceline.model.corosync.votes import Votes
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.failures import Failures
@@ -27,15 +28,12 @@ from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
 from paceline.model.state import ResourceState
-from paceline.model.status import HistoryEntry, NodeStatus, OperationOutcome
 from paceline.model.values.durations import parse_duration_ms
 
 SETTLE_MS = 60_000
 """How long the new look at resources may take before the command says so and ends."""
-FAILURE = "_last_failure_0"
 """How the id of a failure's row in the history ends."""
 LIMITS = ("node", "operation", "interval")
-RC_NOT_RUNNING = 7
 
 
 def cleanup(request: Request, ports: Ports) -> Outcome:
@@ -96,7 +94,7 @@ def _foresee(ports: Ports, meant: Failures, places: Sequence[str], *, only_faile
 
     def forget(before: Snapshot, _votes: Votes) -> Snapshot:
         nodes = tuple(
-            _without_failures(each, meant) if each.name in places else each
+            without_failures(each, meant) if each.name in places else each
             for each in before.status.nodes
         )
         return replace(before, status=replace(before.status, nodes=nodes))
@@ -106,34 +104,6 @@ def _foresee(ports: Ports, meant: Failures, places: Sequence[str], *, only_faile
     if not only_failed:
         head = f"Would probe {what} again on {quoted(places)}, and act on the results."
     return Outcome(text="\n".join((head, *what_follows(ports, forget))))
-
-
-def _without_failures(node: NodeStatus, meant: Failures) -> NodeStatus:
-    """Return the node without the fail counts and failed operations that are meant."""
-    attributes = tuple(each for each in node.attributes if not meant.include_attribute(each[0]))
-    cleared = [
-        each
-        for each in node.history
-        if each.entry_id.endswith(FAILURE)
-        and meant.include(each.resource, each.task, each.interval_ms)
-    ]
-    latest = {x.resource: x for x in sorted(node.history, key=lambda x: (x.call_id, x.position))}
-    # The new probe will find stopped what the last monitor did, even if that failure was ignored.
-    probes = {x.resource: _as_probe(x) for x in cleared if _is_found_stopped(latest[x.resource])}
-    kept = (x for x in node.history if x not in cleared and x.resource not in probes)
-    return replace(node, attributes=attributes, history=(*kept, *probes.values()))
-
-
-def _is_found_stopped(row: HistoryEntry) -> bool:
-    return (row.task, row.outcome, row.rc) == ("monitor", OperationOutcome.DONE, RC_NOT_RUNNING)
-
-
-def _as_probe(row: HistoryEntry) -> HistoryEntry:
-    """Return a row of the same resource in which a probe finds it stopped."""
-    return replace(
-        row, entry_id=f"{row.resource}_last_0", task="monitor", interval_ms=0,
-        outcome=OperationOutcome.DONE, rc=RC_NOT_RUNNING, target_rc=RC_NOT_RUNNING,
-    )  # fmt: skip
 
 
 def _read_words(request: Request) -> tuple[list[str], Mapping[str, str]]:

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from itertools import dropwhile
 
 from paceline.cib.edit.temporary import add_location
 from paceline.cib.parse.document import read_configuration
@@ -13,7 +12,7 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.preferred_node import check_stays_away
 from paceline.commands.request.restarting import temporary_stop
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
-from paceline.commands.request.steps import Steps, step_failure
+from paceline.commands.request.steps import Steps
 from paceline.commands.request.temporary_change import Naming, Temporary, check_can_end, temporarily
 from paceline.commands.request.unfenced import check_can_finish, configuring, may_need_fencing
 from paceline.commands.request.waiting import wait_limit_ms
@@ -270,14 +269,7 @@ def find_service(request: Request, ports: Ports, more: int = 0) -> Service:
 def _run(request: Request, ports: Ports, service: Service, *words: str) -> Outcome:
     steps = Steps(request, ports)
     if steps.is_dry_run:
-        words = (*(each for each in words if each != "--wait"), "--dry-run")
-        if not (forecast := steps.read(*words)).is_ok:
-            raise step_failure(words, forecast)
-        if warnings := forecast.err.strip():
-            request.findings.inform("step-output", warnings)
-        # The difference of the XML comes first, and means nothing for a service.
-        lines = dropwhile(lambda line: line[:1] in "-+@ ", forecast.out.splitlines())
-        return Outcome(text="\n".join(lines).rstrip())
+        return Outcome(text=steps.forecast_of(*(each for each in words if each != "--wait")))
     steps.run(*words)
     nodes = serving_nodes(view_of_snapshot(ports.cib.read(), ports.now_ms()), service.resources)
     state = f"is running on {', '.join(nodes)}" if nodes else "is not running"

@@ -1,5 +1,6 @@
 """`service remove`: stop a service and delete its resources, but never its data."""
 
+from paceline.commands.request.confirming import check_as_shown
 from paceline.commands.request.contract import (
     Alias,
     Command,
@@ -28,18 +29,21 @@ def remove(request: Request, ports: Ports) -> Outcome:
     """Delete the resources; the record goes with them, so an interrupted run can be repeated."""
     if len(request.arguments) != 1:
         raise UsageError()
-    job, service = find_job(request, ports, request.arguments[0])
-    check_unneeded(job)
-    check_no_maintenance(request, ports, service)
-    _check_can_stop(job, service)
+    job, service = _find_removable(request, ports)
     is_handed_back = request.has(HAND_BACK)
     planned = plan_hand_back(get_recipe_of(service), job, service) if is_handed_back else None
     is_asked = request.is_terminal and not job.steps.is_dry_run
     question = f"Stop service '{service.name}' and delete its resources? Its data is kept."
-    if is_asked and not ask_yes_no(request, "yes", question, default=False, is_required=True):
-        raise refusal("not-confirmed", "nothing was changed")
-    job.steps.run("resource", "delete", *service.resources)
-    if not job.steps.is_dry_run:
+    if is_asked:
+        if not ask_yes_no(request, "yes", question, default=False, is_required=True):
+            raise refusal("not-confirmed", "nothing was changed")
+        check_as_shown(service.resources, _find_removable(request, ports)[1].resources)
+        planned = planned and plan_hand_back(get_recipe_of(service), job, service)
+    delete = ("resource", "delete", *service.resources)
+    job.steps.run(*delete)
+    if job.steps.is_dry_run:
+        request.progress(job.steps.forecast_of(*delete))
+    else:
         forget_generation(job)
     recipe = find_recipe_of(service)
     if recipe is None:
@@ -58,6 +62,14 @@ def remove(request: Request, ports: Ports) -> Outcome:
     elif service.built_in_kind != ADDRESS_KIND:
         kept.append("Its software stays stopped, and does not start at boot.")
     return Outcome(text="\n".join((f"Service '{service.name}' was removed.", *kept)))
+
+
+def _find_removable(request: Request, ports: Ports) -> tuple[Job, Service]:
+    job, service = find_job(request, ports, request.arguments[0])
+    check_unneeded(job)
+    check_no_maintenance(request, ports, service)
+    _check_can_stop(job, service)
+    return job, service
 
 
 def _check_can_stop(job: Job, service: Service) -> None:

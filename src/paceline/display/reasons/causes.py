@@ -13,6 +13,7 @@ from paceline.display.reasons.scores import contribution_text
 from paceline.model.agents.exit_status import rc_text
 from paceline.model.explanation import Cause, ScoreReason
 from paceline.model.identifiers import base_name
+from paceline.model.temporary_change import parse_temporary_id
 from paceline.model.values.numbers import clamped_int
 
 HELD = (
@@ -184,6 +185,11 @@ _DONE = {"running": "start", "stopped": "stop", "promoted": "promote", "demoted"
 """What was to be done that this is so."""
 
 
+def _constraint_text(name: str) -> str:
+    change = parse_temporary_id(name.partition(" ")[0])
+    return f"a temporary constraint ({change.describe()})" if change else name
+
+
 def cause_text(cause: Cause, resource: str = "") -> str:
     """Return the sentence of a cause; `resource` is whose it is."""
     facts = {"resource": resource, **dict(cause.facts)}
@@ -195,7 +201,9 @@ def cause_text(cause: Cause, resource: str = "") -> str:
     if cause.code == "promoted":
         known["chosen"] = "chosen for promotion" if "is_new" in facts else "promoted"
         known["rivals"] = f" (others: {facts['rivals']})" if "rivals" in facts else ""
-        text += " This node is favored by {favored_by}." if "favored_by" in facts else ""
+        if "favored_by" in facts:
+            known["favored_by"] = ", ".join(map(_constraint_text, facts["favored_by"].split(", ")))
+            text += " This node is favored by {favored_by}."
     return text.format(**known)
 
 

@@ -107,6 +107,14 @@ def why_lost(steady: Steady, played: Played, lost: Sequence[str]) -> Reason:
         return _no_quorum(steady, played, main)
     if reason := find_unfenced(steady, played):
         return reason
+    if waits := [played.effect.waiting[x] for x in lost if x in played.effect.waiting]:
+        return Reason(
+            code="commits-wait",
+            why=f"The primary runs in synchronous mode, but its {waits[0]}.",
+            advice="Add a node, or let it go on without a standby:"
+            " `paceline service update NAME --mode adaptive`.",
+            is_mistake=False,
+        )
     broken = broken_copies(played.faults)
     if {copy.node for copy in broken} >= {*main.left, *steady.remotes}:
         return _NO_NODE
@@ -183,6 +191,12 @@ def why_interrupted(played: Played) -> Reason:
             " race.",
             advice="To let the node that runs the important resource win, give that resource a"
             " priority and run `pcs property set priority-fencing-delay=15s`.",
+        )
+    if played.effect.waiting and played.effect.waiting.keys() == played.effect.away_ms.keys():
+        return Reason(
+            code="commits-pause",
+            why="The primary keeps running. Its commits wait until the standby is stopped or"
+            " fenced, and then go on without it.",
         )
     return Reason(code=fault.kind)
 
@@ -323,8 +337,8 @@ def _not_fenced(steady: Steady, played: Played, fencing: Fencing) -> Reason:
     return Reason(
         code="no-fence-device",
         why=f"{waits}, and no enabled fence device can fence it.",
-        advice=f"Create a fence device for {node}, or add the node to the pcmk_host_list or"
-        " pcmk_host_map of an existing one.",
+        advice=f"Enable or create a fence device for {node}, or add the node to the pcmk_host_list"
+        " or pcmk_host_map of an existing one.",
         is_mistake=True,
     )
 

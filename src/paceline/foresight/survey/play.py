@@ -4,11 +4,12 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec import Struct
 
+from paceline.foresight.databases import find_waiting_commits
 from paceline.foresight.survey.decisions import Decisions
 from paceline.foresight.survey.faults import CUTS, FaultKind, Faults, dead_nodes, subjects
 from paceline.foresight.survey.partition import Partition, Turn
 from paceline.foresight.survey.ring import Side
-from paceline.foresight.survey.steady import Copy, Steady
+from paceline.foresight.survey.steady import Copy, Steady, service_name
 
 
 class Effect(Struct, frozen=True, kw_only=True):
@@ -19,6 +20,8 @@ class Effect(Struct, frozen=True, kw_only=True):
     away_ms: Mapping[str, int] = {}
     taken_over: tuple[str, ...] = ()
     """Those of `away_ms` that their successor starts, without fencing."""
+    waiting: Mapping[str, str] = {}
+    """The databases that run, and whose commits wait for a standby; with why, if that lasts."""
 
     @property
     def longest_ms(self) -> int:
@@ -123,7 +126,16 @@ def _effect(steady: Steady, faults: Faults, survivors: Sequence[Partition]) -> E
     serving = [copy for copy in steady.copies if copy not in ended]
     twice = dict.fromkeys(name for each in survivors for name in _twice(steady, serving, each))
     taken = tuple(name for each in survivors for name in each.taken_over if name in away_ms)
-    return Effect(lost=lost, twice=tuple(twice), away_ms=away_ms, taken_over=taken)
+    waiting: dict[str, str] = {}
+    for main in survivors[:1]:
+        for wait in find_waiting_commits(steady.snapshot, main.snapshot, main.unfenced):
+            name = service_name(wait.resource, is_promoted=True)
+            if name not in lost and wait.away_ms is None:
+                waiting[name], lost = wait.why, (*lost, name)
+                away_ms.pop(name, None)
+            elif name not in lost and name not in away_ms:
+                waiting[name], away_ms[name] = "", main.now_ms + (wait.away_ms or 0)
+    return Effect(lost=lost, twice=tuple(twice), away_ms=away_ms, taken_over=taken, waiting=waiting)
 
 
 def _count(steady: Steady, turns: Iterable[Turn]) -> tuple[tuple[str, ...], dict[str, int]]:

@@ -260,7 +260,10 @@ def _assumptions(survey: Survey) -> Iterator[str]:
     if not survey.racks:
         yield "No nodes share a rack (`pcs node attribute NODE rack=NAME`, or --racks ATTRIBUTE)."
     if any(copy.is_promoted for copy in steady.copies):
-        yield "Promotion scores do not change, and an instance without a score can be promoted."
+        yield (
+            "The promotion scores of PostgreSQL, DRBD and Stateful follow the role. Others do not"
+            " change, and an instance without a score can be promoted."
+        )
     if steady.options.fencing_enabled:
         yield (
             "Fence devices control the correct machine, and a node that loses the cluster network"

@@ -1,18 +1,23 @@
 """A survey as a table: a row for each single failure, with its outcome for each service."""
 
 from collections.abc import Iterator
+from functools import partial
 
 from paceline.display.dates import length_text
 from paceline.display.paragraphs import columns
 from paceline.foresight.survey.faults import HIDDEN, FaultKind
 from paceline.foresight.survey.survey import Case, Survey
+from paceline.model.identifiers import base_name
+from paceline.model.resource_tree import primitives_in, with_inner
 from paceline.model.values.json import Json, JsonRecord
+from paceline.services.records import read_services
 
 
 def table_record(survey: Survey) -> JsonRecord:
     """Return the services and the rows, worst first. A row names only the services it affects."""
     findings = {case.faults: each for each in survey.findings for case in _present(each.cases)}
     rows: list[Json] = []
+    columns_of = _columns(survey)
     for case in _worst_first(survey):
         (fault,), finding = case.faults, findings.get(case.faults)
         rows.append(
@@ -24,9 +29,35 @@ def table_record(survey: Survey) -> JsonRecord:
                 "cells": {
                     name: {"outcome": outcome, "text": text} for name, outcome, text in _cells(case)
                 },
+                "columns": {
+                    columns_of[name]: {"outcome": outcome, "text": text}
+                    for name, outcome, text in sorted(_cells(case), key=partial(_harm, case))
+                },
             }
         )
-    return {"services": _services(survey), "rows": rows}
+    parts: dict[str, list[Json]] = {}
+    for name, column in columns_of.items():
+        parts.setdefault(column, []).append(name)
+    shown: list[Json] = [{"name": name, "parts": own} for name, own in parts.items()]
+    return {"services": [*columns_of], "columns": shown, "rows": rows}
+
+
+def _columns(survey: Survey) -> dict[str, str]:
+    """Return each part's column: that of its service from `service add`, or one of its own."""
+    configuration = survey.steady.snapshot.configuration
+    resources = {str(each.id): each for each in with_inner(configuration.resources)}
+    owners: dict[str, str] = {
+        part.id: service.name
+        for service in read_services(configuration).values()
+        for part in primitives_in(resources[x] for x in service.resources if x in resources)
+    }
+    return {x: owners.get(base_name(x.partition(" ")[0]), x) for x in _services(survey)}
+
+
+def _harm(case: Case, cell: tuple[str, str, str]) -> tuple[int, int]:
+    """A column shows the worst of its parts."""
+    name, outcome, _ = cell
+    return ("down", "at-risk", "lost", "twice").index(outcome), case.effect.away_ms.get(name, 0)
 
 
 def _services(survey: Survey) -> list[str]:

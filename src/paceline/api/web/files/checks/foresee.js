@@ -9,12 +9,13 @@ import { onRequest, showRecord, withValues } from "./reading.js";
 
 /** @import { Level } from "../core/records.js" */
 /** @typedef {{outcome: "twice" | "lost" | "at-risk" | "down", text: string}} Cell */
-/** @typedef {{fault: string, why: string, change: string, cells: Record<string, Cell>}} Row */
+/** @typedef {{fault: string, why: string, change: string, columns: Record<string, Cell>}} Row */
+/** @typedef {{name: string, parts: string[]}} Column A service, and those of its resources that run. */
 /** @typedef {{title: string, why: string, change: string, commands: string[]}} Mistake */
 /** @typedef {{level: string, title: string, why: string, change: string}} Finding */
 /**
  * @typedef {object} Survey See foresight/survey/table.py and report.py.
- * @property {string[]} services Worst first.
+ * @property {Column[]} columns Worst first.
  * @property {Row[]} rows Worst first.
  * @property {number} mistakes
  * @property {Finding[]} findings
@@ -65,7 +66,7 @@ function draw(survey, named) {
     weak.length > 0 && [make("h2", "Weak points"), list(weak)],
     more.length > 0 && fold("aside", "weak", `${more.length} more`, () => list(more)),
     make("h2", "Failures and services"),
-    survey.services.length
+    survey.columns.length
       ? matrix(survey, named)
       : make("p.card.empty", "No service is running, so none can be lost."),
     make("h2", "What was checked"),
@@ -90,9 +91,12 @@ const reasons = ({ why, change }) => [
  * @param {Survey} survey
  * @param {string[]} named These come first.
  */
-function matrix({ services, rows, skipped }, named) {
-  const rank = (/** @type {string} */ name) => Number(!named.includes(resourceOf(name)));
-  services.sort((one, other) => rank(one) - rank(other));
+function matrix({ columns, rows, skipped }, named) {
+  const parts = new Map(columns.map((each) => [each.name, each.parts.map(resourceOf)]));
+  const partsOf = (/** @type {string} */ name) => parts.get(name) ?? [];
+  const rank = (/** @type {string} */ name) =>
+    Number(!partsOf(name).some((x) => named.includes(x)));
+  const services = [...parts.keys()].sort((one, other) => rank(one) - rank(other));
   const body = make("div");
   const position = make("span.quiet", { role: "status" });
   const filter = make("input", {
@@ -116,7 +120,7 @@ function matrix({ services, rows, skipped }, named) {
     next.ariaDisabled = String(last === found.length);
     show(body, names, () =>
       last
-        ? [skippedNote(names, skipped), page(names, rows)]
+        ? [skippedNote(names.flatMap(partsOf), skipped), page(names, rows)]
         : make("p.card.empty", "No service matches."),
     );
   }
@@ -128,9 +132,9 @@ function matrix({ services, rows, skipped }, named) {
 /** @param {string} service Such as "db (promoted)". */
 const resourceOf = (service) => service.split(/[ :]/)[0];
 
-/** @type {(names: string[], skipped: string[]) => import("../core/dom.js").Child} */
-function skippedNote(names, skipped) {
-  const wanted = [...new Set(names.map(resourceOf))].filter((each) => skipped.includes(each));
+/** @type {(resources: string[], skipped: string[]) => import("../core/dom.js").Child} */
+function skippedNote(resources, skipped) {
+  const wanted = [...new Set(resources)].filter((each) => skipped.includes(each));
   const href = linkTo("foresee", "", { resources: wanted.join(" ") });
   return (
     skipped.length > 0 &&
@@ -145,10 +149,10 @@ function skippedNote(names, skipped) {
 /** @type {(names: string[], rows: Row[]) => import("../core/dom.js").Child} */
 function page(names, rows) {
   const cellOf = (/** @type {Row} */ row, /** @type {string} */ name) =>
-    Object.hasOwn(row.cells, name) &&
-    make(`span.badge.${LEVELS[row.cells[name].outcome]}`, row.cells[name].text);
-  const harmful = rows.filter((row) => names.some((name) => Object.hasOwn(row.cells, name)));
-  const harmless = rows.filter((row) => Object.keys(row.cells).length === 0);
+    Object.hasOwn(row.columns, name) &&
+    make(`span.badge.${LEVELS[row.columns[name].outcome]}`, row.columns[name].text);
+  const harmful = rows.filter((row) => names.some((name) => Object.hasOwn(row.columns, name)));
+  const harmless = rows.filter((row) => Object.keys(row.columns).length === 0);
   return [
     table(
       "Failures and services",

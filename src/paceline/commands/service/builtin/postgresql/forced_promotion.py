@@ -3,6 +3,9 @@
 That gives a primary to a database that has none, or ends a split brain.
 """
 
+from msgspec.structs import replace
+
+from paceline.commands.peers.dry_run import what_follows
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.temporary_change import warning_at_once
 from paceline.commands.request.waiting import wait_for_resources
@@ -18,14 +21,19 @@ from paceline.commands.service.marks import clear_mark, read_marks
 from paceline.commands.service.recipe import Job
 from paceline.display.services import is_disabled
 from paceline.display.status.view import StatusView, find_resources, primitives
+from paceline.foresight.cleanups import without_failures
 from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.failures import Failures
 from paceline.model.postgresql.attributes import MAY_LOSE, REPLACE_DATA
 from paceline.model.postgresql.report import REFUSED_PROMOTION, Phase
 from paceline.model.postgresql.standby import FORCED_SCORE
+from paceline.model.service.decision import AVOID_PREFIX
+from paceline.model.snapshot import Snapshot
 from paceline.model.state import FailedOperation
+from paceline.model.status import NodeStatus
 from paceline.model.values.scores import MINUS_INFINITY
 from paceline.services.databases import Database
-from paceline.services.failover.marks import NETWORK_MARKS
+from paceline.services.failover.marks import FAILED_MARKS, NETWORK_MARKS
 
 PROMOTIONS_MAX = 3
 """One may have begun without the permission, and one before the server was ready."""
@@ -51,6 +59,26 @@ def force_promotion(job: Job, database: Database, node: str) -> None:
             _wait_for_primary(job, node)
 
     with_permissions(job, node, [MAY_LOSE], promote)
+    if job.steps.is_dry_run:
+        others = " or ".join(each for each in database.policy.nodes if each != node)
+        loss = f"Commits that only {others} has would be lost."
+        forecast = what_follows(job.ports, lambda now, _: _forced(now, database, node))
+        job.request.progress("\n".join((loss, *forecast)))
+
+
+def _forced(now: Snapshot, database: Database, node: str) -> Snapshot:
+    """Return the cluster after the steps of `force_promotion`."""
+    from paceline.foresight.events import change_node, set_attributes  # brings the scheduler
+
+    name, mark = database.name, AVOID_PREFIX + database.top
+
+    def clear(own: NodeStatus) -> NodeStatus:
+        own = without_failures(own, Failures(resources=(name, f"{name}-ip")))
+        kept = (x for x in own.attributes if x[0] != mark or x[1] not in FAILED_MARKS)
+        return replace(own, attributes=tuple(kept))
+
+    values = {f"{name}-{MAY_LOSE}": "yes", f"master-{name}": str(FORCED_SCORE)}
+    return set_attributes(change_node(now, node, clear), node, values)
 
 
 def _give_up_other_copies(job: Job, database: Database, node: str) -> None:

@@ -1,7 +1,5 @@
 """`service switchover` and `service rejoin`: change the role of a node of a PostgreSQL service."""
 
-from itertools import dropwhile
-
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
@@ -58,9 +56,7 @@ def switchover(request: Request, ports: Ports) -> Outcome:
         move = ("resource", "move", top, node, "--promoted")
         job.steps.run(*move, _wait(PROMOTE_WAIT_MS))
         if job.steps.is_dry_run:
-            lines = job.steps.read(*move, "--dry-run").out.splitlines()
-            forecast = dropwhile(lambda line: line[:1] in "-+@ ", lines)
-            return Outcome(text="\n".join(forecast).strip() or DRY_RUN_NOTICE)
+            return Outcome(text=job.steps.forecast_of(*move) or DRY_RUN_NOTICE)
     if job.steps.is_dry_run:
         return Outcome(text=DRY_RUN_NOTICE)
     if (after := read_replication(job)).primary != node or after.database.split_brain:
