@@ -180,3 +180,25 @@ def test_resource_that_was_left_running_is_hidden_from_who_may_not_read_it(pair)
     stop(pair, "node1")
     (episode,) = (each for each in pair.replicas.past("node2").episodes() if each.left_running)
     assert Hidden(names=frozenset({"web-ip"})).episode(episode).left_running == ("web-server",)
+
+
+def test_figures_say_when_they_lack_the_records_of_a_node(pair):
+    def missing(command):
+        said = pair.run(f"paceline {command} --json")
+        return json.loads(said[said.index("{") :].partition("\nWarning")[0])["missing_nodes"]
+
+    commands = ("service availability", "history", "overview history")
+    pair.replicas.tick(HOUR_MS)
+    stop(pair, "node2")
+    assert not any(map(missing, commands)), "node1 has seen everything"
+    start(pair, "node2")
+    stop(pair, "node1")
+    pair.replicas.tick(HOUR_MS)
+    start(pair, "node1")
+    assert not any(map(missing, commands)), "node2 answers"
+    stop(pair, "node2")
+    assert [missing(each) for each in commands] == [["node2"]] * 3
+    assert "without the records of node2" in pair.run("paceline service availability web")
+    assert "records of node2 are missing" in pair.run("paceline history")
+    pair.replicas.tick(HOUR_MS)
+    assert not missing("service availability --since '10m ago'")

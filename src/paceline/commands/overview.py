@@ -15,7 +15,7 @@ from paceline.commands.peers.members import cluster_names
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.problems.gather import gather
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.history import get_episode, read_time_ms
+from paceline.commands.request.history import get_episode, missing_nodes, read_time_ms
 from paceline.commands.request.incidents import entry_around, get_episode_at
 from paceline.commands.request.output_format import JSON, wants_json
 from paceline.commands.request.snapshots import cluster_of, timings_of
@@ -268,7 +268,11 @@ def history(request: Request, ports: Ports) -> Outcome:
         raise UsageError()
     found = tuple(map(happening_of, reversed(chosen_entries(request, ports))))
     found = _current_secrets(ports).mask_record(found)
-    return _show(request, History(found), list(text.happening_lines(found, WIDTH)))
+    return _show(
+        request,
+        History(found, tuple(missing_nodes(request))),
+        list(text.happening_lines(found, WIDTH)),
+    )
 
 
 def others(request: Request, ports: Ports) -> Outcome:

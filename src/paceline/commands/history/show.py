@@ -14,7 +14,7 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
-from paceline.commands.request.history import Source, get_episode, read_time_ms
+from paceline.commands.request.history import Source, get_episode, missing_nodes, read_time_ms
 from paceline.commands.request.incidents import all_episodes, entry_around, whole_episode
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.changes import author_text, change_lines, intent_lines, intents_of
@@ -36,7 +36,7 @@ from paceline.model.identifiers import base_name
 from paceline.model.rights import Right
 from paceline.model.snapshot import Snapshot
 from paceline.model.text.plain_text import as_plain_text
-from paceline.model.values.json import JsonRecord
+from paceline.model.values.json import Json, JsonRecord
 from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.explain.node_causes import node_explanations
 from paceline.scheduler.run import run
@@ -58,7 +58,8 @@ def list_episodes(request: Request, ports: Ports) -> Outcome:
     if wants_json(request):
         named = _named_episodes(request, ports, LINES)
         entries = {name: each for each in entries_of(named) for name, _ in each.parts}
-        return as_json({"episodes": [_record(name, x, entries[name]) for name, x in named]})
+        records: list[Json] = [_record(name, x, entries[name]) for name, x in named]
+        return as_json({"episodes": records, "missing_nodes": [*missing_nodes(request)]})
     if request.has("full"):
         found = [(name, x, episode_line(x)) for name, x in _named_episodes(request, ports, LINES)]
     else:

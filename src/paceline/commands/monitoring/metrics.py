@@ -16,6 +16,7 @@ from paceline.commands.request.contract import (
     Request,
     UsageError,
 )
+from paceline.commands.request.incidents import with_quorum
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.display.metrics.checks import check_families
 from paceline.display.metrics.databases import database_families
@@ -27,6 +28,7 @@ from paceline.display.metrics.own import (
     fail_over_families,
     fencing_family,
     outage_family,
+    recorded_family,
 )
 from paceline.display.metrics.problems import problem_families
 from paceline.display.status.view import primitives
@@ -130,6 +132,7 @@ def _of_history(ports: Ports, known: Known | None) -> Iterator[Family]:
     with suppress(InvalidRequestError):  # this host is in no cluster
         nodes = cluster_names(ports)
     episodes = past.episodes(limit=EPISODES_MAX)
+    yield recorded_family(tuple(with_quorum(past.spans(), episodes)))
     yield from fail_over_families(episodes)
     resources = {base_name(each.id) for each in primitives(known.view.resources)} if known else None
     yield outage_family(episodes, resources)

@@ -10,10 +10,12 @@ from typing import NamedTuple
 
 from paceline.commands.request.contract import Ports, Request, UsageError
 from paceline.display.history import ROUTINE_TASKS, time_text
+from paceline.history.service_availability import uncovered
 from paceline.model.corosync.corosync_conf import read_names
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.history import FENCE, SILENCE_MS_MAX, Episode, Moment, Span, Step
 from paceline.model.identifiers import base_name
+from paceline.model.reports import Report, Severity
 from paceline.model.status import ClusterStatus, NodeKind
 from paceline.model.values.durations import parse_duration_ms, without_fraction
 from paceline.model.values.numbers import clamped_int
@@ -23,6 +25,7 @@ AT = "at=<time>|<incident>"
 """The option of a command that can answer for the past."""
 OTHERS_MAX = 3
 """Members that are asked, one after the other."""
+_UNASKED = "history-unasked"
 _NAME = re.compile(r"(?:(?P<node>[^/]+)/)?(?P<number>\d{1,15})(?:\.(?P<decision>\d{1,6}))?")
 _TIME_OF_DAY = re.compile(r"(?P<yesterday>yesterday )?(?P<hour>\d\d?)(?P<rest>:\d\d.*)")
 
@@ -190,9 +193,51 @@ def sources(request: Request, ports: Ports) -> Iterator[tuple[Source, tuple[Span
             spans = _spans(source, status, ports.now_ms())
         except InvalidRequestError as problem:
             text = f"events that only {node} recorded are missing: {problem.reports[0].message}"
-            request.findings.warn("history-unasked", text)
+            _warn(request, node, text)
         else:
             yield source, spans
+
+
+def warn_of_gaps(
+    request: Request, ports: Ports, asked: Sequence[Source], window: Span, seen: Sequence[Span]
+) -> None:
+    """Warn of each member that was not `asked`, if those have not `seen` all of the window."""
+    gaps, others = uncovered(window, seen), configured_others(ports)
+    if not gaps or len(asked) > len(others):
+        return
+    first = min(seen, key=lambda each: each.began_ms, default=None)
+    if first and not any(_had_resources(x, first.began_ms) for x in asked):
+        gaps = [each for each in gaps if each.began_ms >= first.began_ms]
+    if not gaps:
+        return
+    last = gaps[-1]
+    when = f"from {time_text(last.began_ms)} to {time_text(last.ended_ms)}"
+    when = when if last.began_ms else f"before {time_text(last.ended_ms)}"
+    when += ", and of earlier times" * bool(gaps[1:])
+    for node in (x for x in others if all(x != each.node for each in asked)):
+        text = f"the records of {node} are missing, so outages may be too: there is no other record"
+        _warn(request, node, f"{text} of the time {when}")
+
+
+def _had_resources(source: Source, at_ms: int) -> bool:
+    """Before the first resource, there was nothing to record."""
+    try:
+        moment = source.past.moment(at_ms)
+    except InvalidRequestError:
+        return True
+    return moment is not None and b"<primitive" in moment.configuration
+
+
+def _warn(request: Request, node: str, text: str) -> None:
+    if node not in missing_nodes(request):
+        facts = (("node", node),)
+        report = Report(code=_UNASKED, message=text, severity=Severity.WARNING, facts=facts)
+        request.findings.keep(report)
+
+
+def missing_nodes(request: Request) -> list[str]:
+    """Return the members whose records the command has needed so far, and could not read."""
+    return [dict(x.facts)["node"] for x in request.findings.reports if x.code == _UNASKED]
 
 
 def _spans(source: Source, status: ClusterStatus | None, now_ms: int) -> tuple[Span, ...]:

@@ -3,7 +3,13 @@
 from collections.abc import Iterator, Sequence
 
 from paceline.commands.request.contract import Ports, Request
-from paceline.commands.request.history import Source, configured_others, is_within, sources
+from paceline.commands.request.history import (
+    Source,
+    configured_others,
+    is_within,
+    sources,
+    warn_of_gaps,
+)
 from paceline.display.history import time_text
 from paceline.history.entries import entries_of
 from paceline.history.lookup import find_episode_at, with_best_bounds, with_later_ends
@@ -29,7 +35,9 @@ def all_episodes(
     found: list[tuple[Source, Episode]] = []
     seen: list[Span] = []
     bounds: list[list[Outage]] = []
+    asked: list[Source] = []
     for source, spans in sources(request, ports):
+        asked.append(source)
         episodes = source.past.episodes(since_ms=since_ms, limit=limit)
         bounds.append([one for each in episodes for one in each.outages if one.ended_ms])
         known = {each.key: each for _, each in found}
@@ -41,6 +49,7 @@ def all_episodes(
             since_ms = episodes[0].began_ms
         if any(span.began_ms <= since_ms and span.ended_ms >= now_ms for span in seen):
             break
+    warn_of_gaps(request, ports, asked, Span(began_ms=since_ms, ended_ms=now_ms), seen)
     found = sorted(found, key=lambda pair: pair[1].began_ms)[-limit:]
     is_complete = len(bounds) > 1 and len(bounds) == len(configured_others(ports)) + 1
     found = [(x, with_best_bounds(each, bounds, is_complete=is_complete)) for x, each in found]

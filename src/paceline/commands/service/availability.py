@@ -4,7 +4,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
-from paceline.commands.request.history import Source, read_time_ms, sources
+from paceline.commands.request.history import (
+    Source,
+    missing_nodes,
+    read_time_ms,
+    sources,
+    warn_of_gaps,
+)
 from paceline.commands.request.incidents import with_quorum
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.commands.request.snapshots import cluster_of, view_of_snapshot
@@ -63,13 +69,16 @@ def show_availability(request: Request, ports: Ports) -> Outcome:
         shown = {name: shown[name]}
     subjects = {name: _subject(each) for name, each in shown.items()}
     found = availability_of(subjects, list(_recordings(request, ports, window)), window)
+    missing = missing_nodes(request)
     if is_json:
         records: list[Json] = [_record(shown[name], found[name]) for name in shown]
         times = {"since_ms": since_ms, "until_ms": now_ms}
-        return as_json({**times, "basis": BASIS, "services": records})
-    lines = [f"From {time_text(since_ms)} until now:", *_table(shown, found)]
+        return as_json({**times, "basis": BASIS, "missing_nodes": [*missing], "services": records})
+    without = f", without the records of {', '.join(missing)}" * bool(missing)
+    lines = [f"From {time_text(since_ms)} until now{without}:", *_table(shown, found)]
     for name in request.arguments:
-        lines += ["", *_outage_lines(found[name], now_ms)]
+        none = "No outages in the records that are available." if missing else "No outages."
+        lines += ["", *(_outage_lines(found[name], now_ms) or [none])]
     return Outcome(text="\n".join(lines) if shown else "No services.")
 
 
@@ -85,7 +94,9 @@ def _subject(shown: Shown) -> Subject:
 def _recordings(request: Request, ports: Ports, window: Span) -> Iterator[Recording]:
     """Yield what this node recorded, then what others recorded while it did not."""
     covered: list[Span] = []
+    asked: list[Source] = []
     for source, spans in sources(request, ports):
+        asked.append(source)
         if not any(uncovered(each, covered) for each in spans):
             continue
         episodes = source.past.episodes(since_ms=max(0, window.began_ms - INCIDENT_MS_MAX))
@@ -106,6 +117,7 @@ def _recordings(request: Request, ports: Ports, window: Span) -> Iterator[Record
                 yield Recording(gap, during, partial(_find_sample, source))
         if not uncovered(window, covered):
             return
+    warn_of_gaps(request, ports, asked, window, covered)
 
 
 def _find_sample(source: Source, time_ms: int) -> Sample | None:
@@ -162,7 +174,7 @@ def _outage_lines(periods: Sequence[Period], now_ms: int) -> list[str]:
         for each in periods
         if each.state in DOWN
     ]
-    return columns([("DOWN SINCE", "FOR", "KIND", "INCIDENT"), *rows]) if rows else ["No outages."]
+    return columns([("DOWN SINCE", "FOR", "KIND", "INCIDENT"), *rows]) if rows else []
 
 
 COMMANDS = (

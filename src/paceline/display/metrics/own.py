@@ -4,7 +4,7 @@ import math
 from collections.abc import Container, Iterator, Mapping, Sequence
 
 from paceline.display.metrics.families import Family, counter, gauge, histogram
-from paceline.model.history import FAULT_KINDS, Episode, Outage
+from paceline.model.history import FAULT_KINDS, Episode, Outage, Span
 from paceline.model.identifiers import base_name
 from paceline.model.values.histogram import read_histogram
 
@@ -75,6 +75,15 @@ def fail_over_families(episodes: Sequence[Episode]) -> Iterator[Family]:
         for step, took_ms in each.phases
     )
     yield gauge(f"{name}_step_seconds", "Duration of each step of the last failover.", steps)
+
+
+def recorded_family(spans: Sequence[Span]) -> Family:
+    """Return since when the metrics from this node's history lack nothing."""
+    return gauge(
+        "paceline_history_complete_since_timestamp_seconds",
+        "Time since when this node has recorded everything. It may have missed earlier outages.",
+        (({}, each.began_ms / 1000) for each in spans[-1:]),
+    )
 
 
 def _is_measured(outage: Outage) -> bool:

@@ -128,6 +128,8 @@ class History(Struct, frozen=True):
     """What happened, newest first; also what only other members saw."""
 
     happenings: tuple[Happening, ...]
+    missing_nodes: tuple[str, ...] = ()
+    """The members that could not be asked, and may have recorded more."""
 
 
 class Outlook(Struct, frozen=True, kw_only=True):

@@ -9,7 +9,7 @@ import { moment } from "../core/time.js";
 import { groupBy, isTroubled, worstFirst } from "./catalog.js";
 import { followClusters } from "./clusters.js";
 import { concern, concernLine, verdict } from "./concern.js";
-import { onHistory } from "./history.js";
+import { missingNodes, missingNotice, onHistory } from "./history.js";
 import { firstSteps } from "./links.js";
 import { counted, failures, incidentRow, nameLink, shortList } from "./lists.js";
 import { roleOf, servicesOn } from "./nodes.js";
@@ -67,9 +67,10 @@ export function open(place, _address, signal) {
   }, signal);
   onHistory(
     (all) =>
-      show(past, all.length > 0 && all.slice(0, INCIDENTS_SHOWN), (newest) => [
+      show(past, all.length > 0 && [all.slice(0, INCIDENTS_SHOWN), missingNodes()], () => [
         title("Recent history", "#history", "All incidents"),
-        make("div.card.list", make("ul", newest.map(incidentRow))),
+        missingNotice(),
+        make("div.card.list", make("ul", all.slice(0, INCIDENTS_SHOWN).map(incidentRow))),
       ]),
     signal,
   );
