@@ -12,8 +12,17 @@ from paceline.cib.parse.option_names import HOLD
 from paceline.display.diagnosis.fencing import confirm_remedy, diagnose_fencing
 from paceline.display.problems import names_text
 from paceline.display.reasons.causes import cause_text
+from paceline.foresight.failover import NO_OTHER_NODE
 from paceline.history.changes import find_change_of_device
-from paceline.model.health.problem import Problem, Remedy, Severity, node, problem_id
+from paceline.model.health.problem import (
+    Impact,
+    Problem,
+    Remedy,
+    ServiceState,
+    Severity,
+    node,
+    problem_id,
+)
 from paceline.model.identifiers import base_name
 from paceline.model.state import NodeState
 from paceline.model.stateless import is_all_stateless
@@ -23,6 +32,7 @@ from paceline.problems.confirmed_off import is_confirmed_off
 from paceline.problems.fencing import cannot_be_fenced, needs_confirmation
 from paceline.problems.known import Known
 from paceline.problems.stateless import exception_text
+from paceline.services.records import read_services
 
 ABSENT = ("node-lost", "node-unclean", "node-assumed-down", "node-fenced", "node-offline")
 UNAVAILABLE = (
@@ -85,6 +95,14 @@ def _pcs(text: str, *words: str) -> Remedy:
     return Remedy(text=text, command=join(("pcs", *words)))
 
 
+def _without_standby(known: Known) -> tuple[Impact, ...]:
+    """Return the services that no other node may take over."""
+    alone = [name for name, each in known.failovers.items() if each.why == NO_OTHER_NODE]
+    services = read_services(known.snapshot.configuration) if alone else {}
+    mains = (services[name].resources[0] for name in alone if name in services)
+    return tuple(Impact(service=each, state=ServiceState.AT_RISK) for each in mains)
+
+
 def _about(
     state: NodeState,
     code: str,
@@ -140,7 +158,8 @@ def _restricted(known: Known, state: NodeState) -> Iterator[Problem]:
             cause = "A patch run has drained it and is not finished, so it may be half patched."
             end = Remedy(text="See how far the run is", command="paceline cluster patch")
         found = _about(state, "node-standby", "is in standby", warning, cause, end)
-        yield replace(found, caused_by=("all-in-standby", problem_id("patch-stopped", name)))
+        causes = ("all-in-standby", problem_id("patch-stopped", name))
+        yield replace(found, affected=_without_standby(known), caused_by=causes)
     if _is_unhealthy(known, state):
         yield _unhealthy(state)
 
@@ -346,7 +365,11 @@ def _unclean(known: Known, state: NodeState) -> Problem:
         )
     last, obstacle = _last_fencing(known, name), cannot_be_fenced(known, state)
     has_failed = last is not None and last.state == "failed" and not _has_joined_since(known, last)
-    if last is not None and has_failed and not (obstacle and obstacle.explanation):
+    if (
+        last is not None
+        and has_failed
+        and not (obstacle and (obstacle.explanation or obstacle.is_mistake))
+    ):
         diagnosis = diagnose_fencing(
             last,
             known.snapshot.configuration,

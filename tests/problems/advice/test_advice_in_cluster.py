@@ -260,6 +260,11 @@ CASES = {
         then="node-fenced unfenceable",
         options=GUESTS,
     ),
+    "node is lost while its fence device is disabled": Case(
+        "node-lost",
+        [*X_ON_NODE2, "pcs stonith disable power --force", unplug("node2"), waits(60)],
+        then="node-fenced",
+    ),
     "partner cannot be fenced": Case(
         "node-lost", [*X_ON_NODE2, unplug("node2"), waits(60)], then="node-fenced", options=PAIR
     ),
