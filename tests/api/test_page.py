@@ -17,7 +17,7 @@ from tests.api.node_on_loopback import PASSWORD, LoopbackNode
 from paceline.adapters.auth.pam_login import FAILURES_MAX, PamLogin
 from paceline.adapters.clients.peer_https import client_context
 from paceline.api.web import sessions
-from paceline.api.web.commands import ACTIONS, find_action
+from paceline.api.web.commands import ACTIONS, find_action, find_unlisted
 from paceline.api.web.site import AT_ONCE_MAX, CHANGE_BYTES_MAX, PageSite
 from paceline.commands.dispatch.reading import own_options
 from paceline.commands.dispatch.table import all_commands
@@ -274,3 +274,18 @@ def test_secret_of_the_configuration_is_masked_in_reads_and_actions(node: Served
     reads = [("read", {"words": words}) for words in (["doctor"], ["doctor", "--json"])]
     for name, body in (*reads, ("foresee", STOP), ("act", STOP)):
         assert "it said ********" in json.dumps(node.post(name, token, body)[1])
+
+
+def test_confirmed_command_is_held_to_the_code_of_its_preview(node: Served) -> None:
+    token = node.sign_in()
+    code = node.post("preview", token, STOP)[1]["code"]
+    _, run = node.post("start", token, {**STOP, "code": code})
+    while node.post("follow", token, {**run, "count": 9})[1]["is_ok"] is None:
+        pass
+    assert code and node.ran[-1] == f"admin: --as-previewed={code} resource disable Web"
+
+
+def test_refusal_names_a_terminal_for_the_options_that_the_dialog_lacks() -> None:
+    text = "use --force to override, or --off"
+    assert find_unlisted(["stonith", "disable", "ipmi"], text) == ["--force"]
+    assert not find_unlisted(["stonith", "test", "n1"], text)

@@ -174,10 +174,14 @@ def test_second_of_two_browsers_is_told_and_chooses(lab: Lab, page: Browser) -> 
       };
     }""")
     page.click("#apply:enabled")
-    run(lab, "pcs node attribute worker1 rack=1")
+    run(lab, "pcs node attribute worker1 rack=1; pcs resource disable Web --wait")
     page.value("release()")
     page.sees("#change-message", "Nothing was applied")
     assert "fake=hers" in run(lab, "pcs resource config Web")
+    page.sees("#apply:enabled")
+    run(lab, "pcs resource enable Web --wait")
+    page.click(".decision button", "new preview")
+    run(lab, "pcs node attribute worker1 row=1")
     apply(page)
     assert "fake=mine" in run(lab, "pcs resource config Web")
     assert "rack=1" in run(lab, "pcs node attribute")
@@ -285,3 +289,26 @@ def test_reader_and_read_only_session_change_nothing(lab: Lab) -> None:
             request = {**edit, "command": "pcs resource disable Web", "epoch": epoch}
             assert ask(name, request)["status"] == 403
     assert run(lab, "pcs cluster cib scope=configuration") == before
+
+
+def test_move_is_refused_after_somebody_else_has_made_it(lab: Lab, page: Browser) -> None:
+    def place() -> str:
+        return run(lab, "crm_resource --locate --resource Web").split()[-1]
+
+    wanted = {"title": "Move: Web", "words": ["resource", "move", "Web"], "verb": "Move"}
+    page.value(f"void import('/page/change/run.js').then((x) => x.runNow({json.dumps(wanted)}))")
+    first = place()
+    page.sees("#foreseen", f"Preview.*{first} -> ")
+    run(lab, "pcs resource move Web")
+    second = place()
+    page.click("#confirm:enabled")
+    page.sees("#foreseen", "changed since the preview")
+    assert place() == second
+    page.click("#foreseen button", "new preview")
+    page.sees("#foreseen", f"Preview.*{second} -> ")
+    run(lab, "pcs node attribute worker1 agent-state=7")
+    page.click("#confirm:enabled")
+    page.sees("#foreseen", "^Done")
+    assert place() != second
+    page.go("#resources")
+    page.wait("!document.querySelector('#action').open")

@@ -133,7 +133,7 @@ def test_service_page_has_its_actions_and_every_page_the_health(lab: Lab, browse
     browser.sees(".made[open]", "paceline-service-options")
     browser.check_view("checkpoint-of-a-service")
     browser.go("#")
-    browser.click(".happening", r"hacluster \(pcs on worker\d\) changed the address of shop from")
+    browser.click(".happening", r"hacluster \(web UI on worker\d\) changed the address of shop")
     assert "paceline-service" not in browser.sees("#detail", "Changed settings")
     browser.click("#detail summary", "Changed settings")
     browser.sees("#detail", "paceline-service-options changed")
@@ -151,7 +151,7 @@ def test_service_page_has_its_actions_and_every_page_the_health(lab: Lab, browse
 
 def test_failures_are_tabled_against_services(browser: Browser) -> None:
     browser.go("#foresee")
-    browser.sees("thead", "shop-server")
+    browser.sees("thead", "shop")
     browser.sees("tbody tr", "crashes.*down up to")
     browser.tab_to("tbody summary")
     browser.press("Enter")

@@ -380,6 +380,7 @@ def _run_one(
         program=program,
         waits=speaking,
         user=asker.name,
+        client="web UI" if asked.user else "",  # Nothing else acts for a user.
         cwd=asked.cwd,
         environment=command_environment(environment, asked.environment),
         is_terminal=asked.is_terminal,

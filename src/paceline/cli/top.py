@@ -32,7 +32,15 @@ from paceline.display.overview.records import (
     Subject,
 )
 from paceline.display.overview.text import Line, Shown, Span
-from paceline.runtime.overview_client import AS_JSON, Onlooker, Picture, Said, run_in_service
+from paceline.model.text.previews import OUTDATED
+from paceline.runtime.overview_client import (
+    AS_JSON,
+    Onlooker,
+    Picture,
+    Said,
+    as_previewed,
+    run_in_service,
+)
 
 KEYS = """\
 arrows, j, k, tab   select a service, node, resource or event; space: next page
@@ -201,7 +209,8 @@ class Top:
     def _history(self) -> None:
         def show(said: Said) -> None:
             found = msgspec.json.decode("".join(said.out), type=History).happenings
-            sheet.lines = lambda width: list(text.happening_lines(found, width))
+            notes = _plain(*Said(is_ok=True, err=said.err).lines)
+            sheet.lines = lambda width: [*notes(width), *text.happening_lines(found, width)]
 
         sheet = _Sheet(lines=_plain("Loading ..."), hint="arrows select  enter details  q back")
         self._sheets[1:] = [sheet]
@@ -237,9 +246,17 @@ class Top:
         self._ask(sheet, partial(self._onlooker.detail, subject), show)
 
     def _foresee(self, sheet: _Sheet, command: str) -> None:
+        seen = ""
+
         def show(said: Said) -> None:
+            nonlocal seen
+            seen = seen or said.code
             sheet.lines, sheet.hint = _plain(f"# {command}", "", *said.lines), "y confirm  n cancel"
-            sheet.keys = {"y": partial(self._act, command), "n": self._back}
+            sheet.keys = {"y": partial(self._act, command, seen), "n": self._back}
+            if said.code != seen:  # A key that is already on its way must not confirm this one.
+                sheet.lines = _plain(f"# {command}", "", f"{OUTDATED.capitalize()}.")
+                sheet.hint = "p new preview  n cancel"
+                sheet.keys = {"p": partial(self._foresee, sheet, command), "n": self._back}
 
         sheet.lines, sheet.hint, sheet.keys = (
             _plain(f"# {command}", "", "Loading ..."),
@@ -248,7 +265,7 @@ class Top:
         )
         self._follow(sheet, partial(self._onlooker.foresee, shlex.split(command)[1:]), show)
 
-    def _act(self, command: str) -> None:
+    def _act(self, command: str, code: str) -> None:
         def show(said: Said) -> None:
             self._acts -= 1
             end = "Done." if said.is_ok else "The command failed."
@@ -261,7 +278,8 @@ class Top:
         )
         self._sheets[1:] = [sheet]
         self._acts += 1
-        self._screen.begin(partial(self._onlooker.run, shlex.split(command)[1:]), show)
+        words = as_previewed(code, shlex.split(command)[1:])
+        self._screen.begin(partial(self._onlooker.run, words), show)
 
 
 def _now_ms() -> int:

@@ -19,6 +19,7 @@ from functools import partial
 from typing import Protocol
 
 from msgspec import Struct, convert
+from msgspec.structs import replace
 
 from paceline.adapters.clients.command_socket import NOT_SERVED, connect, is_shut_out, run_command
 from paceline.cib.access.masking import find_secrets
@@ -28,6 +29,7 @@ from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.secrecy.masking import Secrets
 from paceline.model.status import ClusterStatus
 from paceline.model.text.plain_text import as_plain_text
+from paceline.model.text.previews import AS_PREVIEWED, preview_code
 from paceline.ports.daemon import Daemon
 from paceline.ports.waits import PREFIX
 
@@ -62,6 +64,8 @@ class Said(Struct, frozen=True, kw_only=True):
     err: tuple[str, ...] = ()
     is_declined: bool = False
     """The API service did not run the command, because it is restarting or busy."""
+    code: str = ""
+    """Of a preview that succeeded: what `as_previewed` takes."""
 
     @property
     def lines(self) -> list[str]:
@@ -236,10 +240,21 @@ class Onlooker:
         """Return the details of one subject of the overview, as the JSON of a `Detail`."""
         return self.run(("overview", AS_JSON, "--", subject.kind, *filter(None, [subject.name])))
 
-    def foresee(self, words: Sequence[str]) -> Said:
+    def foresee(self, words: Sequence[str], answers: Sequence[str] = ()) -> Said:
         """Return what the cluster would do after a command, and how long that takes."""
         # The option goes first, because at the end it could be mistaken for an argument.
-        return self.run_masked(("--dry-run", *words))
+        secrets, said = self.read_secrets(), self.run(("--dry-run", *words), answers)
+        return replace(secrets.mask_record(said), code=code_of(said))
+
+
+def code_of(preview: Said) -> str:
+    """Return the code of a preview whose secrets are not yet masked; "" if it has failed."""
+    return preview_code(preview.lines) if preview.is_ok else ""
+
+
+def as_previewed(code: str, words: Sequence[str]) -> Sequence[str]:
+    """Return the command that is refused unless it does what the preview with this code showed."""
+    return (AS_PREVIEWED + code, *words) if code else words
 
 
 def watch(daemon: Daemon, seen: str, wait_ms: int) -> str:

@@ -59,7 +59,7 @@ def make_ports(places: Places) -> Ports:
             path, shown_path=places.cib_file, if_missing=EMPTY_CIB, environment=session.environment
         )
     else:
-        cib = LiveCib(daemon, user=session.user, client=session.program)
+        cib = LiveCib(daemon, user=session.user, client=session.client or session.program)
     return Ports(
         cib=cib,
         files=files,

@@ -3,14 +3,14 @@
     pending                               -> {edits, applied, is_applying, running}
     stage    {title, commands, epoch}     -> Told with the record of `config batch`
     unstage  {ids}; keep {ids, epoch}     -> as pending; `keep` accepts what others did until then
-    review                                -> {ids, told}, with the record of `config batch`
-    apply    {ids, epoch}                 -> Told with the record of `config batch`
-    preview  {words, answers}             -> {line, told}; nothing is told without a preview
-    start    {title, words, answers, epoch} -> {id}
+    review                                -> {ids, told, code}, with the record of `config batch`
+    apply    {ids, code}                  -> Told with the record of `config batch`
+    preview  {words, answers}             -> {line, told, code}; nothing is told without a preview
+    start    {title, words, answers, code} -> {id}
     follow   {id, count}                  -> {lines, waiting, is_ok}: the output after `count` lines
 
-`epoch` is that of the configuration which the user saw. A `pcs` line as `command` can stand
-for `words`.
+`epoch` is that of the configuration which the user saw, and `code` that of the preview: the command
+is refused if it would now do something else. A `pcs` line as `command` can stand for `words`.
 """
 
 import asyncio
@@ -25,7 +25,7 @@ import msgspec
 from msgspec import Struct
 
 from paceline.api.web.answers import NOT_LISTED, RefusedError, Told, as_lines, as_record
-from paceline.api.web.commands import find_action, may_stage, shows_configuration
+from paceline.api.web.commands import find_action, find_unlisted, may_stage, shows_configuration
 from paceline.api.web.draft import Applied, Edit, based_on, batch_words, has_room
 from paceline.api.web.reads import is_read, wants_json
 from paceline.api.web.runs import Run
@@ -36,7 +36,7 @@ from paceline.commands.request.contract import Command
 from paceline.commands.request.options import find_unprintable
 from paceline.model.secrecy.masked_command import masked_command
 from paceline.model.text.command_line import split_command
-from paceline.runtime.overview_client import Onlooker, Said
+from paceline.runtime.overview_client import Onlooker, Said, as_previewed, code_of
 
 LOG = logging.getLogger("paceline.api")
 
@@ -59,6 +59,7 @@ class Asked(Struct, frozen=True, kw_only=True):
     commands: tuple[tuple[str, ...], ...] = ()
     answers: tuple[str, ...] = ()
     epoch: int | None = None
+    code: str = ""
     ids: tuple[int, ...] = ()
     id: int = 0
     count: int = 0
@@ -113,7 +114,8 @@ class Changing:
             case "review":
                 edits = self._draft.edits
                 said = await self._run("read", batch_words(edits, "--dry-run", based_on(edits)))
-                return {"ids": [each.id for each in edits], "told": as_record(said)}
+                ids = [each.id for each in edits]
+                return {"ids": ids, "told": as_record(said), "code": code_of(said)}
             case "apply":
                 return await self._apply(asked)
             case "preview":
@@ -193,9 +195,7 @@ class Changing:
                 titles, epochs = tuple(each.title for each in edits), _result(said).epochs
                 draft.applied = Applied(titles=titles, epochs=epochs) if epochs else draft.applied
 
-        running = self._run(
-            "act", batch_words(edits, f"--if-epoch={_epoch(asked)}", based_on(edits))
-        )
+        running = self._run("act", as_previewed(asked.code, batch_words(edits, based_on(edits))))
         draft.is_applying = True
         running.add_done_callback(end)
         for edit in edits:
@@ -205,21 +205,23 @@ class Changing:
 
     async def _preview(self, asked: Asked) -> object:
         command = _action(asked.words)
-        run, told = Run(asked.title, asked.words, asked.answers), None
+        run, told, code = Run(asked.title, asked.words, asked.answers), None, ""
         if whole := _as_one_change(command, asked.words):
-            told = as_record(await self._run("read", ("--dry-run", "--json", *whole)))
+            said = await self._run("read", ("--dry-run", "--json", *whole))
+            told, code = as_record(said), code_of(said)
         elif _has_preview(command, asked.words):
-            words = ("--dry-run", *asked.words)
             said = await self._begin(
-                "afar", lambda: self._onlooker.run_masked(words, asked.answers)
+                "afar", lambda: self._onlooker.foresee(asked.words, asked.answers)
             )
-            told = Told(is_ok=said.is_ok, lines=run.masked_lines(said))
-        return {"line": run.line, "told": told}
+            lines = run.masked_lines(said)
+            if not said.is_ok and (unlisted := find_unlisted(asked.words, "\n".join(lines))):
+                lines.append(f"To add {' or '.join(unlisted)}, run the command in a terminal.")
+            told, code = Told(is_ok=said.is_ok, lines=lines), said.code
+        return {"line": run.line, "told": told, "code": code}
 
     def _start(self, asked: Asked) -> int:
-        words: Sequence[str] = asked.words
-        if whole := _as_one_change(_action(words), words):
-            words = (f"--if-epoch={_epoch(asked)}", *whole)
+        whole = _as_one_change(_action(asked.words), asked.words)
+        words = as_previewed(asked.code, whole or asked.words)
         run, runs = Run(asked.title, asked.words, asked.answers), self._session.runs
 
         applied = self._draft.applied
@@ -287,7 +289,7 @@ def _has_preview(command: Command, words: Sequence[str]) -> bool:
 
 
 def _as_one_change(command: Command, words: Sequence[str]) -> Sequence[str]:
-    """Return an undo or a restore as a command that takes `--if-epoch`; nothing for others."""
+    """Return an undo or a restore as a command whose preview is JSON; nothing for others."""
     if command.words == "config checkpoint restore":
         return ("config", "batch", "--", shlex.join(words))
     return words if command.words == "config undo" else ()

@@ -4,10 +4,11 @@ No listed option makes a command read or write a local file, and no listed comma
 runs in its user's own process.
 """
 
+import re
 from collections.abc import Mapping, Sequence
 
 from paceline.commands.config.batch import is_edit
-from paceline.commands.dispatch.reading import read_words
+from paceline.commands.dispatch.reading import own_options, read_words
 from paceline.commands.request.contract import Command, UsageError
 from paceline.commands.request.options import option_name
 
@@ -93,19 +94,30 @@ def may_stage(words: Sequence[str]) -> bool:
 def find_action(words: Sequence[str]) -> Command | None:
     """Return the command if these arguments are a listed action with its listed options."""
     command, options = _parse(words)
-    if command is None:
+    if command is None or _key(command) not in ACTIONS:
         return None
-    listed = ACTIONS.get(
-        "service add" if command.words.startswith("service add ") else command.words
-    )
-    if listed is None:
-        return None
-    allowed = set(listed)
-    if listed is _RECIPE:
-        declared = map(option_name, command.options)
-        allowed = {each for each in declared if each != "dry-run" and not each.endswith("file")}
+    allowed = _allowed(command)
     is_allowed = all({name, f"{name}={value}"} & allowed for name, value in options.items())
     return command if is_allowed else None
+
+
+def _key(command: Command) -> str:
+    return "service add" if command.words.startswith("service add ") else command.words
+
+
+def _allowed(command: Command) -> set[str]:
+    if (listed := ACTIONS[_key(command)]) is not _RECIPE:
+        return set(listed)
+    declared = map(option_name, command.options)
+    return {each for each in declared if each != "dry-run" and not each.endswith("file")}
+
+
+def find_unlisted(words: Sequence[str], text: str) -> list[str]:
+    """Return the options of an action that a text names, and that the web UI cannot give."""
+    command = find_action(words)
+    named = dict.fromkeys(re.findall(r"(?<![\w-])--([a-z][a-z-]*)", text))
+    own = own_options(command).keys() - _allowed(command) if command else ()
+    return [f"--{each}" for each in named if each in own and each not in ("dry-run", "wait")]
 
 
 def shows_configuration(words: Sequence[str]) -> bool:
@@ -121,4 +133,4 @@ def _parse(words: Sequence[str]) -> tuple[Command | None, Mapping[str, str]]:
         parsed, route = read_words(words)
     except UsageError:
         return None, {}
-    return route.command if route else None, parsed.options
+    return route.command if route and not parsed.previewed else None, parsed.options

@@ -3,6 +3,7 @@
 import shlex
 from collections.abc import Sequence
 from contextlib import nullcontext
+from dataclasses import replace
 from functools import partial
 
 from paceline.cib.access.masking import secrets_of_document
@@ -25,7 +26,7 @@ from paceline.commands.cluster.declarative.commands import (
 )
 from paceline.commands.cluster.declarative.script import begins_with_command, read_commands
 from paceline.commands.corosync.options import choice
-from paceline.commands.request.confirming import says_yes
+from paceline.commands.request.confirming import check_as_shown, says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.deleting import stopped_first
 from paceline.commands.request.edit import (
@@ -47,6 +48,7 @@ from paceline.commands.request.waiting import (
 )
 from paceline.commands.resource.meta import disable_wholly
 from paceline.model.errors import refusal
+from paceline.model.findings import Findings
 from paceline.model.rights import Right
 from paceline.model.secrecy.secret_word import PLACEHOLDER
 from paceline.model.text.file_text import unpacked_name
@@ -228,7 +230,7 @@ def apply(request: Request, ports: Ports) -> Outcome:
 
         check_edits(request, ports, snapshot, serialize(wanted))
     if stops_first and removals and request.is_terminal and not request.has("yes"):
-        _confirm(request, ports, snapshot)
+        _confirm(request, ports, commands, [*difference_lines(found), *removals])
     sections = sections_of(commands)
 
     def change(root: Element) -> str:
@@ -266,14 +268,17 @@ def _removal_lines(ports: Ports, read: CibSnapshot, going: Sequence[str]) -> lis
     return ["", REMOVES, *running, *devices] if running or devices else []
 
 
-def _confirm(request: Request, ports: Ports, shown: CibSnapshot) -> None:
+def _confirm(
+    request: Request, ports: Ports, commands: Sequence[Sequence[str]], shown: Sequence[str]
+) -> None:
     """Ask before anything is stopped. Raises InvalidRequestError unless the answer is yes."""
     if not says_yes(request, "Stop and delete them? [y/N] "):
         advice = "  to keep them, add them to the file; 'pcs cluster export' shows their settings"
         raise refusal("not-confirmed", "canceled; nothing was changed", advice=advice)
-    if ports.cib.read().version != shown.version:
-        message = "someone else changed the configuration meanwhile; nothing was done, try again"
-        raise refusal("version-moved", message)
+    read, quiet = ports.cib.read(), replace(request, findings=Findings(is_forced=request.is_forced))
+    current = in_todays_words(parse_cib(read.document))
+    found = _differences(current, _wanted(quiet, ports, commands, current), commands)
+    check_as_shown(shown, [*difference_lines(found), *_removal_lines(ports, read, _going(found))])
 
 
 def _disable(names: Sequence[str], root: Element) -> str:

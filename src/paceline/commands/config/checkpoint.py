@@ -1,6 +1,6 @@
 """`config checkpoint`: older versions of the configuration, shown, compared and brought back."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from copy import deepcopy
 from datetime import UTC, datetime
@@ -11,7 +11,7 @@ from msgspec import to_builtins
 from paceline.cib.access.acl import Access, new_unenforceable
 from paceline.cib.access.stashed_parameters import stashed_parameters
 from paceline.cib.diff.compare import difference_records, differences, things_of
-from paceline.cib.edit.live_records import without_live_records
+from paceline.cib.edit.live_records import live_record_names, without_live_records
 from paceline.cib.tree import Element, find_section, parse_cib, remove, serialize
 from paceline.commands.cluster.apply import difference_lines
 from paceline.commands.config.epochs import epoch_of
@@ -50,11 +50,19 @@ def listing(request: Request, ports: Ports) -> Outcome:
     made_by = _changes(versions)
     if wants_json(request):
         epochs: dict[int, int] = {}
+        records_of_agents: set[str] = set()
         with suppress(InvalidRequestError):
-            epochs.update((number, epoch_of(parse_cib(each))) for number, each in versions)
+            for number, root in ((number, parse_cib(each)) for number, each in versions):
+                epochs[number] = epoch_of(root)
+                records_of_agents |= live_record_names(root)
 
         def origin(number: int) -> JsonRecord:
-            return {"change": to_builtins(made_by.get(number)), "epoch": epochs.get(number)}
+            change = made_by.get(number)
+            return {
+                "change": to_builtins(change),
+                "epoch": epochs.get(number),
+                "is_live_record": change is not None and _has_only(change, records_of_agents),
+            }
 
         records: list[Json] = [{**one._asdict(), **origin(one.number)} for one in kept]
         return as_json({"checkpoints": records, "live": origin(0)})
@@ -68,6 +76,15 @@ def listing(request: Request, ports: Ports) -> Outcome:
         text = f"The live configuration is the result of {_change_text(change)}"
         request.findings.inform("live-configuration", text)
     return Outcome(text="\n".join(lines or ["No checkpoints"]))
+
+
+def _has_only(change: ConfigChange, attributes: Collection[str]) -> bool:
+    """Say whether a change is of nothing but these node attributes."""
+    return all(
+        (each.kind, each.change) == ("node", "changed")
+        and all(value.path in attributes for value in each.values)
+        for each in change.things
+    )
 
 
 def _change_text(change: ConfigChange) -> str:

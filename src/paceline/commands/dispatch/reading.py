@@ -15,12 +15,14 @@ from paceline.commands.request.options import (
     EVERYWHERE,
     SHARED,
     ParsedWords,
+    Previewed,
     Takes,
     options_by_name,
     parse_words,
 )
 from paceline.model.rights import Right
 from paceline.model.text.command_size import TOO_LONG, is_too_long
+from paceline.model.text.previews import AS_PREVIEWED
 
 _EVERYWHERE = options_by_name((*EVERYWHERE, *SHARED))
 _JSON = options_by_name(("json",))
@@ -34,6 +36,16 @@ def read_words(argv: Sequence[str]) -> tuple[ParsedWords, Route | None]:
     """
     if is_too_long(argv):
         raise UsageError(TOO_LONG)
+    if not argv or not argv[0].startswith(AS_PREVIEWED):
+        return _read(argv)
+    previewed = Previewed(code=argv[0].removeprefix(AS_PREVIEWED), words=argv[1:])
+    parsed, route = _read(previewed.words)
+    if route is not None and "dry-run" not in own_options(route.command):
+        raise UsageError("this command has no preview")
+    return replace(parsed, previewed=previewed), route
+
+
+def _read(argv: Sequence[str]) -> tuple[ParsedWords, Route | None]:
     guess = parse_words(argv, _EVERYWHERE, keeps_unknown=True)
     route = _route(guess)
     if route is None and guess.options.keys() <= _EVERYWHERE.keys():

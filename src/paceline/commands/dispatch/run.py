@@ -82,6 +82,8 @@ class Session:
     user: str
     cwd: str
     environment: Mapping[str, str]
+    client: str = ""
+    """What the history calls the way that the user came, if that is not `program`."""
     is_terminal: bool = False
     waits: Waits = SILENT
     read_version: Callable[[], str] = lambda: __version__
@@ -216,6 +218,14 @@ def _run_command(
         if ports.cib.is_live:
             reads = OwnReads(ports.cib)
             ports = replace(ports, cib=reads, check_not_overtaken=reads.check_not_overtaken)
+        if previewed := parsed.previewed:
+            from paceline.commands.dispatch.previewed import hold_to_preview  # few commands need it
+
+            # The preview of a command that has JSON output was in that format.
+            as_json = ("--json",) * ("json" in own_options(route.command) and "json" not in given)
+            words = ("--dry-run", *as_json, *previewed.words)
+            dry_run = partial(_run_step, session, make_ports, words, cib=None)
+            request, ports = hold_to_preview(request, ports, previewed.code, dry_run)
         ports = replace(
             ports,
             run_command=partial(_run_step, session, partial(_with_store, make_ports, ports.cib)),
@@ -340,7 +350,7 @@ class _Rehearser:
         """Run the handler, and print its result and its findings. Raises UsageError."""
         command, given, findings = route.command, parsed.options, told.findings
         is_for_files = command.is_in_place or "f" in given or "corosync_conf" in given
-        if "help" in given or (copy.is_live and is_for_files):
+        if "help" in given or parsed.previewed or (copy.is_live and is_for_files):
             raise UsageError("this command cannot be played on a copy of the configuration")
         _check_options(command, parsed)
         findings.is_forced = "force" in given

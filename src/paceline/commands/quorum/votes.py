@@ -9,7 +9,7 @@ from paceline.commands.quorum.absent_nodes import (
     missing_nodes,
     wait_for_quorum,
 )
-from paceline.commands.request.confirming import says_yes
+from paceline.commands.request.confirming import check_as_shown, says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.snapshots import status_of
 from paceline.model.errors import refusal
@@ -49,6 +49,8 @@ def unblock(request: Request, ports: Ports) -> Outcome:
     alive = check_not_running(request, ports, missing)
     if missing and not (request.is_forced or request.has("yes")):
         _confirm(request, missing)
+        check_as_shown(missing, missing_nodes(ports))
+        alive = check_not_running(request, ports, missing)
     if is_waiting:
         tools.cancel_waiting_for_all()
         wait_for_quorum(ports)

@@ -67,6 +67,14 @@ def _takes(declared: str) -> Takes:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Previewed:
+    """The code of a preview that the user has confirmed, and the words that it was made for."""
+
+    code: str
+    words: Sequence[str]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ParsedWords:
     """The words without options, the options, and negative numbers that stood without `--`."""
 
@@ -80,6 +88,7 @@ class ParsedWords:
 
     Each has the position in `words`, counted from the end, of the word right after it.
     """
+    previewed: Previewed | None = None
 
 
 def parse_words(

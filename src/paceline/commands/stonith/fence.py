@@ -10,7 +10,7 @@ from paceline.commands.quorum.absent_nodes import (
     regain_quorum,
     witness_warnings,
 )
-from paceline.commands.request.confirming import says_yes
+from paceline.commands.request.confirming import check_as_shown, says_yes
 from paceline.commands.request.contract import (
     Alias,
     Command,
@@ -65,7 +65,8 @@ def unfence(request: Request, ports: Ports) -> Outcome:
 def confirm(request: Request, ports: Ports) -> Outcome:
     """Go on without nodes that an administrator has found to be off."""
     names = _named_nodes(request, ports)
-    for name, evidence in check_not_running(request, ports, names).items():
+    alive = check_not_running(request, ports, names)
+    for name, evidence in alive.items():
         _object_to_living(request, name, evidence)
     request.findings.stop_if_errors()
     risk = find_second_quorum(request, ports) if _restores_quorum(ports, names) else ""
@@ -84,6 +85,7 @@ def confirm(request: Request, ports: Ports) -> Outcome:
         request.progress(f"WARNING: {danger}")
         if not says_yes(request, "Are you sure you want to continue? [y/N] "):
             raise refusal("not-confirmed", "canceled")
+        check_as_shown([*alive], [*check_not_running(request, ports, names)])
     if _restores_quorum(ports, names):
         regain_quorum(request, ports)
     confirm_off(request, ports, names)

@@ -20,7 +20,7 @@ from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.readiness import Part, wait_until_ready
 from paceline.commands.peers.running_votes import read_votes
 from paceline.commands.peers.trouble import report_problem
-from paceline.commands.request.confirming import says_yes
+from paceline.commands.request.confirming import check_as_shown, says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib
 from paceline.commands.request.lifetime import read_lifetime_ms
@@ -121,7 +121,31 @@ def _find_due(ports: Ports, read: CibSnapshot) -> NodeState | None:
 def _begin(
     request: Request, ports: Ports, read: CibSnapshot, node: NodeState, wait_ms: int
 ) -> bool:
-    """Check, and put the node on standby if nothing has changed since; say whether it is."""
+    """Check, and put the node on standby if the checks still hold; say whether it is."""
+    document, shown = _prepare(request, ports, read, node, wait_ms)
+    request.progress("\n".join(shown))
+    if request.has("dry-run"):
+        return False
+    if not (request.has("yes") or request.has("due")):
+        if not says_yes(request, "Continue? [y/N] "):
+            raise refusal("not-confirmed", "canceled")
+        read = ports.cib.read()
+        document, now = _prepare(request, ports, read, _get_node(ports, read, node.name), wait_ms)
+        check_as_shown(shown, now)
+    try:
+        ports.cib.push(document, based_on=read.version)
+    except VersionMovedError as moved:
+        message = (
+            "someone else changed the configuration during the checks; nothing was done, try again"
+        )
+        raise refusal("version-moved", message) from moved
+    return True
+
+
+def _prepare(
+    request: Request, ports: Ports, read: CibSnapshot, node: NodeState, wait_ms: int
+) -> tuple[bytes, list[str]]:
+    """Return the configuration that begins the test, and its preview. Raises if it is unsafe."""
     name, now_ms, root = node.name, ports.now_ms(), parse_cib(read.document)
     now = cluster_of(read, now_ms)
     for other in under_test(now.configuration, now_ms):
@@ -141,19 +165,7 @@ def _begin(
     )
     head = f"{'Would' if request.has('dry-run') else 'This will'} {deed}."
     lines = foresee(now, emptied, timings_of(ports), then=[configure(now.configuration)])
-    request.progress("\n".join((head, *lines)))
-    if request.has("dry-run"):
-        return False
-    if not (request.has("yes") or request.has("due") or says_yes(request, "Continue? [y/N] ")):
-        raise refusal("not-confirmed", "canceled")
-    try:
-        ports.cib.push(serialize(root), based_on=read.version)
-    except VersionMovedError as moved:
-        message = (
-            "someone else changed the configuration during the checks; nothing was done, try again"
-        )
-        raise refusal("version-moved", message) from moved
-    return True
+    return serialize(root), [head, *lines]
 
 
 def _to_quorum(ports: Ports, node: NodeState) -> Iterator[Objection]:

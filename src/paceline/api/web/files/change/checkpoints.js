@@ -10,8 +10,8 @@ import { authorOf, differences, explained, nameOf } from "./difference.js";
 import { runNow } from "./run.js";
 
 /** @import { ConfigChange } from "./records.js" */
-/** @typedef {{number: number, replaced_ms: number, change: ConfigChange | null, epoch: number | null}} Checkpoint */
-/** @typedef {{checkpoints: Checkpoint[], live: {change: ConfigChange | null, epoch: number | null}}} Listing */
+/** @typedef {{number: number, replaced_ms: number, change: ConfigChange | null, epoch: number | null, is_live_record: boolean}} Checkpoint */
+/** @typedef {{checkpoints: Checkpoint[], live: {change: ConfigChange | null, epoch: number | null, is_live_record: boolean}}} Listing */
 
 const LIVE = "live";
 const NAMED_MAX = 3;
@@ -54,7 +54,7 @@ function list({ checkpoints, live }, renew) {
       renew,
     );
   /** @param {{number?: number, replaced_ms?: number} & Listing["live"]} version */
-  function row({ number, replaced_ms, change, epoch }) {
+  function row({ number, replaced_ms, change, epoch, is_live_record }) {
     const name = number
       ? make("a.what", { href: linkTo("checkpoints", `${number}`) }, `Checkpoint ${number}`)
       : make("span.what", "Now");
@@ -73,6 +73,7 @@ function list({ checkpoints, live }, renew) {
             differences(change.things, `${epoch}`),
             mayChange() &&
               epoch !== null &&
+              !is_live_record &&
               make(
                 "p.offers",
                 make(
@@ -85,7 +86,13 @@ function list({ checkpoints, live }, renew) {
         ),
     );
   }
-  return make("div.card.list.edits", make("ul", [live, ...[...checkpoints].reverse()].map(row)));
+  const shown = checkpoints.filter((each) => !each.is_live_record).reverse();
+  const note = `Not shown: ${checkpoints.length - shown.length} in which only an agent's records changed.`;
+  return make(
+    "div",
+    make("div.card.list.edits", make("ul", [live, ...shown].map(row))),
+    shown.length < checkpoints.length && make("p.quiet.aside", note),
+  );
 }
 
 /** @type {(place: HTMLElement, number: string, to: string, signal: AbortSignal) => Promise<void>} */

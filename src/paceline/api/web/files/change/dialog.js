@@ -1,9 +1,10 @@
 // The dialog of a command: first what the cluster would do, then the button that does it, then the output.
 
 import { byId, loadStyle, make, show } from "../core/dom.js";
-import { onOverview } from "../core/live.js";
+import { announceEnd, onOverview } from "../core/live.js";
 import { ask, askPatiently, oneAtATime, pause } from "../core/node.js";
 import { command, fold, prose, sign } from "../core/parts.js";
+import { onNavigate } from "../core/router.js";
 import {
   conflictNotice,
   preview,
@@ -11,7 +12,7 @@ import {
   takeParagraphs,
   withOutageFirst,
 } from "./difference.js";
-import { refreshPending } from "./pending.js";
+import { isOutdated, refreshPending } from "./pending.js";
 
 /** @import { Child } from "../core/dom.js" */
 /** @import { Level, Told } from "../core/records.js" */
@@ -35,6 +36,7 @@ const cancel = byId("cancel");
 let use = new AbortController();
 
 await loadStyle("change");
+onNavigate(() => dialog.close());
 
 /** @param {string} title */
 function open(title) {
@@ -92,18 +94,22 @@ function tellPreview(told) {
 }
 
 /**
- * Ask the user whether to run a command, and run it.
+ * Ask the user whether to run a command, and run it. The node refuses it unless it still does what
+ * the preview showed.
  * @param {{title: string, verb: string, isHarsh: boolean, choices: Choice[]}} wanted
+ * @param {number} [refused] The choice that was just refused for that reason.
  * @returns {Promise<Ended | null>}
  */
-export function decide({ title, verb, isHarsh, choices }) {
+export function decide(wanted, refused) {
+  const { title, verb, isHarsh, choices } = wanted;
   const signal = open(title);
   const deciding = new AbortController();
   const until = { signal: AbortSignal.any([signal, deciding.signal]) };
   const chosen = () => choices[select.selectedIndex].request;
   let line = "";
-  /** @type {Result | null} What the user was shown of an undo or a restore. */
-  let seen = null;
+  /** The code of the preview that the user was shown. Only the user replaces it with another. */
+  let seen = "";
+  let isRecord = false;
 
   const renew = oneAtATime(async () => {
     if (until.signal.aborted) return;
@@ -113,23 +119,23 @@ export function decide({ title, verb, isHarsh, choices }) {
     const told = answer.line ? answer.told : answer;
     line = answer.line ?? "";
     show(byId("action-command"), line, command);
-    const differences = JSON.stringify(told?.record?.differences);
-    if (seen && told?.is_ok && differences !== JSON.stringify(seen.differences)) return tellMoved();
-    seen = told?.is_ok ? told.record : null;
+    if (seen && answer.code && answer.code !== seen) return tellMoved();
+    seen ||= answer.code ?? "";
+    isRecord = Boolean(told?.record);
     tellPreview(told);
-    confirm.disabled = Boolean(told && (!told.is_ok || seen?.differences.length === 0));
+    confirm.disabled = Boolean(told && (!told.is_ok || told.record?.differences.length === 0));
   });
 
   function tellMoved() {
     confirm.disabled = true;
-    tell("warning", "Someone changed the configuration after this preview", null, () =>
+    tell("warning", "The cluster has changed since the preview, so nothing was done", null, () =>
       make("p.offers", make("button", { click: begin }, "Show the new preview")),
     );
   }
 
   function begin() {
     if (byId("foreseen").contains(document.activeElement)) cancel.focus();
-    seen = null;
+    seen = "";
     confirm.disabled = true;
     show(byId("action-command"), null, command);
     tell("busy", "Calculating the preview …");
@@ -143,27 +149,20 @@ export function decide({ title, verb, isHarsh, choices }) {
   cancel.textContent = "Cancel";
   select.addEventListener("change", begin, until);
   // Other previews examine the nodes or log in to them, which is not repeated at every change.
-  onOverview(() => line && (seen || "command" in chosen()) && renew(), until.signal);
-  begin();
+  onOverview(() => line && (isRecord || "command" in chosen()) && renew(), until.signal);
+  select.selectedIndex = refused ?? 0;
+  if (refused === undefined) begin();
+  else tellMoved();
 
   return new Promise((resolve) => {
     let isConfirmed = false;
     async function run() {
-      confirm.disabled = true;
-      if (seen) {
-        // The overview does not show every change of the configuration.
-        const fresh = await askPatiently("preview", chosen());
-        const result = fresh.told?.is_ok ? fresh.told.record : null;
-        if (until.signal.aborted) return;
-        if (JSON.stringify(result?.differences) !== JSON.stringify(seen?.differences))
-          return tellMoved();
-        seen = result;
-      }
-      isConfirmed = true;
+      confirm.disabled = isConfirmed = true;
       deciding.abort();
       showRunning();
-      const started = await ask("start", { ...chosen(), title, epoch: seen?.epoch });
-      resolve(started.id ? await follow(started.id, signal) : tellEnd(started, signal));
+      const started = await ask("start", { ...chosen(), title, code: seen });
+      const ended = started.id ? await follow(started.id, signal) : tellEnd(started, signal);
+      resolve(isOutdated(ended) && !signal.aborted ? decide(wanted, select.selectedIndex) : ended);
     }
     confirm.addEventListener("click", run, until);
     // The event comes late, when the dialog may be open again for another command.
@@ -237,6 +236,7 @@ function keepAtEnd(draw) {
  */
 function tellEnd({ status, is_ok, lines }, signal) {
   refreshPending();
+  announceEnd();
   if (signal.aborted) return { is_ok, lines };
   if (is_ok) tell("well", "Done", lines, () => prose(lines));
   else if (status === 0) tell("warning", "Result unknown", lines, () => prose([UNKNOWN, ...lines]));

@@ -93,3 +93,11 @@ const error = (code, message) => ({
   facts: [],
   is_forceable: false,
 });
+
+/**
+ * Say whether the node has refused a command because its preview no longer holds, and has done
+ * nothing. See commands/dispatch/previewed.py.
+ * @param {{lines: string[]}} ended
+ */
+export const isOutdated = ({ lines }) =>
+  lines.includes("Error: the cluster has changed since the preview, so nothing was changed");

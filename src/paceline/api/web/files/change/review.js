@@ -6,14 +6,14 @@ import { ask, askPatiently, mayChange, oneAtATime } from "../core/node.js";
 import { command, failure, heading, loading, prose, sign } from "../core/parts.js";
 import { editCount } from "./bar.js";
 import { conflictNotice, distinctConflicts, preview, reportNotices } from "./difference.js";
-import { askPending, onPending } from "./pending.js";
+import { askPending, isOutdated, onPending } from "./pending.js";
 import { runNow } from "./run.js";
 
 /** @import { Level, Told } from "../core/records.js" */
 /** @import { Edit, Pending, Report, Result } from "./records.js" */
 
 const MOVED =
-  "Nothing was applied, because someone changed the configuration after the preview. The preview below is new: check it, and apply again.";
+  "Nothing was applied, because the cluster has changed since the preview. The preview below is new: check it, and apply again.";
 const UNKNOWN =
   "The node did not respond, so the edits may or may not have been applied. Check the configuration before you try again.";
 
@@ -30,18 +30,22 @@ export async function open(place, _address, signal) {
 
   /** @type {Pending} */
   let pending;
-  /** @type {{ids: number[], told: Told<Result | null>} | null} */
+  /** @type {{ids: number[], told: Told<Result | null>, code: string} | null} */
   let review = null;
+  /** The code of the first preview of these edits. Only the user replaces it with another. */
+  let seen = "";
   let isApplying = false;
 
   const ids = () => pending.edits.map((each) => each.id);
-  const draw = () => show(body, [pending, review, isApplying], content);
+  const draw = () => show(body, [pending, review, isApplying, seen], content);
 
   const renew = oneAtATime(async () => {
     if (signal.aborted || isApplying || pending.is_applying || pending.edits.length === 0) return;
     const asked = ids();
     const answer = await askPatiently("review");
-    review = { ids: answer.ids ?? asked, told: answer.told ?? answer };
+    const before = review;
+    review = { ids: answer.ids ?? asked, told: answer.told ?? answer, code: answer.code ?? "" };
+    if (!seen || String(before?.ids) !== String(review.ids)) seen = review.code;
     draw();
     if (String(review.ids) !== String(ids())) await askPending("pending");
   });
@@ -60,16 +64,21 @@ export async function open(place, _address, signal) {
   /** @type {(name: "unstage" | "keep", request: object) => Promise<void>} */
   async function alter(name, request) {
     const told = await askPending(name, request);
+    seen = "";
     say("broken", told.edits ? [] : told.lines);
     renew();
   }
 
-  /** @param {Result} result */
-  async function apply({ epoch }) {
+  function acceptPreview() {
+    seen = review?.code ?? "";
+    draw();
+  }
+
+  async function apply() {
     isApplying = true;
     say("busy", ["Applying the edits. This continues if you leave the page."]);
     draw();
-    const told = await ask("apply", { ids: ids(), epoch });
+    const told = await ask("apply", { ids: ids(), code: seen });
     /** @type {Report[]} */
     const reports = told.record?.reports ?? [];
     review = null;
@@ -77,7 +86,7 @@ export async function open(place, _address, signal) {
     isApplying = false;
     if (told.is_ok) say("well", ["The edits were applied."], reports);
     else if (told.status === 0) say("warning", [UNKNOWN]);
-    else if (reports.some((each) => each.code === "epoch-moved")) say("warning", [MOVED]);
+    else if (isOutdated(told)) say("warning", [MOVED]);
     else
       say("broken", ["The edits were not applied.", ...(told.record ? [] : told.lines)], reports);
     draw();
@@ -135,7 +144,8 @@ export async function open(place, _address, signal) {
     const hasFailed = result?.commands.some((each) =>
       each.reports.some((one) => one.severity === "error"),
     );
-    const mayApply = !isBusy && told?.is_ok && result && result.differences.length > 0;
+    const isReady = !isBusy && told?.is_ok && result && result.differences.length > 0;
+    const isNew = isReady && review?.code !== seen;
     const blocked = hasFailed
       ? "Remove the edit that no longer works."
       : result?.conflicts.length && "Resolve the conflict above first.";
@@ -155,7 +165,7 @@ export async function open(place, _address, signal) {
         "div.toolbar.decision",
         make(
           "button.primary",
-          { id: "apply", disabled: !mayApply, click: () => result && apply(result) },
+          { id: "apply", disabled: !isReady || isNew, click: apply },
           isBusy ? "Applying …" : "Apply",
         ),
         make(
@@ -164,6 +174,14 @@ export async function open(place, _address, signal) {
           "Discard all",
         ),
         blocked && make("span.quiet", blocked),
+        isNew && [
+          make(
+            "span.quiet",
+            { role: "status" },
+            "The cluster has changed, and so has the preview.",
+          ),
+          make("button", { click: acceptPreview }, "I have read the new preview"),
+        ],
       ),
     ];
   }

@@ -3,7 +3,7 @@
 import { runNow } from "../change/run.js";
 import { make, show } from "../core/dom.js";
 import { onOverview, sparingly } from "../core/live.js";
-import { mayChange, pageOf } from "../core/node.js";
+import { isTunnelled, mayChange, pageOf } from "../core/node.js";
 import { heading, sign, table } from "../core/parts.js";
 import { linkTo } from "../core/router.js";
 import { moment } from "../core/time.js";
@@ -153,7 +153,7 @@ function testControls({ name, test_problem }, { local_node, nodes }) {
   const elsewhere = other
     ? [
         "This node serves the web UI. Test it from ",
-        make("a", { href: pageOf(other) + linkTo("fencing") }, other),
+        isTunnelled() ? other : make("a", { href: pageOf(other) + linkTo("fencing") }, other),
         ".",
       ]
     : "A test needs a second node.";

@@ -35,7 +35,7 @@ import { setting } from "./setting.js";
  * @property {Record<State, number>} totals_ms
  * @property {Period[]} periods
  */
-/** @typedef {Window & {basis: string, services: Service[]}} Report */
+/** @typedef {Window & {basis: string, missing_nodes: string[], services: Service[]}} Report */
 
 const RANGES = { "30d": "30 days", "7d": "7 days", "24h": "24 hours", "1h": "1 hour" };
 const BY_NAME = new Intl.Collator([], { numeric: true });
@@ -93,6 +93,13 @@ function stateText({ state, nodes, check, condition, is_in_maintenance }) {
   if (check?.finding === "overloaded") return `overloaded, ${where}`;
   return check?.finding === "failing" ? `not answering clients, though ${where}` : where;
 }
+
+/**
+ * A check fails only after several requests, so at first its result is older than the outage.
+ * @param {Service} service
+ */
+const findingText = ({ state, check }) =>
+  state === "down" && check?.finding === "passing" ? "not yet failing" : check?.finding;
 
 /** @param {Service} service */
 const summary = ({ availability, periods }) =>
@@ -162,7 +169,7 @@ function row(service, window, range) {
         "p.quiet",
         kind && `${kind} · `,
         stateText(service),
-        check && ` · check ${check.finding}`,
+        check && ` · check ${findingText(service)}`,
       ),
     ),
     make("div.timeline", chart(service.periods, window, summary(service))),
@@ -172,7 +179,8 @@ function row(service, window, range) {
 
 /** @type {(place: HTMLElement, name: string, words: string[], tabs: Element) => () => Promise<void>} */
 function openOne(place, name, words, tabs) {
-  const [actions, facts, check, database, past] = Array.from({ length: 5 }, () => make("div"));
+  const [facts, check, database, past] = Array.from({ length: 4 }, () => make("div"));
+  const actions = make("div.toolbar");
   const title = make("h2", { hidden: true }, "Availability");
   const refreshDatabase = () =>
     showRecord(database, withValues(["service", "show", "--json"], name), replication);
@@ -250,7 +258,7 @@ function factsOf(service) {
       ),
     fact(
       "End-to-end check",
-      check ? [`${check.finding}: `, make("code", check.url)] : "none",
+      check ? [`${findingText(service)}: `, make("code", check.url)] : "none",
       checks.slice(1).map(({ name, url }) => make("p", `and ${name}: `, make("code", url))),
       check?.results.map(({ problem, text }) => problem && make("p.why", text)),
       notes.map((each) => make("p.why", each)),
@@ -273,6 +281,7 @@ function factsOf(service) {
 /** @type {(service: Service, report: Report) => Child} */
 function availabilityOf(service, report) {
   const outages = service.periods.filter(isOutage).reverse();
+  const missing = report.missing_nodes.join(", ");
   const seenBy =
     service.seen_by === "cluster"
       ? "As the cluster saw it. Without an end-to-end check, clients may have seen more downtime."
@@ -281,6 +290,7 @@ function availabilityOf(service, report) {
     make(
       "div.card.padded.availability",
       make("p.figure", summary(service)),
+      missing && make("p.why", `Without the records of ${missing}.`),
       make("p.why", seenBy),
       chart(service.periods, report, "The table of outages follows."),
       axis(report),
@@ -299,6 +309,9 @@ function availabilityOf(service, report) {
             incident && make("a", { href: linkTo("episode", incident) }, `Incident ${incident}`),
           ]),
         )
-      : make("p.card.empty", "No outage was recorded in this time."),
+      : make(
+          "p.card.empty",
+          `No outage ${missing ? "is in the available records of" : "was recorded in"} this time.`,
+        ),
   ];
 }

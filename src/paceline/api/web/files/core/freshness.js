@@ -2,12 +2,11 @@
 
 import { byId, make, rememberFocus, show } from "./dom.js";
 import { live } from "./live.js";
-import { pageOf } from "./node.js";
+import { isTunnelled, pageOf } from "./node.js";
 import { address } from "./router.js";
 import { clock, updateAges } from "./time.js";
 
 const SILENCE_MS_MAX = 3000;
-const TUNNELS = ["localhost", "127.0.0.1", "[::1]"];
 
 export function showFreshness() {
   const { overview, confirmedMs, error } = live;
@@ -74,12 +73,11 @@ function viewTitle() {
 }
 
 /**
- * Return links to this view on the other members that were last known to respond. Through a tunnel,
- * their names lead nowhere.
+ * Return links to this view on the other members that were last known to respond.
  */
 function otherNodes() {
   const { overview } = live;
-  if (!overview || TUNNELS.includes(location.hostname)) return null;
+  if (!overview || isTunnelled()) return null;
   const others = overview.columns.filter(
     (each) => each.kind === "member" && each.is_responding && each.name !== overview.node,
   );

@@ -30,12 +30,14 @@ export function onOverview(listener, signal) {
 /**
  * Return a function that runs `work`, for a view that reads again when the cluster changes. It
  * waits while the tab is hidden, and rests longer than the last run took: a failover needs the
- * node's processors more.
+ * node's processors more. When a command of this user has ended, it reads at once.
  * @param {() => Promise<unknown>} work
  * @param {AbortSignal} signal
  */
 export function sparingly(work, signal) {
-  return oneAtATime(async () => {
+  let wake = () => {};
+  let isWanted = false;
+  const run = oneAtATime(async () => {
     if (document.hidden) {
       await new Promise((done) =>
         document.addEventListener("visibilitychange", done, { once: true }),
@@ -43,10 +45,25 @@ export function sparingly(work, signal) {
     }
     if (signal.aborted) return;
     const beganMs = performance.now();
+    isWanted = false;
     await work();
-    await pause(Math.min(RESTS_PER_RUN * (performance.now() - beganMs), REST_MS_MAX));
+    if (isWanted) return;
+    await new Promise((done) => {
+      wake = () => done(null);
+      setTimeout(wake, Math.min(RESTS_PER_RUN * (performance.now() - beganMs), REST_MS_MAX));
+    });
   });
+  function hurry() {
+    isWanted = true;
+    wake();
+    run();
+  }
+  events.addEventListener("end", hurry, { signal });
+  return run;
 }
+
+/** Tell the views that a command of this user has ended. */
+export const announceEnd = () => events.dispatchEvent(new Event("end"));
 
 /** @param {() => void} onAnswer Called after each request, also after a failed one. */
 export async function follow(onAnswer) {

@@ -106,3 +106,6 @@ export function oneAtATime(work) {
 export function pageOf(host, port = location.port) {
   return `https://${host.includes(":") ? `[${host}]` : encodeURIComponent(host)}:${port}/`;
 }
+
+/** Say whether the browser comes through a tunnel, so that the names of other nodes lead nowhere. */
+export const isTunnelled = () => ["localhost", "127.0.0.1", "[::1]"].includes(location.hostname);

@@ -164,6 +164,11 @@ function changeForm({ options, changeable }, { name, options: present }) {
         fieldsOf(false),
         permissionField("take-over"),
         permissionField("open-ports"),
+        field({
+          name: "force",
+          label: "Go on if a new check fails now, or a new port is not found",
+          isCheckbox: true,
+        }),
       ]),
     ],
     action: (values) => {
@@ -172,6 +177,7 @@ function changeForm({ options, changeable }, { name, options: present }) {
         const isChanged = value !== (present[each.name] ?? "");
         return isChanged ? [`--${each.name}=${value || emptied(each)}`] : [];
       });
+      given.push(...optionsOf(values, [], ["force"]));
       const words = withValues(["service", "update", ...given, ...permissionsOf(values)], name);
       return { title: `Change ${name}`, words };
     },

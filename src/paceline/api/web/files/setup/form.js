@@ -32,13 +32,24 @@ export const optionsOf = (values, names, flags) => [
 ];
 
 /**
- * Return the errors in a command's output, each with the options that it names.
+ * Return the errors in a command's output, each with the option that it names, or whose value it has.
  * @param {string[]} lines
+ * @param {Values} values
  */
-function errorsIn(lines) {
-  const errors = lines.join("\n").match(/^Error: (?!Errors have occurred).*(\n .*)*/gm);
+function errorsIn(lines, values) {
+  /** @param {string} text It may leave out the prefix length of an address. */
+  const ofAddress = (text) =>
+    Object.keys(values).find((name) =>
+      values[name]
+        .split(/[, ]/)
+        .map((each) => each.split("/")[0])
+        .some((ip) => /^[\d.]{7,}$|:.*:/.test(ip) && text.split(/[^\w.:]+|[.:] /).includes(ip)),
+    );
+  const errors = lines
+    .join("\n")
+    .match(/^Error: (?!Errors have occurred).*(\n .*)*|^To add --.*/gm);
   return (errors ?? [lines.join("\n")]).map((text) => {
-    const option = /--([a-z][a-z-]*)/.exec(text)?.[1] ?? "";
+    const option = /--([a-z][a-z-]*)/.exec(text)?.[1] ?? ofAddress(text) ?? "";
     return {
       message: text.includes("without a terminal")
         ? "This field is required in this cluster."
@@ -81,7 +92,7 @@ export function commandForm({ fields, label, back, isHarsh = false, action, onDo
     const answer = await ask("preview", { words: wanted.words, answers: wanted.answers });
     status.textContent = "";
     const told = answer.told ?? answer;
-    const others = showErrors(form, told.is_ok ? [] : errorsIn(told.lines));
+    const others = showErrors(form, told.is_ok ? [] : errorsIn(told.lines, values));
     const lines = others.flatMap((each) => each.message.split("\n"));
     show(errors, lines.length > 0 && lines, failure);
     if (lines.length > 0) errors.scrollIntoView({ block: "nearest" });

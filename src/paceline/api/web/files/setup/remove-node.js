@@ -4,7 +4,7 @@ import { stage } from "../change/pending.js";
 import { showRecord, withValues } from "../checks/reading.js";
 import { make } from "../core/dom.js";
 import { live } from "../core/live.js";
-import { mayChange, pageOf } from "../core/node.js";
+import { isTunnelled, mayChange, pageOf } from "../core/node.js";
 import { failure, heading } from "../core/parts.js";
 import { go, linkTo } from "../core/router.js";
 import { field } from "../edit/fields.js";
@@ -45,7 +45,9 @@ const elsewhere = (name, members) =>
       members
         .filter((each) => each !== name)
         .map((each) =>
-          make("a.button", { href: pageOf(each) + linkTo("remove-node", name) }, each),
+          isTunnelled()
+            ? make("span", each)
+            : make("a.button", { href: pageOf(each) + linkTo("remove-node", name) }, each),
         ),
     ),
   );
