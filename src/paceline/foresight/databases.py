@@ -5,10 +5,12 @@ from collections.abc import Collection, Iterator
 from paceline.foresight.events import set_attributes
 from paceline.foresight.outage import ExpectedOutage
 from paceline.model.postgresql.guarantee import Mode
-from paceline.model.postgresql.standby import NO_SCORE
+from paceline.model.postgresql.standby import FORCED_SCORE, NO_SCORE, PRIMARY_SCORE, STANDBY_SCORE
 from paceline.model.snapshot import Snapshot
 from paceline.services.databases import Database, read_databases
 
+DATABASE_SCORES = (STANDBY_SCORE, PRIMARY_SCORE, FORCED_SCORE)
+"""The promotion scores of a standby, of the primary, and of a forced promotion."""
 STOP_PAUSE_MS, LOSS_PAUSE_MS = 2_000, 10_000
 """Until an adaptive primary goes on without a standby that has stopped, or that was fenced. After
 a fencing it may take until its next monitor."""

@@ -8,25 +8,25 @@ from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
 from paceline.cib.parse.attributes import score_or
+from paceline.foresight.databases import DATABASE_SCORES
 from paceline.foresight.events import set_attributes, values_of
 from paceline.model.identifiers import base_name
 from paceline.model.plan import PlannedAction
-from paceline.model.postgresql.standby import FORCED_SCORE, PRIMARY_SCORE, STANDBY_SCORE
 from paceline.model.serving import Service
 from paceline.model.snapshot import Snapshot
 
 
 class _Scores(NamedTuple):
-    """Of an unpromoted instance that has caught up, and of the promoted one."""
+    """Of an unpromoted instance that has caught up, of the promoted one, and of a forced one."""
 
     unpromoted: int
     promoted: int
+    forced: int = 0
 
 
-_OWN = _Scores(STANDBY_SCORE, PRIMARY_SCORE)
 _BY_AGENT: Mapping[str, _Scores] = {
-    "postgresql": _OWN,
-    "paf": _OWN,
+    "postgresql": _Scores(*DATABASE_SCORES),
+    "paf": _Scores(*DATABASE_SCORES),
     "pgsqlms": _Scores(1000, 1001),
     "pgsql": _Scores(100, 1000),
     "drbd": _Scores(10000, 10000),
@@ -87,7 +87,7 @@ def _find_scores(snapshot: Snapshot, action: PlannedAction) -> _Scores | None:
     if scores is None or action.resource != base_name(action.resource):
         return None
     highest = max(_present(snapshot, f"master-{action.resource}").values(), default=0)
-    return scores if highest <= (FORCED_SCORE if scores is _OWN else scores.promoted) else None
+    return scores if highest <= max(scores) else None
 
 
 def _present(snapshot: Snapshot, name: str) -> dict[str, int]:
