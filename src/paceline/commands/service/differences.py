@@ -10,7 +10,9 @@ from itertools import groupby
 from paceline.commands.service.lookup import parameter_of
 from paceline.commands.service.parts import (
     MEMBERS_ONE_BY_ONE_MAX,
+    Colocation,
     Operation,
+    Order,
     Part,
     Resource,
     Words,
@@ -52,7 +54,7 @@ def _identity(operation: Operation) -> tuple[str, str]:
 def resource_changes(
     old: Sequence[Part], new: Sequence[Part], present: Mapping[str, Primitive]
 ) -> Iterator[Words]:
-    """Yield the commands that create, change and delete primitives."""
+    """Yield the commands that create, change and delete primitives, and tie new ones to others."""
     were, wanted = resources_in(old), resources_in(new)
     successors: dict[str, str] = {}
 
@@ -68,8 +70,17 @@ def resource_changes(
             yield from _changes(were.get(each.id, each), each, present[each.id])
         if group:
             successors[group] = run[-1].id
+    created = wanted.keys() - were.keys() - present.keys()
+    yield from render(*(each for each in new if _dependent_of(each) in created))
     if gone := [name for name in were if name in present and name not in wanted]:
         yield ("resource", "delete", *gone)
+
+
+def _dependent_of(part: Part) -> str:
+    """Return the resource that a constraint makes follow another, or ""."""
+    if isinstance(part, Colocation):
+        return part.resource
+    return part.then if isinstance(part, Order) else ""
 
 
 def idle_interval_changes(parts: Sequence[Part], configuration: Configuration) -> Iterator[Words]:

@@ -3,7 +3,7 @@
 The cluster does not run a timer itself, but a target for it, as a last member of the service's
 group. The target only wants the timer, so one that fails or is missing never harms the service. It
 passes its stop on to the timer and to a job that still runs, and waits for both, so the disk can
-be unmounted.
+be unmounted. A database has no group, so constraints tie its targets to the primary.
 
 Sources: systemd.unit(5) for `PropagatesStopTo` (since systemd 249), and systemd.timer(5).
 """
@@ -18,7 +18,7 @@ from paceline.commands.request.edit import read_cib
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.commands.service.cleanup import remove_files
 from paceline.commands.service.lookup import configured_primitives
-from paceline.commands.service.parts import Operation, Resource
+from paceline.commands.service.parts import Colocation, Operation, Order, Part, Resource
 from paceline.commands.service.recipe import UNIT_MONITOR, Job, Option, OptionType, OwnFile, Plan
 from paceline.display.services import serving_nodes
 from paceline.model.errors import refusal
@@ -67,8 +67,11 @@ def _member_id(job: Job, timer: str) -> str:
     return f"{job.name}-timer-{_stem(timer)}"
 
 
-def with_timers(job: Job, plan: Plan) -> Plan:
-    """Return a plan with the service's timers added. Raises InvalidRequestError."""
+def with_timers(job: Job, plan: Plan, *, promoted: str = "") -> Plan:
+    """Return a plan with the service's timers added. Raises InvalidRequestError.
+
+    They run where the clone `promoted` is promoted, or else in the service's group.
+    """
     timers, is_asked = timers_in(job.answers), job.request.has(OPTION.name)
     if not timers and not is_asked:
         return plan
@@ -87,7 +90,8 @@ def with_timers(job: Job, plan: Plan) -> Plan:
     gone = tuple(_path(x) for x in had if _path(x) not in map(_path, timers))
     return replace(
         plan,
-        parts=(*plan.parts, *(_member(job, each) for each in timers)),
+        parts=(*plan.parts, *(x for each in timers for x in _parts(job, each, promoted))),
+        resources=(*plan.resources, *(_member_id(job, each) for each in timers if promoted)),
         timers=timers,
         files=(*plan.files, *files),
         obsolete_files=gone,
@@ -114,15 +118,21 @@ def _path(timer: str) -> str:
     return f"/etc/systemd/system/{_target(timer)}"
 
 
-def _member(job: Job, timer: str) -> Resource:
-    return Resource(
-        id=_member_id(job, timer),
+def _parts(job: Job, timer: str, promoted: str) -> Iterator[Part]:
+    name = _member_id(job, timer)
+    yield Resource(
+        id=name,
         agent=f"systemd:{_target(timer)}",
         operations=(UNIT_MONITOR, _STOP),
         meta={"critical": "false"},
-        group=job.name,
+        group="" if promoted else job.name,
         is_own_unit=True,
     )
+    if promoted:
+        yield Colocation(
+            resource=name, with_resource=promoted, with_role="Promoted", score="INFINITY"
+        )
+        yield Order(first=promoted, first_action="promote", then=name)
 
 
 def _show(job: Job, node: str, unit: str) -> UnitSettings:
