@@ -13,6 +13,7 @@
     ./dev bench keepalived               a virtual IP, beside keepalived
     ./dev bench addresses                one service with 1, 30 and 300 addresses, beside keepalived
     ./dev bench patroni                  PostgreSQL, beside Patroni with etcd
+    ./dev bench commits                  what a commit costs in each mode, beside a single server
     ./dev bench machines                 fail-overs on machines with kernels of their own
     ./dev bench scale                    many resources
     ./dev bench ring                     throughput of entries and changes
@@ -68,6 +69,7 @@ PROGRAMS = (
     "addresses",
     "resolver",
     "patroni",
+    "commits",
     "machines",
     "scale",
     "ring",
