@@ -128,3 +128,29 @@ def test_primary_that_a_diverged_node_has_misled_waits_again_after_the_upgrade()
             lab.boot_fenced("worker2")
             database.wait_until_whole()
             assert database.judge() == []
+
+
+@pytest.mark.parametrize("order", [("worker1", "worker2"), ("worker2", "worker1")])
+def test_replication_becomes_encrypted_without_a_restart(order: tuple[str, str]) -> None:
+    need_programs(*paf_guide.PROGRAMS)
+    with CheckedLab("pgu", nodes=2, disk_mib=DISK_MIB) as lab:
+        database = Database(lab)
+        database.set_up_cluster()
+        install_old_agent(lab, "797ed361", "postgresql")
+        database.add()
+        streams = "select ssl from pg_stat_replication join pg_stat_ssl using (pid)"
+        streams += " where state = 'streaming'"
+        assert database.administer("worker1", streams) == "f"
+        with database.clients():
+            before = database.postmasters()
+            for node in order:
+                database.shell(node, f"rm -r {AGENTS}/paceline")
+                wait_for("TLS", lambda n=node: database.administer(n, "show ssl") == "on")
+                database.wait_for_commits()
+            wait_for("an encrypted stream", lambda: database.administer("worker1", streams) == "t")
+            assert "sslmode=require" in database.administer("worker2", "show primary_conninfo")
+            database.wait_for_commits()
+            assert (database.postmasters(), database.judge()) == (before, [])
+            database.shell("worker1", "paceline service switchover db")
+            database.shell("worker1", "paceline service rejoin db worker1 --base-backup")
+            assert (database.wait_until_whole(), database.judge()) == ("worker2", [])

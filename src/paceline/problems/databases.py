@@ -3,7 +3,13 @@
 import re
 from collections.abc import Iterator, Mapping
 
-from paceline.display.databases import CUT_OFF_LOSS, activity_text, size_text, split_brain_text
+from paceline.display.databases import (
+    CUT_OFF_LOSS,
+    activity_text,
+    loss_text,
+    size_text,
+    split_brain_text,
+)
 from paceline.display.problems import names_text
 from paceline.model.health.problem import (
     Impact,
@@ -14,13 +20,15 @@ from paceline.model.health.problem import (
     problem_id,
     resource,
 )
+from paceline.model.postgresql.attributes import MAY_BEGIN
 from paceline.model.postgresql.guarantee import Mode
-from paceline.model.postgresql.report import AT_WORK, STALLED, Fault, Phase
+from paceline.model.postgresql.report import AT_WORK, NO_DATABASE, STALLED, Fault, Phase
 from paceline.model.resource_tree import virtual_ips
 from paceline.problems.checks import find_causes_of_unreachable
 from paceline.problems.known import Known
 from paceline.problems.network import dead_interfaces_towards, links_towards
 from paceline.problems.nodes import ids_of
+from paceline.services.database_mode import find_waiting, waiting_text
 from paceline.services.databases import CONNECT_S, Database, read_databases
 
 PROMOTION_S = CONNECT_S // 2
@@ -34,7 +42,11 @@ def database_problems(known: Known) -> Iterator[Problem]:
     """Yield what is wrong with the replication of each database."""
     if not known.is_live or not known.sees_configuration:
         return
-    for database in read_databases(known.snapshot.configuration, known.snapshot.status):
+    databases = read_databases(known.snapshot.configuration, known.snapshot.status)
+    waiting = find_waiting(known.snapshot.configuration, known.snapshot.status) if databases else {}
+    for database in databases:
+        if database.name in waiting:
+            yield _still_asynchronous(database, waiting[database.name])
         cut_off = _find_cut_off(known, database)
         yield from _faults(known, database, cut_off)
         yield from _restarts(database)
@@ -45,6 +57,26 @@ def database_problems(known: Known) -> Iterator[Problem]:
             yield from _commits(database)
             yield from _takeover(database)
             yield from _successor(known, database)
+
+
+def _still_asynchronous(database: Database, why: str) -> Problem:
+    update = f"paceline service update {database.name} --mode"
+    return Problem(
+        code="still-asynchronous",
+        severity=Severity.WARNING,
+        subject=resource(database.top),
+        title=f"{database.name} {waiting_text(why)}",
+        cause="No mode was chosen for it, so it will become adaptive. Until then, "
+        f"{loss_text(database.policy.lag_bytes_max)}.",
+        remedies=(
+            Remedy(text="Let commits wait for a standby now", command=f"{update} adaptive"),
+            Remedy(
+                text="Keep the mode",
+                command=f"{update} asynchronous",
+                warning="A failover can lose commits.",
+            ),
+        ),
+    )
 
 
 def _find_cut_off(known: Known, database: Database) -> CutOff:
@@ -89,6 +121,8 @@ def _faults(known: Known, database: Database, cut_off: CutOff) -> Iterator[Probl
     for node, report in database.reports.items():
         for fault in report.faults:
             remedies = [Remedy(text=fault.advice, command=fault.command)] if fault.advice else []
+            if fault.code == NO_DATABASE:
+                remedies = _without_data(database)
             if fault.code == "not-promoted":
                 remedies = _without_primary(database, node)
             severity = Severity.ERROR if fault.is_error else Severity.WARNING
@@ -128,6 +162,22 @@ def _without_primary(database: Database, node: str) -> list[Remedy]:
             text=f"Promote {node} with the data that it has",
             command=f"paceline service switchover {database.name} {node} --accept-data-loss",
             warning="Commits that only the other nodes have are lost.",
+        ),
+    ]
+
+
+def _without_data(database: Database) -> list[Remedy]:
+    name, first = database.name, database.parameters.get("initial_primary", "")
+    return [
+        Remedy(
+            text="Restore that directory from a backup on one node, and then start the service "
+            "again. First stop it",
+            command=f"pcs resource disable {database.top} --wait",
+        ),
+        Remedy(
+            text=f"Begin anew with what {first} has in that directory, or with a new database",
+            command=f"pcs node attribute {first} {name}-{MAY_BEGIN}=yes",
+            warning="Clients get that database, even if it is empty.",
         ),
     ]
 
@@ -292,4 +342,4 @@ def find_causes_of_outage(known: Known, top: str) -> tuple[str, ...]:
     if any(each.split_brain for each in found):
         return (problem_id("database-split-brain", top),)
     ids = (one for each in found for one in _fault_ids(each, *each.reports))
-    return tuple(sorted(ids, key=lambda each: not each.endswith(":not-promoted")))
+    return tuple(sorted(ids, key=lambda each: not each.endswith((":not-promoted", NO_DATABASE))))

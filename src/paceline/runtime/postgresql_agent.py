@@ -20,8 +20,8 @@ from paceline.ports.postgresql.settings import AgentError, Settings, read_settin
 
 def make_ports(settings: Settings, environment: Mapping[str, str]) -> Ports:
     """Return the ports of this node. Raises AgentError if PostgreSQL was never installed."""
-    instance = LocalInstance(settings)
-    queries = Psql(instance)
+    instance, cluster = LocalInstance(settings), DaemonLink(settings, environment)
+    queries = Psql(instance, cluster.has_plain_server)
     return Ports(
         instance=instance,
         wal=LocalWalReader(instance),
@@ -29,7 +29,7 @@ def make_ports(settings: Settings, environment: Mapping[str, str]) -> Ports:
         files=DataDirectory(instance, queries),
         copier=LocalCopier(instance, queries),
         archive=LocalArchive(instance),
-        cluster=DaemonLink(settings, environment),
+        cluster=cluster,
         jobs=ForkedJobs(settings),
         clock=SystemClock(),
         log=log,

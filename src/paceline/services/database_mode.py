@@ -13,7 +13,7 @@ from paceline.cib.edit.resources import iterate_resources, primitives_of
 from paceline.cib.nvsets import update_first_set
 from paceline.cib.options.service_meta import OPTIONS
 from paceline.cib.parse.document import read_configuration
-from paceline.cib.tree import parse_cib
+from paceline.cib.tree import Element, parse_cib
 from paceline.model.configuration import Configuration
 from paceline.model.postgresql.guarantee import LAG_BYTES_DEFAULT, MODE_VALUES, Mode, read_policy
 from paceline.model.postgresql.own_settings import find_conflict, parse_settings
@@ -54,39 +54,68 @@ def _is_chosen(service: Service, parameters: dict[str, str]) -> bool:
     )
 
 
-def find_due(configuration: Configuration, status: ClusterStatus) -> list[str]:
-    """Return those that may change now: all nodes are online, and nothing is in maintenance.
+def find_waiting(configuration: Configuration, status: ClusterStatus) -> dict[str, str]:
+    """Return each database without a mode, with what keeps it asynchronous now, or "".
 
     A node that is away may not be upgraded yet, and until then the user can still choose.
     """
-    members = (each for each in status.nodes if each.kind is NodeKind.MEMBER)
-    if not all(each.is_online for each in members):
-        return []
+    if not (names := find_without_mode(configuration)):
+        return {}
+    away = [x.name for x in status.nodes if x.kind is NodeKind.MEMBER and not x.is_online]
     resources, nodes = Survey(Snapshot(configuration=configuration, status=status)).unmanaged
-    names = find_without_mode(configuration).keys() - resources
-    databases = () if nodes else read_databases(configuration, status)
-    return [each.name for each in databases if each.name in names and _is_ready(each)]
+
+    def why(database: Database) -> str:
+        if away:
+            return f"{away[0]} is offline"
+        if nodes or database.name in resources:
+            return f"{min(nodes, default='it')} is in maintenance or unmanaged"
+        return _why_not_ready(database)
+
+    return {x.name: why(x) for x in read_databases(configuration, status) if x.name in names}
 
 
-def _is_ready(database: Database) -> bool:
-    """The agents know the mode, and no commit would have to wait for a standby's backlog."""
+def find_due(configuration: Configuration, status: ClusterStatus) -> list[str]:
+    """Return those that may change as soon as all nodes are upgraded."""
+    return [name for name, why in find_waiting(configuration, status).items() if not why]
+
+
+def _why_not_ready(database: Database) -> str:
+    """The agents must know the mode, and no commit must have to wait for a standby's backlog."""
+    if silent := sorted({*database.running - database.reports.keys(), *database.with_older_agent}):
+        return f"the agent on {silent[0]} is of an older release, or has not reported yet"
     streaming = filter(database.is_streaming, database.standbys)
-    return (
-        database.running <= database.reports.keys()
-        and not database.with_older_agent
-        and set(streaming) <= set(database.guarantee.nodes)
-    )
+    lagging = [each for each in streaming if each not in database.guarantee.nodes]
+    return f"the standby on {lagging[0]} lags" if lagging else ""
+
+
+def waiting_text(why: str) -> str:
+    """Return a clause about a result of `find_waiting`."""
+    return f"is still asynchronous, because {why or 'the upgrade of the cluster is not complete'}"
 
 
 def with_adaptive_mode(running: bytes, databases: Collection[str]) -> bytes | None:
     """Return the configuration after `service update --mode adaptive`; None if none needs it."""
     root = parse_cib(running)
+    return with_comments(root, running) if _make_adaptive(root, databases) else None
+
+
+def keep_waiting_commits(root: Element, running: Element) -> list[str]:
+    """Keep an old export or backup from making databases asynchronous again. Return their ids."""
+    if root.find(".//primitive/instance_attributes/nvpair[@name='initial_primary']") is None:
+        return []
+    present = find_parameters(read_configuration(running))
+    waiting = [x for x, _, values in present if read_policy(values).mode is not Mode.ASYNCHRONOUS]
+    return _make_adaptive(root, waiting)
+
+
+def _make_adaptive(root: Element, databases: Collection[str]) -> list[str]:
     found = find_without_mode(read_configuration(root))
-    services = {found[name].resources[0]: found[name] for name in databases if name in found}
+    names = [name for name in databases if name in found]
+    services = {found[name].resources[0]: found[name] for name in names}
     parameters = {"synchronous": MODE_VALUES[Mode.ADAPTIVE], "max_lag": ""}
     for clone in [each for each in iterate_resources(root) if each.get("id") in services]:
         service = services[clone.get("id", "")]
         chosen = replace(service, answers={**service.answers, "mode": Mode.ADAPTIVE, "max-lag": ""})
         update_first_set(root, clone, "meta_attributes", {OPTIONS: options_text(chosen)})
         update_first_set(root, primitives_of(clone)[0], "instance_attributes", parameters)
-    return with_comments(root, running) if services else None
+    return names

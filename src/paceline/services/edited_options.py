@@ -197,7 +197,12 @@ def _effect_faults(edit: Edit) -> Iterator[Fault]:
         given = shlex.quote(value) if value else "no" if option in _SWITCHES else "none"
         why = "has no effect by itself: the resources and constraints do not follow it"
         fault = edit.fault(option, why, given, warns=not _follows_old_value(edit, option))
-        if known is None and option != WARM:  # An update to the recorded value changes nothing.
+        if known is None and not value and option in _PARAMETERS:  # It has no value `none`.
+            old = edit.old.answers[option] if edit.old else "VALUE"
+            fault = replace(
+                fault, advice=edit.fault(option, why, shlex.quote(old)).advice, is_guess=True
+            )
+        elif known is None and option != WARM:  # An update to the recorded value changes nothing.
             advice = fault.advice.replace(":", ", undo that edit, and run:", 1)
             fault = replace(fault, advice=advice, is_guess=True)
         yield fault

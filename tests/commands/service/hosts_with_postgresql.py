@@ -34,6 +34,7 @@ def install_postgresql(cluster: ExampleCluster, name: str = "pg") -> None:
     for host in cluster.network.nodes.values():
         host.system.addresses = (f"{host.addresses[0]}/24",)
         host.system.programs.add("/usr/lib/ocf/resource.d/heartbeat/IPaddr2")
+        host.system.programs.add("openssl")
         host.system.write(INITDB, "")
         host.system.run = run_program
     replicas = cluster.replicas

@@ -11,6 +11,7 @@ from tests.commands.service.hosts_with_postgresql import install_postgresql, pub
 
 from paceline.cib.parse.document import read_configuration
 from paceline.daemon.database_mode import look
+from paceline.model.postgresql.guarantee import Mode, read_policy
 from paceline.services.database_mode import find_due, with_adaptive_mode
 
 pytestmark = pytest.mark.safety("0.8.0")
@@ -118,6 +119,23 @@ def test_change_waits_for_a_node_that_is_away_or_has_an_older_agent(cluster):
 def test_change_waits_for_a_standby_that_lags(cluster):
     within_limit(cluster, NODES[:2])
     assert due(cluster) == []
+    why = "is still asynchronous, because the standby on node3 lags"
+    assert f"pg: It {why}" in cluster.run("paceline service list")
+    assert f"pg {why}" in " ".join(cluster.attempt("paceline overview")[1].split())
+
+
+def test_old_export_and_old_command_line_keep_the_new_mode(cluster):
+    cluster.run("paceline cluster export > old.yaml")
+    cluster.run("paceline service update pg --mode adaptive")
+    said = cluster.run("paceline cluster apply old.yaml")
+    assert "names no mode for pg" in said and "--mode none" not in said
+    assert "keep their values: --mode adaptive" in cluster.run(f"{ADD} --update")
+    assert shown(cluster)["mode"] == "adaptive"
+
+
+def test_resource_without_a_mode_is_adaptive_unless_it_limits_the_lag():
+    assert read_policy({}).mode is Mode.ADAPTIVE
+    assert read_policy({"max_lag": "5"}).mode is Mode.ASYNCHRONOUS
 
 
 @pytest.mark.parametrize(

@@ -63,9 +63,13 @@ def test_running_server_counts_and_not_a_change_that_awaits_a_restart(cluster: C
     assert "pgport=5433" in cluster.run(f"{FROM} --dry-run")
 
 
-def test_command_line_is_kept_for_clients_and_otherwise_named(cluster: Cluster) -> None:
+def test_command_line_is_kept_for_clients_and_must_otherwise_match_the_files(
+    cluster: Cluster,
+) -> None:
     set_settings(cluster)
-    started_with(cluster, "-p5440", "-k", "/run/postgresql", "-l", "--archive-mode=off")
+    started_with(cluster, "-p5440", "-k", "/run/postgresql", "-l", "--archive-mode=on")
+    assert "started with archive_mode on its command line" in cluster.refused(FROM)
+    set_settings(cluster, archive_mode="on")
     cluster.systems["node2"].write(f"{ETC}/environment", "# A = b\nKRB5_CONFIG = '/etc/k'\n")
     said = cluster.run(FROM)
     assert "pgport=5440" in said
@@ -73,7 +77,6 @@ def test_command_line_is_kept_for_clients_and_otherwise_named(cluster: Cluster) 
         "unix_socket_directories": "/run/postgresql",
         "ssl": "on",
     }
-    assert "started with archive_mode on its command line" in said
     assert "without KRB5_CONFIG from" in said
 
 
@@ -94,7 +97,7 @@ def test_unused_configuration_in_the_data_directory_is_not_taken(cluster: Cluste
 
 
 def test_rules_in_another_place_are_kept(cluster: Cluster) -> None:
-    set_settings(cluster, hba_file="/etc/rules.conf")
+    set_settings(cluster, hba_file="/etc/rules.conf", listen_addresses="*")
     cluster.systems["node2"].write("/etc/rules.conf", "host all @admins all md5\n")
     assert "names other files by relative paths" in cluster.refused(FROM)
     cluster.systems["node2"].write("/etc/rules.conf", "host all app all md5 # @x\n")

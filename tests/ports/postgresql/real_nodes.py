@@ -140,7 +140,7 @@ class Site:
 
 class RealNode(Node):
     def __init__(self, site: Site, name: str, folder: Path) -> None:
-        self.site, self.path = site, folder / "data"
+        self.site, self.path, self.has_plain_server = site, folder / "data", False
         self._clients: list[subprocess.Popen[str]] = []
         parameters = {
             "bindir": site.bindir,
@@ -156,7 +156,7 @@ class RealNode(Node):
         self.settings = read_settings(environment, name)
         self.name, self.address, self.clock = name, ADDRESSES[name], SystemClock()
         instance, namespace = LocalInstance(self.settings), site.namespaces[name]
-        queries = Psql(instance)
+        queries = Psql(instance, lambda: self.has_plain_server)
         self.instance, self.queries = _Inside(namespace, instance), _Inside(namespace, queries)
         self.wal = _Inside(namespace, LocalWalReader(instance))
         self.files = _Inside(namespace, DataDirectory(instance, queries))

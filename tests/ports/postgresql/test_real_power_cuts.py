@@ -42,7 +42,7 @@ def test_configuration_of_an_existing_database_survives(node: RealNode, disk: Di
     for name, text in texts.items():
         node.files.write(folder / name, text)
     instance = LocalInstance(replace(node.settings, initial_config=str(folder)))
-    DataDirectory(instance, Psql(instance)).initialize()
+    DataDirectory(instance, Psql(instance, bool)).initialize()
     power_cycle(disk)
     assert {name: node.files.read(name) for name in texts} == texts
 
@@ -60,7 +60,7 @@ def test_interrupted_copy_does_not_pass_for_the_old_data(node: RealNode, disk: D
 
     instance = CutAfterCopying(node.settings)
     with pytest.raises(SystemExit):
-        LocalCopier(instance, Psql(instance)).keep_copy()
+        LocalCopier(instance, Psql(instance, bool)).keep_copy()
     kept = Path(node.copier.keep_copy())
     power_cycle(disk)
     assert list(node.path.parent.glob("data.*")) == [kept]

@@ -11,6 +11,7 @@ from tests.commands.examples.example_cluster import ExampleCluster
 from tests.commands.service import test_postgresql as database
 from tests.commands.service import test_renewals as renewals
 from tests.commands.service.test_add import NODES, STATUS_PAGE, WEB
+from tests.commands.service.test_database_mode import configuration, push
 from tests.commands.service.test_site_layouts import RELEASE, ROOT, SYNC, cluster_with
 from tests.commands.service.test_unit_timeouts import ADD as UNIT
 from tests.commands.service.test_unit_timeouts import set_unit
@@ -113,6 +114,10 @@ def splits_brain(shell: Shell) -> None:
 def stores_data(shell: Shell) -> None:
     host = UnitHost(shell.system("node1"), shell.system("node1").folder / "data")
     host.write("/var/lib/redis/dump.rdb")
+
+
+def forgets_mode(shell: Shell) -> None:
+    push(shell.cluster, configuration(shell.cluster).replace(b"mode=asynchronous ", b""))
 
 
 CASES = {
@@ -228,6 +233,12 @@ CASES = {
             primary("node2", "node3", faults=(Fault(code="unobserved", text="no login"),)),
         ],
         shows="no login",
+        options=DATABASE,
+    ),
+    "mode of an earlier release": Case(
+        "still-asynchronous",
+        [f"{database.ADD} --mode asynchronous", forgets_mode],
+        then="no-successor",
         options=DATABASE,
     ),
     "setting needs a restart": Case(

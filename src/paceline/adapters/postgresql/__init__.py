@@ -4,6 +4,7 @@
     queries     SQL to the servers of all nodes
     wal_reader  the end of the WAL, read from its files
     files       the data directory and its configuration
+    encryption  the key and the settings for TLS
     trial_write  whether the disks take writes
     validation  whether PostgreSQL accepts new settings and rules
     start_obstacles  the settings with which it could not start again

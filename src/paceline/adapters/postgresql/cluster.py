@@ -54,6 +54,14 @@ class DaemonLink:
         self._environment = environment
         self._daemon = DaemonClient(environment)
         self._joined: dict[str, str] = {}
+        self._has_plain_server = False
+
+    def has_plain_server(self) -> bool:
+        """Say whether some node's server may have lacked TLS at the last `read`, as in an upgrade.
+
+        Only the cluster says so, and never the other end of a connection.
+        """
+        return self._has_plain_server
 
     def read(self) -> View:
         """Return the present state."""
@@ -67,6 +75,12 @@ class DaemonLink:
         self._joined = {str(x["name"]): str(x.get("online_since_ms")) for x in answer.nodes}
         online = {str(x["name"]): _attributes_of(x) for x in answer.nodes if x.get("is_member")}
         texts = {node: each.get(REPORT_PREFIX + self._resource) for node, each in online.items()}
+        reports = {node: found for node, x in texts.items() if x and (found := _find_report(x))}
+        # The agent of release 0.3.0 has only this attribute.
+        started = (node for node, each in online.items() if f"{self._resource}-{PROBLEM}" in each)
+        self._has_plain_server = any(node not in reports for node in started) or any(
+            not each.has_tls and each.phase is not Phase.STOPPED for each in reports.values()
+        )
         locations = {each.get("id") for each in root.iter("rsc_location")}
         conditions = answer.conditions or _assume_conditions(root)
         barred, era = conditions.get("barred"), conditions.get("era")
@@ -82,7 +96,7 @@ class DaemonLink:
                 for name, value in attributes.items()
                 if value.partition(STAMP)[2] in ("", self._joined[node])
             },
-            reports={node: found for node, x in texts.items() if x and (found := _find_report(x))},
+            reports=reports,
             online=frozenset(online),
             has_majority=conditions["has_majority"] is True,
             is_settled=conditions["is_settled"] is True,

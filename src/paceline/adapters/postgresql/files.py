@@ -7,6 +7,7 @@ import shutil
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
+from paceline.adapters.postgresql import encryption
 from paceline.adapters.postgresql.archive import SKIPPED_HISTORY
 from paceline.adapters.postgresql.instance import ROLE, SOCKETS, LocalInstance
 from paceline.adapters.postgresql.jobs import log
@@ -16,14 +17,16 @@ from paceline.adapters.postgresql.validation import HBA, check_rules, check_sett
 from paceline.adapters.postgresql.wal_reader import LocalWalReader
 from paceline.adapters.storage.durable_files import replace_file, sync_folder
 from paceline.model.postgresql.guarantee import Mode
-from paceline.model.postgresql.own_settings import RECOVERY_TARGETS, WAITING_LEVELS
+from paceline.model.postgresql.own_settings import RECOVERY_TARGETS, WAITING_LEVELS, turns_tls_off
 from paceline.model.postgresql.slots import without_own_slot
 from paceline.model.postgresql.wal import parse_history
+from paceline.ports.postgresql.settings import AgentError
 from paceline.ports.postgresql.storage import BACKUP_LABEL, STANDBY_SIGNAL, Wiring, WriteFailure
 
 _MAIN, _AUTO, _OWN = "postgresql.conf", "postgresql.auto.conf", "paceline.conf"
 _INCLUDE = f"include '{_OWN}'"
-_HBA_MARK = "# Paceline"
+_MARK = "# Paceline"
+_NO_PLAIN_TEXT = f"hostnossl all,replication {ROLE} all reject"
 _REMOTE_APPLY = r"\s*synchronous_commit\s*=?\s*'?remote_apply\b.*"
 _PREMISES = (
     "synchronous_standby_names", "fsync", "primary_conninfo", "primary_slot_name",
@@ -144,10 +147,12 @@ class DataDirectory:
         self.remove(STANDBY_SIGNAL)
         if not settings.clients:
             # The rule for an earlier service's clients is now one of the database's own.
-            self.write(HBA, re.sub(rf"(?m)^(host all all .*) {_HBA_MARK}$", r"\1", self.read(HBA)))
+            self.write(HBA, re.sub(rf"(?m)^(host all all .*) {_MARK}$", r"\1", self.read(HBA)))
         if not (text := self.read(_MAIN)).startswith(_DEFAULTS_TITLE):
             self.write(_MAIN, f"{_DEFAULTS}\n{text}")
         self.prepare_start(Wiring(standby_names=""))
+        if not self.requires_tls():
+            self._require_tls()  # Only a service that has run without TLS may go on without it.
         words = ("--single", "-D", self._path, "-c", "exit_on_error=on", "postgres")
         instance.run(
             "postgres", *words, text=_ROLE_SQL.format(role=ROLE, password=settings.password)
@@ -156,6 +161,7 @@ class DataDirectory:
     def prepare_start(self, wiring: Wiring) -> None:
         """Write the configuration, and make the folder that a reboot may have removed."""
         self.configure(wiring)
+        self._try_tls()
         if self.read("PG_VERSION").strip() == "14":  # Later versions have no such setting.
             folder = self._path / self._instance.read_setting("stats_temp_directory")
             with self._instance.as_owner():
@@ -170,7 +176,7 @@ class DataDirectory:
         # What comes last wins, and ALTER SYSTEM wins over all files.
         self.write(_MAIN, _without(self.read(_MAIN), re.escape(_INCLUDE)) + f"{_INCLUDE}\n")
         self.write(_AUTO, self._auto_without(own))
-        self.write(HBA, self._with_rules(self.read(HBA)))
+        self.write(HBA, self._with_rules(has_tls=self.requires_tls()))
 
     def enforce(self, wiring: Wiring, running: Mapping[str, str]) -> bool:
         """Restore what differs on the running server, and say whether anything did.
@@ -185,18 +191,59 @@ class DataDirectory:
         is_current = self.read(_OWN) == _format(own)
         if changed and is_current:
             log(f"Restoring {', '.join(changed)}, which the cluster relies on.")
-        first, last = self._rules()
-        has_rules = rules.startswith(first) and _only(rules, f".* {_HBA_MARK}") == first + last
-        if not changed and is_current and has_rules and self._auto_without(own) == self.read(_AUTO):
+        first, last = self._rules(has_tls=self.requires_tls())
+        has_rules = rules.startswith(first) and _only(rules, f".* {_MARK}") == first + last
+        is_current &= not changed and has_rules and self._auto_without(own) == self.read(_AUTO)
+        if not is_current:
+            self.configure(wiring)
+        lacks_tls = running.get("ssl") == "off" or not self.requires_tls()
+        if not (lacks_tls and self._try_tls()) and is_current:
             return False
-        self.configure(wiring)
         self._instance.reload()
         return True
+
+    def requires_tls(self) -> bool:
+        """Say whether its rules insist on TLS for replication."""
+        return f"{_NO_PLAIN_TEXT} {_MARK}\n" in self.read(HBA)
+
+    def _try_tls(self) -> bool:
+        try:
+            self._require_tls()
+        except (AgentError, OSError) as error:
+            log(f"Cannot turn TLS on: {error}")
+            return False
+        return True
+
+    def _require_tls(self) -> None:
+        """The rules come last, because they would lock the standbys out of a server without TLS."""
+        with self._instance.as_owner(), contextlib.suppress(FileNotFoundError):
+            (self._path / encryption.KEY_FILE).chmod(0o600)  # pg_rewind may let the group read.
+        if self._instance.read_setting("ssl") != "on":
+            self._turn_tls_on()
+        self.write(HBA, self._with_rules(has_tls=True))
+
+    def _turn_tls_on(self) -> None:
+        """Change `postgresql.conf`, so that `service set` and ALTER SYSTEM can name another key."""
+        if not self.has(encryption.KEY_FILE):
+            key = encryption.make_key(self._instance)
+            if not self.requires_tls():  # Otherwise TLS was on, and the rules are meant for it.
+                self.write(HBA, encryption.with_same_logins(self.read(HBA)))
+            self.write(encryption.KEY_FILE, key)
+        before, named = self.read(_MAIN), rf"(?i:\s*({'|'.join(encryption.SETTINGS)}))[\s=].*"
+        kept = _without(before, rf"{re.escape(_INCLUDE)}|{named} {_MARK}")
+        lines = "".join(f"{x} = '{value}' {_MARK}\n" for x, value in encryption.SETTINGS.items())
+        self.write(_AUTO, _without(self.read(_AUTO), named))
+        self.write(_MAIN, f"{kept}{lines}{_INCLUDE}\n")
+        try:
+            self._instance.check_start({}, 0)
+        except AgentError:
+            self.write(_MAIN, before)
+            raise
 
     def check_parameters(self) -> None:
         """Raise AgentError unless the running server accepts the settings and rules."""
         check_settings(self._instance, self._queries)
-        check_rules(self, self._queries, self._with_rules(self.read(HBA)))
+        check_rules(self, self._queries, self._with_rules(has_tls=self.requires_tls()))
 
     def _auto_without(self, own: Mapping[str, str]) -> str:
         kept = "" if "synchronous_commit" in self._settings.own_settings else f"(?!{_REMOTE_APPLY})"
@@ -209,6 +256,8 @@ class DataDirectory:
         upstream += f" dbname=postgres passfile={passfile} application_name={settings.node}"
         upstream += f" options=-ctcp_user_timeout={SENDER_TIMEOUT_MS}"
         own = dict(settings.own_settings)
+        if turns_tls_off(own):  # Release 0.7.0 accepted that.
+            del own["ssl"]
         if slots := own.get("synchronized_standby_slots"):
             own["synchronized_standby_slots"] = without_own_slot(slots, settings.node)
         if wiring.syncs_slots:
@@ -237,18 +286,22 @@ class DataDirectory:
             "synchronous_standby_names": wiring.standby_names,
         }
 
-    def _with_rules(self, text: str) -> str:
+    def _with_rules(self, *, has_tls: bool) -> str:
         """Return the text of `pg_hba.conf` with the cluster's present rules."""
-        first, last = self._rules()
-        return first + _without(text, f".* {_HBA_MARK}") + last
+        first, last = self._rules(has_tls=has_tls)
+        return first + _without(self.read(HBA), f".* {_MARK}") + last
 
-    def _rules(self) -> tuple[str, str]:
+    def _rules(self, *, has_tls: bool) -> tuple[str, str]:
         """Return the rules that come before the user's own, and those that come after them."""
         settings = self._settings
         sources = ["samenet", *map(_hba_address, settings.nodes.values())]
-        first = [f"host replication,postgres {ROLE} {each} scram-sha-256" for each in sources]
-        last = f"host all all {settings.clients} scram-sha-256 {_HBA_MARK}\n"
-        lines = "".join(f"{rule} {_HBA_MARK}\n" for rule in (*first, *settings.hba_rules))
+        kind = "hostssl" if has_tls else "host"
+        first = [f"{kind} replication,postgres {ROLE} {each} scram-sha-256" for each in sources]
+        first += [_NO_PLAIN_TEXT] * has_tls
+        first += settings.hba_rules
+        first += (f"host all,replication all {each} reject" for each in settings.closed)
+        last = f"host all all {settings.clients} scram-sha-256 {_MARK}\n"
+        lines = "".join(f"{rule} {_MARK}\n" for rule in first)
         return lines, last if settings.clients else ""
 
     # ---- roles and timelines ----

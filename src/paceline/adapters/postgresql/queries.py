@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from threading import Thread
 
-from paceline.adapters.postgresql import start_obstacles
+from paceline.adapters.postgresql import encryption, start_obstacles
 from paceline.adapters.postgresql.instance import LIMITS, ROLE, LocalInstance, is_stopped
 from paceline.model.postgresql.own_settings import WAITING_LEVELS
 from paceline.model.postgresql.report import Slot, Standby
@@ -142,12 +142,17 @@ select jsonb_build_object(
 class Psql:
     """The servers of all nodes, as this node reaches them: the port `Queries`."""
 
-    def __init__(self, instance: LocalInstance) -> None:
-        """Connect to nothing yet."""
+    def __init__(self, instance: LocalInstance, has_plain_server: Callable[[], bool]) -> None:
+        """Connect to nothing yet. TLS is required unless some node `has_plain_server`."""
         self._instance, self._settings = instance, instance.settings
+        self._has_plain_server = has_plain_server
 
     def conninfo(self, host: str) -> str:
         """Return how a standby connects to the server at an address."""
+        login = self._login(host)
+        return login if self._has_plain_server() else f"{login} {encryption.REQUIRED}"
+
+    def _login(self, host: str) -> str:
         return f"host={host} port={self._settings.port} user={ROLE} {_TCP}"
 
     def _psql(self, server: str, *, is_replication: bool) -> "subprocess.Popen[str]":
@@ -160,7 +165,9 @@ class Psql:
         return f"host={self._instance.local_host()} port={self._settings.port} connect_timeout=5"
 
     def _as_standby(self, node: str) -> str:
-        return self.conninfo(self._settings.nodes.get(node, "localhost"))
+        """The local server may not have TLS yet, and its connections do not leave the node."""
+        host = self._settings.nodes.get(node, "localhost")
+        return self._login(host) if node == self._settings.node else self.conninfo(host)
 
     def _finish(
         self,

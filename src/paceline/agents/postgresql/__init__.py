@@ -16,6 +16,7 @@ The same code runs on real nodes and in the simulator.
     voter           the election, as the other nodes see it
     detachment      standbys keep away from a lost primary, which may only be paused
     promotion       the promotion of the winner
+    first_start     the first primary, and the wait for a database after a restore
     bring_up        the background job that ends with a running standby
     rebuild         pg_rewind and base backups
     stopped         what a stopped server leaves behind

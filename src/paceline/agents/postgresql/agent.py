@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 
 from paceline.agents.postgresql.bring_up import BringUp, bring_up
 from paceline.agents.postgresql.candidate import Candidate
+from paceline.agents.postgresql.first_start import initialize
 from paceline.agents.postgresql.health import Health
 from paceline.agents.postgresql.monitor import Monitor
 from paceline.agents.postgresql.node import EXPECTED, Job, Node, Topic
@@ -24,7 +25,6 @@ from paceline.agents.postgresql.stopped import (
 )
 from paceline.model.errors import UnreachableError
 from paceline.model.postgresql.attributes import MAY_LOSE
-from paceline.model.postgresql.election import find_objection_to_first_start
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import (
     DISK_STALLS,
@@ -32,7 +32,7 @@ from paceline.model.postgresql.report import (
     REFUSED_PROMOTION,
     Phase,
 )
-from paceline.model.postgresql.standby import NO_SCORE, PRIMARY_SCORE
+from paceline.model.postgresql.standby import NO_SCORE
 from paceline.ports.postgresql.node import Ports
 from paceline.ports.postgresql.server import HangError, UnansweredError
 from paceline.ports.postgresql.settings import (
@@ -131,9 +131,9 @@ class Agent:
         jobs.forget(Topic.COPY_FAILED)
         jobs.forget(Topic.LOGIN_ERRORS)
         self._ports.files.prepare_node()
-        if node.is_first:
-            self._initialize()
-        if not Rebuild(node).needs_copy() and node.find_resumable():
+        if node.is_first and node.may_begin:
+            initialize(node)
+        if not node.lacks_database and not Rebuild(node).needs_copy() and node.find_resumable():
             instance.read_setting("port")  # A mistake in the files fails the start.
             jobs.note(Topic.PARKED)
             report_stopped(node, Phase.STANDBY)
@@ -149,29 +149,15 @@ class Agent:
         return SUCCESS
 
     def _wait_for_server(self) -> bool:
-        """Say whether the job `bring_up` ends in time. One that waits for its disk will not."""
+        """Say whether the job `bring_up` ends in time. One that waits for its user will not."""
         for _ in range(START_WAIT_S):
             is_done = self._jobs.wait(Job.BRING_UP, 1)
             self._cluster.refresh()
             own = self._cluster.own
-            if is_done or (own.phase is Phase.WAITING and own.has_fault(DISK_UNWRITABLE)):
+            is_stuck = own.has_fault(DISK_UNWRITABLE) or self._node.lacks_database
+            if is_done or (own.phase is Phase.WAITING and is_stuck):
                 break
         return is_done
-
-    def _initialize(self) -> None:
-        settings, view = self._settings, self._cluster.view
-        if settings.node != settings.initial_primary:
-            raise AgentError(f"{settings.initial_primary} has not been the primary yet")
-        if self._ports.copier.is_unfinished():
-            raise AgentError("this node needs a base backup, and no election is recorded")
-        if others := self._ports.queries.ask(settings.nodes.keys() & view.online)[0]:
-            raise AgentError(f"{others[0].node} runs the database, but no election is recorded")
-        peers = settings.nodes.keys() - {settings.node}
-        # `service add` has examined the data of all nodes.
-        if not view.is_being_added and (why := find_objection_to_first_start(peers, view.reports)):
-            raise AgentError(f"no new database is set up, because {why}")
-        self._ports.files.initialize()
-        self._cluster.set_score(PRIMARY_SCORE)
 
     def stop(self) -> int:
         """End the jobs and the server, by force if need be."""

@@ -4,6 +4,7 @@
     standby --diverged, and may be rebuilt--> pg_rewind or base backup --> recovery
     standby --a limit is too low--> recovery
     recovery --it fails, and the disk refuses writes--> waiting --they work again--> recovery
+    no election --another node is elected, or this one may begin--> base backup or recovery
     rival elections --an administrator chooses this copy, or another one--> recovery or base backup
 
 Meanwhile the instance counts as started, and its report shows the progress.
@@ -13,6 +14,7 @@ import math
 from dataclasses import replace
 
 from paceline.agents.postgresql.checks import check
+from paceline.agents.postgresql.first_start import wait_for_database
 from paceline.agents.postgresql.health import Health, try_write
 from paceline.agents.postgresql.node import EXPECTED, Job, Node
 from paceline.agents.postgresql.rebuild import Rebuild
@@ -83,6 +85,7 @@ class BringUp:
             self._wait_for_successor()
         if not instance.is_running():
             self._wait_for_choice()
+            wait_for_database(self._node)
             self._ports.archive.keep_pending()
             if self._rebuild.needs_copy():
                 self._rebuild.copy()

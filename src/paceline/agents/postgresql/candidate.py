@@ -134,6 +134,8 @@ class Candidate:
         fresh = (each for each in votes if each and (call is None or call in each.calls))
         if cluster.rivals:
             return self._ballot_among_rivals(servers)
+        if self._node.lacks_database:  # Somebody else has started its server.
+            servers = [each for each in servers if each.node != name]
         return Ballot(
             candidate=name,
             policy=self._node.settings.policy,

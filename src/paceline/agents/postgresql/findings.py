@@ -70,6 +70,7 @@ def report_of(node: Node, seen: Observation, *faults: Fault) -> Report:
         pending_restart=seen.pending_restart,
         slots=seen.slots,
         wal_folder=node.ports.files.wal_folder(),
+        has_tls=node.ports.files.requires_tls(),
     )
 
 
@@ -91,6 +92,15 @@ def _setting_faults(node: Node, seen: Observation) -> Iterator[Fault]:
             + ("" if seen.server.is_primary else " if it is promoted"),
             advice=f"If that is not intended, remove the setting on {name} and reload",
             is_error=seen.server.is_primary,
+        )
+    # The first check after an upgrade turns TLS on only after its report.
+    if node.cluster.own.has_tls is False and not node.ports.files.requires_tls():
+        yield Fault(
+            code="no-tls",
+            text=f"PostgreSQL on {name} still accepts replication without TLS",
+            advice="The cluster ends that unless the database is unmanaged. To see what has failed",
+            command="paceline agent-log",
+            is_error=False,
         )
     if not seen.has_free_sender:
         more = 2 * int(seen.settings["max_wal_senders"])

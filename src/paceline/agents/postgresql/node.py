@@ -7,7 +7,7 @@ from enum import StrEnum
 
 from paceline.agents.postgresql.cluster import Cluster
 from paceline.model.errors import UnreachableError
-from paceline.model.postgresql.attributes import ELECTION_FILE
+from paceline.model.postgresql.attributes import ELECTION_FILE, MAY_BEGIN
 from paceline.model.postgresql.election import Election, find_last_election
 from paceline.model.postgresql.slots import SlotChanges
 from paceline.model.postgresql.verified import Verified, parse_verified
@@ -126,7 +126,7 @@ class Node:
     def _parameters(self) -> str:
         own = self.settings
         values = (own.policy, own.nodes, own.address, own.clients, own.own_settings, own.hba_rules)
-        return str(zlib.crc32(ascii((*values, own.rejoins_automatically)).encode()))
+        return str(zlib.crc32(ascii((*values, own.closed, own.rejoins_automatically)).encode()))
 
     # ---- the servers ----
 
@@ -139,6 +139,17 @@ class Node:
     def is_first(self) -> bool:
         """Whether the service has never had a primary."""
         return self.cluster.last_election() is None and self.find_election() is None
+
+    @property
+    def may_begin(self) -> bool:
+        """Whether the user wants this node's data, or a new database, for the first primary."""
+        is_allowed = self.cluster.view.is_being_added or self.cluster.has(MAY_BEGIN)
+        return is_allowed and self.name == self.settings.initial_primary
+
+    @property
+    def lacks_database(self) -> bool:
+        """Whether nothing shows that the data here is the service's (`first_start`)."""
+        return self.is_first and not self.may_begin
 
     @property
     def is_deposed(self) -> bool:

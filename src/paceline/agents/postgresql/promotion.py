@@ -14,7 +14,7 @@ from paceline.agents.postgresql.node import Job, Node, Topic
 from paceline.agents.postgresql.premises import recall_sessions
 from paceline.agents.postgresql.replay import unblock_replay
 from paceline.model.elections import Elected, find_rivals, next_election
-from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, MAY_LOSE
+from paceline.model.postgresql.attributes import ELECTION, GUARANTEE, MAY_BEGIN, MAY_LOSE
 from paceline.model.postgresql.election import Election, keeps_guarantee, verify_voters
 from paceline.model.postgresql.guarantee import alone
 from paceline.model.postgresql.report import Phase, Standby
@@ -141,6 +141,7 @@ class Promotion:
             values[GUARANTEE] = str(alone(election.node, election.timeline))
         # A former primary still has this score, and would take the role back when it returns.
         values |= {ELECTION: str(election), MAY_LOSE: None, SCORE: str(PRIMARY_SCORE)}
+        values |= {MAY_BEGIN: None} if self._cluster.has(MAY_BEGIN) else {}
         values |= self._cluster.era_change()
         self._ports.log(f"Election: {election}")
         self._store_unopposed(values)

@@ -27,7 +27,7 @@ def report_stopped(node: Node, phase: Phase, *, keeps_failure: bool = False) -> 
         faults = [each for each in own.faults if keeps_failure and each.code == START_FAILED]
         report = Report(
             resource=own.resource, node=own.node, is_informed=own.is_informed, phase=phase,
-            since_s=own.since_s, has_database=ports.files.has(ELECTION_FILE),
+            since_s=own.since_s, has_database=ports.files.has(ELECTION_FILE), has_tls=True,
         )  # fmt: skip
         control = ports.instance.control() if node.has_data else None
         if control is not None and last is not None and control.system == last.system:

@@ -180,7 +180,7 @@ FEATURES = (
     # For any name: consent that is given before a database is added would apply to it.
     Feature(
         write="set a database's node attribute `NAME-replace-data`, `-accept-data-loss`, "
-        "`-discard-old-data` or `-may-rejoin`",
+        "`-discard-old-data`, `-may-begin` or `-may-rejoin`",
         effect="lets its agent replace or lose data",
         need=Need.ITS_RESOURCE,
         is_free_to_remove=True,
@@ -189,6 +189,7 @@ FEATURES = (
             OwnName(Place.NODE, f"*-{postgresql.MAY_LOSE}", WORD),
             OwnName(Place.NODE, f"*-{postgresql.MAY_REJOIN}", WORD),
             OwnName(Place.NODE, f"*-{postgresql.MAY_DISCARD}", WORD),
+            OwnName(Place.NODE, f"*-{postgresql.MAY_BEGIN}", WORD),
         ),
     ),
     Feature(

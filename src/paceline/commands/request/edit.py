@@ -156,8 +156,15 @@ def check_may_push(ports: Ports, snapshot: CibSnapshot, document: bytes) -> None
 
 def keep_records(request: Request, root: Element, running: Element) -> None:
     """Give a configuration the live records of the one that it replaces; report a difference."""
-    from paceline.cib.edit.live_records import keep_live_records  # Few commands need it.
+    from paceline.cib.edit.live_records import keep_live_records  # Few commands need these.
+    from paceline.services.database_mode import keep_waiting_commits
 
+    for name in keep_waiting_commits(root, running):
+        request.findings.inform(
+            "mode-kept",
+            f"This configuration names no mode for {name}, which means adaptive since release "
+            f"0.8.0. To change that: {request.program} service update {name} --mode MODE",
+        )
     message = keep_live_records(root, running)
     if message and all(each.message != message for each in request.findings.reports):
         request.findings.inform("live-records-kept", message)

@@ -49,6 +49,7 @@ from paceline.model.stateless import find_stateless
 from paceline.model.values.json import Json
 from paceline.services.checks.configured import read_all_checks
 from paceline.services.checks.results import results_of, verdict_of
+from paceline.services.database_mode import find_waiting, waiting_text
 from paceline.services.maintenance import is_in_maintenance
 from paceline.services.preference import read_preferences
 from paceline.services.records import present_answers, read_services
@@ -73,6 +74,8 @@ class Shown:
     """Why it is not here: there is no quorum, or a node out of contact has its address."""
     failback: str = ""
     """What it waits for, while it runs on another node than its preferred one."""
+    mode: str = ""
+    """Why a database has not become adaptive yet."""
     is_in_maintenance: bool = False
     failover: Failover | None = None
     takeover: Takeover | None = None
@@ -96,7 +99,8 @@ class Shown:
         """What the service waits for, and what the cluster does about that."""
         is_said = self.lacking and self.decision and self.decision.needs
         decided = "It stays where it is." if is_said else decision_text(self.decision)
-        return [each for each in (*self.lacking, self.waiting, decided, self.failback) if each]
+        said = (*self.lacking, self.waiting, decided, self.failback, self.mode)
+        return [each for each in said if each]
 
     @property
     def notes(self) -> list[str]:
@@ -135,7 +139,10 @@ def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict
     for name in (checks.keys() | (set(more) - parts)) - taken:
         services[name] = Service(name=name, kind="", resources=(name,), answers={})
     found, configured = {}, list(with_inner(configuration.resources))
-    preferences = read_preferences(configuration)
+    preferences, modes = (
+        read_preferences(configuration),
+        find_waiting(configuration, cluster.status),
+    )
     for name, service in sorted(services.items()):
         main, nodes = service.resources[0], serving_nodes(view, service.resources)
         own = (each for each in configured if each.id in service.resources)
@@ -146,6 +153,7 @@ def read_shown(cluster: Snapshot, view: StatusView, more: Iterable[str]) -> dict
         found[name] = Shown(
             waiting=_waiting_text(view, main) or (no_quorum and f"It {no_quorum}"),
             failback=failback_text(cluster, main) if is_away else "",
+            mode=f"It {waiting_text(modes[name])}." if name in modes else "",
             lacking=tuple(f"It needs {need.name}, which {why}." for need, why in lacking.items()),
             service=replace(service, answers=present_answers(configuration, service)),
             state=service_state(view, main, nodes),

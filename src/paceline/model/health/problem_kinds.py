@@ -93,6 +93,7 @@ PROBLEM_KINDS = {
     "no-successor": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "primary-cut-off": ProblemKind(Alert.FAULT, InStatus.HINTED),
     "database-fault": ProblemKind(Alert.FAULT, InStatus.HINTED),
+    "still-asynchronous": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "pending-restart": ProblemKind(Alert.NEVER, InStatus.HINTED),
     "resource-failed": ProblemKind(Alert.NEVER, InStatus.EVIDENT),
     "resource-stopped": ProblemKind(Alert.NEVER, InStatus.HINTED),

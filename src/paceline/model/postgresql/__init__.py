@@ -14,6 +14,7 @@
     timeouts    how long the agent waits
     attributes  the names of the node attributes
     own_settings    the settings and access rules that the user gave to all nodes
+    closed_networks the clients that a database which was taken over goes on rejecting
 
 The agent (`paceline.agents.postgresql`) observes, asks these functions, and acts. It runs with
 the system's Python, so they import only the standard library.

@@ -24,7 +24,9 @@ MAY_LOSE = elections.MAY_LOSE
 """Set by the user: this node may be promoted although commits may be lost, once."""
 MAY_DISCARD = "discard-old-data"
 """Set by the user: a base backup that has no room beside the old data may delete that, once."""
-PERMISSIONS = (MAY_REJOIN, REPLACE_DATA, MAY_LOSE, MAY_DISCARD)
+MAY_BEGIN = "may-begin"
+"""Set by the user: the first primary may have a database that was never elected, or a new one."""
+PERMISSIONS = (MAY_REJOIN, REPLACE_DATA, MAY_LOSE, MAY_DISCARD, MAY_BEGIN)
 PERMANENT = (ELECTION, GUARANTEE, REJOINED, ERA, *PERMISSIONS)
 
 FIRST_START = "first-start"

@@ -353,7 +353,7 @@ def find_objection_to_first_start(others: Iterable[str], reports: Mapping[str, R
     for node in sorted(others):
         if node not in reports:
             return f"{node} does not answer, and may have the database"
-        if reports[node].has_database or reports[node].phase is not Phase.STOPPED:
+        if reports[node].has_database or reports[node].phase not in (Phase.STOPPED, Phase.WAITING):
             return f"{node} has the database, but no election is recorded"
     return ""
 

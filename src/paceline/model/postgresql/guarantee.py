@@ -119,12 +119,16 @@ def parse_hosts(nodes: str) -> dict[str, str]:
 
 
 def read_policy(parameters: Mapping[str, str]) -> Policy:
-    """Return the policy in the resource's parameters. The agent refuses invalid values."""
+    """Return the policy in the resource's parameters. The agent refuses invalid values.
+
+    The default is adaptive, but a limit on lag chooses the asynchronous mode.
+    """
     modes = {value: mode for mode, value in MODE_VALUES.items()}
     limit = parameters.get("max_lag", "")
+    default = Mode.ASYNCHRONOUS if limit else Mode.ADAPTIVE
     return Policy(
         nodes=tuple(parse_hosts(parameters.get("nodes", ""))),
-        mode=modes.get(parameters.get("synchronous", ""), Mode.ASYNCHRONOUS),
+        mode=modes.get(parameters.get("synchronous", ""), default),
         lag_bytes_max=int(limit) if re.fullmatch(r"[0-9]{1,18}", limit) else None,
     )
 

@@ -64,6 +64,11 @@ def _load(text: str, what: str) -> object:
         raise ValueError("it is nested too deeply") from error
 
 
+def turns_tls_off(settings: Mapping[str, str]) -> bool:
+    """Say whether `ssl` is false. PostgreSQL accepts any unique prefix of a Boolean value."""
+    return settings.get("ssl", "").lower().startswith(("of", "f", "n", "0"))
+
+
 def find_conflict(settings: Mapping[str, str], *, is_synchronous: bool) -> str:
     """Return why the service cannot run with these settings, or ""."""
     values = {name: value.lower() for name, value in settings.items()}

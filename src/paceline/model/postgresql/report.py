@@ -14,7 +14,7 @@ from paceline.model.postgresql.wal import Position
 STREAMING, STALLED = "streaming", "stalled"
 UNOBSERVED = "unobserved"
 """The code of the fault that the server could not be checked. The rest is then outdated."""
-START_FAILED = "start-failed"
+START_FAILED, NO_DATABASE = "start-failed", "no-database"
 DISK_STALLED, CRASH_RECOVERY = "disk-stalled", "crash-recovery"
 """The codes of the faults with which a running primary completes no commit."""
 DISK_UNWRITABLE = "disk-unwritable"
@@ -46,7 +46,7 @@ class Phase(StrEnum):
     REWINDING = "rewinding"
     COPYING = "copying"
     WAITING = "waiting"
-    """It needs a base backup and cannot get one now, or its disk refuses writes."""
+    """It needs the database and cannot get it now, or its disk refuses writes."""
     STOPPED = "stopped"
 
 
@@ -116,6 +116,8 @@ class Report:
     faults: tuple[Fault, ...] = ()
     reports_full_disk: bool = False
     """The agents of release 0.6.0 and before have no fault `DISK_UNWRITABLE`."""
+    has_tls: bool | None = None
+    """Its server requires TLS for replication, or will when it starts. 0.7.0 does not say."""
     pending_restart: tuple[str, ...] = ()
     slots: tuple[Slot, ...] = ()
     wal_folder: str = ""

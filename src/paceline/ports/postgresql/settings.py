@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from paceline.model.identifiers import base_name
+from paceline.model.postgresql.closed_networks import parse_closed
 from paceline.model.postgresql.guarantee import Policy, read_policy
 from paceline.model.postgresql.own_settings import parse_rules, parse_settings
 from paceline.model.postgresql.timeouts import NO_TIMEOUT, Timeouts, read_timeouts
@@ -27,7 +28,7 @@ _FORMS = {
     "initial_primary": _HOST,
     "initial_config": rf"({_PATH})?",
     "clients": rf"({_HOST}/\d+|samenet)?",
-    "synchronous": "true|false|adaptive",
+    "synchronous": "(true|false|adaptive)?",
     "max_lag": r"\d{0,18}",
     "rejoin": "auto|manual",
     "locale": r"[\w.@-]+",
@@ -40,7 +41,6 @@ _FORMS = {
 }
 _DEFAULTS = {
     "pgport": "5432",
-    "synchronous": "false",
     "rejoin": "manual",
     "locale": "C.UTF-8",
     "CRM_meta_timeout": "120000",
@@ -77,6 +77,7 @@ class Settings:
     initial_primary: str
     initial_config: str
     clients: str
+    closed: tuple[str, ...]
     policy: Policy
     rejoins_automatically: bool
     locale: str
@@ -102,6 +103,10 @@ def read_settings(environment: Mapping[str, str], node: str) -> Settings:
     except ValueError as error:
         reason = f"parameter 'settings' or 'hba_rules' is invalid: {error}"
         raise AgentError(reason, ERR_ARGS) from error
+    try:
+        closed = tuple(map(str, parse_closed(environment.get("OCF_RESKEY_closed", ""))))
+    except ValueError as error:
+        raise AgentError(f"parameter 'closed' is invalid: {error}", ERR_ARGS) from error
     return Settings(
         resource=base_name(environment.get("OCF_RESOURCE_INSTANCE", "")),
         node=node,
@@ -113,6 +118,7 @@ def read_settings(environment: Mapping[str, str], node: str) -> Settings:
         initial_primary=values["initial_primary"],
         initial_config=values["initial_config"],
         clients=values["clients"],
+        closed=closed,
         policy=read_policy(values),
         rejoins_automatically=values["rejoin"] == "auto",
         locale=values["locale"],

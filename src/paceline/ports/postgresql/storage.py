@@ -96,6 +96,9 @@ class Files(Protocol):
     def enforce(self, wiring: Wiring, running: Mapping[str, str]) -> bool:
         """Configure and reload if the files or the known `running` values differ; say if so."""
 
+    def requires_tls(self) -> bool:
+        """Say whether its rules insist on TLS for replication. A start and `enforce` try that."""
+
     def check_parameters(self) -> None:
         """Raise unless the running server accepts the settings and rules. Hold the lock."""
 

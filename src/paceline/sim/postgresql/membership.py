@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from paceline.model import elections
+from paceline.model.postgresql.attributes import MAY_BEGIN
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import Report
 from paceline.replica.log.durability import ERA
@@ -72,7 +73,8 @@ class Membership:
     def __init__(self, network: Network, mode: Mode, fence_s: Callable[[], float]) -> None:
         """Begin without any partition. `fence_s` says how long each fencing takes."""
         self._hosts, self._kernel, self.fence_s = network.hosts, network.kernel, fence_s
-        self._disks = dict.fromkeys(network.hosts, Configuration(mode=mode))
+        permission = {(next(iter(network.hosts)), f"{RESOURCE}-{MAY_BEGIN}"): "yes"}
+        self._disks = dict.fromkeys(network.hosts, Configuration(mode=mode, attributes=permission))
         self._fencings: dict[tuple[str, str], Process] = {}
         self.partitions: dict[str, Partition] = {}
         self.on_formed: list[Callable[[Partition], None]] = []

@@ -83,6 +83,9 @@ class ModelFiles(HostPort):
             self._host.server.reload()
         return True
 
+    def requires_tls(self) -> bool:
+        return True
+
     def check_parameters(self) -> None:
         self._log_in()
 

@@ -4,11 +4,13 @@ import ipaddress
 import secrets
 from collections.abc import Iterator
 from contextlib import suppress
+from dataclasses import replace
 
 from paceline.commands.peers.files import send_files
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.edit import read_cib
 from paceline.commands.service.answers import WITHOUT_FENCING
+from paceline.commands.service.builtin import timers
 from paceline.commands.service.builtin.postgresql.removal import after_remove, unset_attributes
 from paceline.commands.service.builtin.postgresql.replication import (
     describe,
@@ -84,18 +86,21 @@ def plan(job: Job) -> Plan:
     if not job.is_configured:
         _check_cluster(job)
         _check_later_options(job)
-    found = survey(_without_offline_nodes(job))
+    present = _without_offline_nodes(job)
+    found = survey(present)
     job = job.on(*job.members)
     job, port = narrow_job(job, job.name, {**job.answers, "port": found.port}), found.port
     if not job.is_configured:
         check_selinux(job, found, job.nodes)
-    return Plan(
+        check_agents_know(job, ["closed"] * bool(found.closed), "a way to keep clients out")
+    planned = Plan(
         parts=_parts(job, found),
         check=Check(endpoint(job, "postgresql", port)),
         move=MovePolicy(database=job.name),
         ports=(int(port),),
         programs=("postgres", "postmaster"),
         units=found.units,
+        files=found.files,
         changes=found.changes,
         detected={
             "bin-dir": found.bin_dir,
@@ -113,8 +118,18 @@ def plan(job: Job) -> Plan:
             f"Clients connect to {address_of(job)}, port {port}. To create a user for them, run on"
             f" the primary: runuser -u postgres -- createuser -p {port} --pwprompt NAME",
             *_moved_files(found),
+            *_closed_networks(job, found),
         ),
     )
+    return timers.with_timers(present, planned, promoted=f"{job.name}-clone")
+
+
+def _closed_networks(job: Job, found: Survey) -> Iterator[str]:
+    if found.closed:
+        yield (
+            f"Whatever pg_hba.conf says, clients are rejected from {found.closed}. To let more in: "
+            f"paceline service set {job.name} --hba 'host all all NETWORK scram-sha-256'"
+        )
 
 
 def _moved_files(found: Survey) -> Iterator[str]:
@@ -206,7 +221,10 @@ def _adjust(job: Job, found: Survey) -> list[Words]:
         check_release(job, database)
     if given("nodes") or any(given(each.name) for each in TIMEOUT_OPTIONS):
         _check_later_options(job.on(*nodes))
-    check_selinux(job, found, [node for node in nodes if node not in policy.nodes])
+    added = [node for node in nodes if node not in policy.nodes]
+    check_selinux(job, found, added)
+    for node in added:
+        found.check_node(node)
     is_synchronous = _mode(job) is not Mode.ASYNCHRONOUS
     if why := find_conflict(own_settings(database)[0], is_synchronous=is_synchronous):
         job.error("invalid-setting", why, f"Change it with: paceline service set {job.name}")
@@ -270,12 +288,16 @@ def _node_list(job: Job) -> str:
     return " ".join(f"{node}={known.get(node) or hosts[node]}" for node in job.nodes)
 
 
-def _is_in_clients_network(job: Job, host: str) -> bool:
+def _with_prefix(job: Job) -> str:
+    """Return the virtual IP with its prefix length, if that was given or has just been found."""
     address = job.answers["address"]
-    if "/" not in address and address in job.interfaces:
-        address += f"/{job.interfaces[address][1]}"
+    _, length = job.interfaces.get(address, ("", 0))
+    return f"{address}/{length}" if length and "/" not in address else address
+
+
+def _is_in_clients_network(job: Job, host: str) -> bool:
     try:
-        return ipaddress.ip_address(host) in ipaddress.ip_network(address, strict=False)
+        return ipaddress.ip_address(host) in ipaddress.ip_network(_with_prefix(job), strict=False)
     except ValueError:
         return True  # A node's name usually leads there.
 
@@ -294,7 +316,7 @@ def _check_cluster(job: Job) -> None:
 
 def _clients(job: Job) -> str:
     """Return the network that may log in. An existing database keeps its own rules."""
-    given, address = job.answers["clients"], job.answers["address"]
+    given, address = job.answers["clients"], _with_prefix(job)
     if not given and (job.answers["from"] or "/" not in address):
         return "" if job.answers["from"] else "samenet"
     try:
@@ -318,6 +340,7 @@ def _parts(job: Job, found: Survey) -> tuple[Part, ...]:
         "initial_primary": first,
         "initial_config": found.config_dir,
         "clients": _clients(job),
+        "closed": found.closed,
         "synchronous": MODE_VALUES[_mode(job)],
         "max_lag": _lag_bytes(job),
         "rejoin": answers["rejoin"],
@@ -482,6 +505,9 @@ RECIPE = Recipe(
             name="clients", label="Allowed clients", help="Network that may log in with a password"
         ),
         WITHOUT_FENCING,
+        replace(
+            timers.OPTION, help="Systemd timers that run only on the primary, separated by commas"
+        ),
         OWN_POLICY,
     ),
     plan=plan,
@@ -491,11 +517,12 @@ RECIPE = Recipe(
         "mode",
         "max-lag",
         "rejoin",
+        timers.OPTION.name,
         *(x.name for x in TIMEOUT_OPTIONS),
     ),
     restart=restart,
     has_fixed_nodes=True,
-    hint_codes=(WRONG_LABEL,),
+    hint_codes=(WRONG_LABEL, timers.HINT),
     details=lambda job, _service: describe(job.name, read_replication(job)),
-    after_remove=after_remove,
+    after_remove=lambda job: (*after_remove(job), *timers.remove_targets(job)),
 )

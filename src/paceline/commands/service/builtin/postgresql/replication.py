@@ -12,10 +12,17 @@ from paceline.commands.service.recipe import Details, Job
 from paceline.commands.tools.contract import pairs_of_json
 from paceline.display.databases import CUT_OFF_LOSS, activity_text, loss_text, split_brain_text
 from paceline.model.errors import refusal
-from paceline.model.postgresql.attributes import PERMANENT, PROBLEM, REJOINED, STANDBYS
+from paceline.model.postgresql.attributes import MAY_BEGIN, PERMANENT, PROBLEM, REJOINED, STANDBYS
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.own_settings import parse_rules, parse_settings
-from paceline.model.postgresql.report import AT_WORK, Fault, Phase, Report, parse_standbys
+from paceline.model.postgresql.report import (
+    AT_WORK,
+    NO_DATABASE,
+    Fault,
+    Phase,
+    Report,
+    parse_standbys,
+)
 from paceline.model.values.json import Json
 from paceline.services.databases import Database, node_values, read_databases
 
@@ -267,6 +274,13 @@ def _warnings(name: str, replication: Replication) -> list[str]:
             *(f"  {x.node} was elected at {_time_text(x.time_s)}." for x in database.split_brain),
             "  To keep the data of one node, and copy it to the others, run:",
             f"  paceline service switchover {name} NODE --accept-data-loss",
+        ]
+    if any(each.has_fault(NO_DATABASE) for each in database.reports.values()):
+        first = database.parameters.get("initial_primary")
+        return [
+            "No node has the database. Stop the service, restore its data directory from a backup",
+            f"  on one node, and start it. To begin anew with what {first} has, even an empty one:",
+            f"  pcs node attribute {first} {name}-{MAY_BEGIN}=yes",
         ]
     if database.do_commits_wait:
         needed, streaming = (

@@ -1,8 +1,9 @@
 """Find PostgreSQL on the nodes, and refuse to touch data that the user has not named."""
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
+from functools import partial
 from posixpath import dirname
 
 from paceline.commands.service.builtin.postgresql.existing import (
@@ -10,9 +11,10 @@ from paceline.commands.service.builtin.postgresql.existing import (
     read_existing,
     read_last_start,
 )
-from paceline.commands.service.recipe import Job, report_missing
+from paceline.commands.service.builtin.postgresql.other_servers import check_other_servers
+from paceline.commands.service.recipe import Job, OwnFile, report_missing
 from paceline.model.postgresql.attributes import ELECTION_FILE, VERSION_MIN
-from paceline.ports.host_calls import HostChange, HostInspected, InspectHost, RunProgram, WriteFile
+from paceline.ports.host_calls import HostChange, HostInspected, InspectHost, RunProgram
 
 _BIN_DIRS = (
     "/usr/lib/postgresql/*/bin",
@@ -31,9 +33,10 @@ class Survey:
     """Where the database goes, and what is in its way.
 
     `config_dir` is set if an existing database has its configuration outside the data directory.
-    `occupied` are the standbys whose data is replaced. `units` and `changes` keep the system from
+    `occupied` are the standbys whose data is replaced. `units` and `files` keep the system from
     starting a server on the same port or directory. `settings` are kept from an existing database.
-    `port_changes` let Debian's `psql` and other clients find it on every node.
+    `port_changes` let Debian's `psql` and other clients find it on every node. `closed` is the
+    agent's parameter. `check_node` reports the databases that a new node of the service would stop.
     """
 
     bin_dir: str
@@ -41,8 +44,11 @@ class Survey:
     config_dir: str
     occupied: tuple[str, ...]
     units: tuple[str, ...]
+    files: tuple[OwnFile, ...]
     changes: tuple[tuple[str, HostChange], ...]
     port: str
+    closed: str
+    check_node: Callable[[str], None]
     settings: Mapping[str, str]
     port_changes: tuple[tuple[str, HostChange], ...]
 
@@ -83,27 +89,54 @@ def survey(job: Job) -> Survey:
     rivals = {node: _find_rivals(host, data_dir, port) for node, host in hosts.items()}
     instances = sorted({"-".join(one.split("/")[-2:]) for each in rivals.values() for one in each})
     units = [f"postgresql@{instance}" for instance in instances]
-    changes: list[tuple[str, HostChange]] = [
-        (node, WriteFile(path=f"{folder}/start.conf", text="manual\n"))
+    files = [
+        OwnFile(node, f"{folder}/start.conf", "manual\n", outdated="auto\n")
         for node, folders in rivals.items()
         for folder in folders
         if _is_started_at_boot(hosts[node], folder)
     ]
+    changes: list[tuple[str, HostChange]] = []
     if source and election in hosts[source].paths:
         # An earlier service left it, and the agent would wait for the votes of that one's nodes.
         changes.append((source, RunProgram(argv=("rm", "-f", election), user="postgres")))
     changes += ((source, each) for each in existing.copies)
+    if family != "debian":
+        units = ["postgresql", f"postgresql-{version}"]
+    check_node = partial(_check_node, job, hosts, data_dir, units)
+    for node in () if job.is_configured else job.nodes:
+        check_node(node)
     return Survey(
         bin_dir=bin_dir,
         data_dir=data_dir,
         config_dir=config_dir,
         occupied=occupied,
-        units=tuple(units if family == "debian" else ("postgresql", f"postgresql-{version}")),
+        units=tuple(units),
+        files=tuple(files),
         changes=tuple(changes),
         port=port,
+        closed=existing.closed,
+        check_node=check_node,
         settings=existing.settings,
         port_changes=tuple(_port_changes(hosts, data_dir, port)) if source else (),
     )
+
+
+def _check_node(
+    job: Job, hosts: Mapping[str, HostInspected], data_dir: str, units: list[str], node: str
+) -> None:
+    """Check the servers of those `units` that have another directory than the service."""
+    folders = {
+        x: f"/var/lib/pgsql{x.removeprefix('postgresql').replace('-', '/')}/data"
+        for x in units
+        if "@" not in x
+    }
+    at_boot = []
+    for folder, settings in _debian_instances(hosts[node]).items():
+        unit = f"postgresql@{'-'.join(folder.split('/')[-2:])}"
+        folders[unit] = settings.get("data_directory", data_dir)
+        at_boot += [unit] * _is_started_at_boot(hosts[node], folder)
+    if others := {x: folder for x, folder in folders.items() if x in units and folder != data_dir}:
+        check_other_servers(job, node, others, at_boot)
 
 
 def _check_locale(job: Job, locale: str) -> None:
@@ -142,7 +175,7 @@ def _find_programs(job: Job, version: str) -> tuple[str, str, str]:
     """Return the programs' directory, which all nodes must have, their version, and the family."""
     given = job.answers["bin-dir"].rstrip("/")
     patterns = tuple(f"{folder}/initdb" for folder in ((given,) if given else _BIN_DIRS))
-    hosts = job.inspect(InspectHost(paths=patterns))
+    hosts = job.inspect(InspectHost(paths=patterns, programs=("openssl",)))
     installed = [node for node, host in hosts.items() if host.paths]
     first = job.answers["from"] if version else next(iter(installed), job.nodes[0])
     versions = {}
@@ -161,6 +194,9 @@ def _find_programs(job: Job, version: str) -> tuple[str, str, str]:
             package = f"postgresql-{version}" if version else "postgresql"
             server = "postgresql-server"
             report_missing(job, node, host, what, debian=package, redhat=server, suse=server)
+        # Debian's package depends on it. The agent makes the key for TLS with it.
+        if host.family != "debian" and "openssl" not in host.programs and not job.is_configured:
+            report_missing(job, node, host, "openssl", "openssl")
     job.request.findings.stop_if_errors()
     return bin_dir, version, hosts[first].family
 

@@ -25,7 +25,12 @@ from paceline.commands.service.recipe import Job
 from paceline.model.errors import refusal
 from paceline.model.postgresql.attributes import AGENT
 from paceline.model.postgresql.guarantee import Mode
-from paceline.model.postgresql.own_settings import find_conflict, parse_rules, parse_settings
+from paceline.model.postgresql.own_settings import (
+    find_conflict,
+    parse_rules,
+    parse_settings,
+    turns_tls_off,
+)
 from paceline.model.rights import Right
 from paceline.model.secrecy.secret_names import secret_values
 from paceline.model.temporary_change import Purpose
@@ -93,6 +98,8 @@ def _check(job: Job, database: Database, values: Mapping[str, str]) -> None:
         raise refusal("invalid-setting", f"{error}; nothing was changed") from error
     if why := find_conflict(settings, is_synchronous=database.policy.mode is not Mode.ASYNCHRONOUS):
         raise refusal("invalid-setting", f"{why}; nothing was changed")
+    if turns_tls_off(settings) and not turns_tls_off(own_settings(database)[0]):
+        raise refusal("invalid-setting", "replication needs ssl=on; nothing was changed")
     if not database.running and settings.items() - own_settings(database)[0].items():
         advice = f"  Start it first: {job.request.program} service start {job.name}"
         raise refusal(
@@ -136,8 +143,8 @@ def check_release(job: Job, database: Database) -> None:
         )
 
 
-def check_agents_know(job: Job, options: Sequence[str]) -> None:
-    """Report each node whose agent lacks the parameter for one of these options."""
+def check_agents_know(job: Job, options: Sequence[str], purpose: str = "") -> None:
+    """Report each node whose agent lacks the parameter for one of these options, or a `purpose`."""
     for node in job.nodes if options else ():
         text = job.hosts.query(
             node, RunProgram(argv=("crm_resource", "--show-metadata", AGENT))
@@ -145,7 +152,8 @@ def check_agents_know(job: Job, options: Sequence[str]) -> None:
         if unknown := [f"--{x}" for x in options if f'name="{x.replace("-", "_")}"' not in text]:
             job.error(
                 "old-release",
-                f"the agent on {node} is of an older release, which lacks {', '.join(unknown)}",
+                f"the agent on {node} is of an older release, which lacks "
+                + (purpose or ", ".join(unknown)),
                 f"To see the nodes' releases: {job.request.program} upgrade status",
             )
 
