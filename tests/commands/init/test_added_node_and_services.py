@@ -6,10 +6,11 @@ from types import SimpleNamespace
 
 import pytest
 from tests.commands.examples.example_cluster import ExampleCluster
-from tests.commands.service.hosts_with_servers import install
+from tests.commands.service.hosts_with_servers import DISK, install
 
 from paceline.commands.init import command, summary
 from paceline.commands.request.steps import StepResult
+from paceline.ports.host_calls import DiskState, PathKind, PathState
 from paceline.ports.node_calls import Service
 
 WEB = "paceline service add web --address 192.168.222.30/24"
@@ -57,6 +58,17 @@ def test_service_with_its_own_nodes_is_kept_off_the_new_one(cluster: Cluster) ->
     cluster.run(ADD)
     assert "location-web-node4" in cluster.run("paceline constraint --full")
     assert cluster.new.system.units["apache2"].is_active
+
+
+@pytest.mark.safety("0.8.0")
+def test_service_is_kept_off_a_new_node_with_another_disk(cluster: Cluster) -> None:
+    for host in cluster.network.nodes.values():
+        host.system.disks[DISK] = DiskState(content="xfs", uuid="2" if host is cluster.new else "1")
+        host.system.paths[DISK] = PathState(kind=PathKind.BLOCK_DEVICE)
+    cluster.run(f"{WEB} --device {DISK} --directory /srv/uploads --without-fencing")
+    assert f"kept off node4: {DISK} on node4 is not the service's disk" in cluster.run(ADD)
+    assert "location-web-node4" in cluster.run("paceline constraint --full")
+    assert "nodes=node1,node2" in cluster.run("paceline resource config web")
 
 
 def test_examination_that_is_under_way_is_waited_for_and_is_no_threat(cluster: Cluster) -> None:

@@ -116,6 +116,19 @@ def test_service_is_not_ready_once_fencing_ends_but_still_moves(fenced):
     assert "warning: two nodes can write to" in fenced.run(VERIFY)
 
 
+def test_applied_file_cannot_take_the_fencing_away(fenced):
+    fenced.run(UNIT)
+    text = fenced.run("paceline cluster export")
+    assert "stonith-enabled=true" in text
+    text = text.replace("stonith-enabled=true", "stonith-enabled=false")
+    fenced.files.write("saved", text)
+    assert "two nodes can write to" in fenced.refused("paceline cluster apply saved --force")
+    fenced.files.write(
+        "saved", text.replace("unit=redis-server", "unit=redis-server without-fencing=yes")
+    )
+    fenced.run("paceline cluster apply saved --force")
+
+
 def test_disk_is_mounted_by_a_lasting_name_and_every_start_gets_its_uuid(fenced):
     starts, plain = [], fenced.replicas.agent
     fenced.replicas.agent = lambda x: (starts.append(x.action), plain(x))[1]

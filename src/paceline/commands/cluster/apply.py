@@ -15,6 +15,7 @@ from paceline.cib.edit.resources import find_resource, is_stonith
 from paceline.cib.edit.service_maintenance import is_commanded, mark_commanded
 from paceline.cib.edit.temporary import META
 from paceline.cib.nvsets import set_values, update_first_set
+from paceline.cib.options.service_meta import SERVICE
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.parse.legacy_syntax import UPGRADED, has_old_words, in_todays_words, upgrade
 from paceline.cib.tree import Element, find_section, parse_cib, serialize
@@ -224,6 +225,10 @@ def apply(request: Request, ports: Ports) -> Outcome:
     going = _going(found) if ports.cib.is_live else []
     removals = _removal_lines(ports, snapshot, going)
     request.progress("\n".join((*difference_lines(found), *removals)))
+    if ports.cib.is_live and SERVICE.encode() in (document := serialize(wanted)):
+        from paceline.commands.service.disk_fencing import check_applied  # loads slowly
+
+        check_applied(request, ports, document)
     stops_first = going and not request.has("dry-run")
     if stops_first:  # Otherwise the push finds these mistakes.
         from paceline.commands.service.edited import check_edits  # the recipes load slowly
