@@ -144,7 +144,7 @@ def check_disk(job: Job, directory: str) -> Disk:
 
 def _check_drbd(job: Job, disk: Disk) -> tuple[Disk, dict[str, DiskState]]:
     """Return the disk with its device, and what its backing disks hold."""
-    name, states = disk.drbd, {}
+    name, states = disk.drbd, dict[str, DiskState]()
     if name.startswith("-") or name == "all":
         raise refusal("invalid-answer", f"--drbd: '{name}' is not the name of a DRBD resource")
     for node, host in job.inspect(InspectHost(programs=("drbdadm",), units=("drbd",))).items():
