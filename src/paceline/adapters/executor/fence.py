@@ -10,6 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from paceline.adapters.executor.environment import OPERATION_VARIABLE
+from paceline.adapters.executor.fence_ipmi import hide_ipmi_secrets
 from paceline.adapters.executor.fence_plugins import PROGRAM, PROGRAM_IN_WORDS, PluginCall
 from paceline.adapters.process.spawn import OUTPUT_BYTES_MAX, Command
 from paceline.model.identifiers import NodeName
@@ -66,12 +67,13 @@ def fence_command(
 
     Raises PluginCallError.
     """
+    call = hide_ipmi_secrets(path.name, agent_options(task, dict(parameters)))
     command = Command(
-        argv=(str(path),),
-        environment={**base, **_AS_FENCER, OPERATION_VARIABLE: operation_id},
+        argv=(*call.launcher, str(path)),
+        environment={**base, **call.environment, **_AS_FENCER, OPERATION_VARIABLE: operation_id},
         timeout_ms=timeout_ms,
         name=f"{path.name}_{task}_{target or 'device'}",
-        input=_input(agent_options(task, dict(parameters))),
+        input=_input(call.options),
         output_bytes_max=LIST_BYTES_MAX if task == "list" else OUTPUT_BYTES_MAX,
         prints_data=task in ("list", "metadata"),
     )
