@@ -296,6 +296,13 @@ def test_device_that_fails_from_the_node_that_needs_it_is_a_problem(is_off, code
     assert [each.code for each in problems_of([{}, {"device_faults": (fault,)}])] == [code]
 
 
+def test_device_that_does_not_know_the_plug_leads_to_the_host_map() -> None:
+    reason = "Failed: Unable to obtain correct plug status or plug is not available"
+    fault = DeviceFault(device="power", target="n1", reason=reason)
+    (problem,) = problems_of([{}, {"device_faults": (fault,)}])
+    assert "put n1:PLUG into pcmk_host_map" in problem.remedies[0].text
+
+
 @pytest.mark.parametrize(("nodes", "can_fence"), [(2, False), (3, True)])
 def test_node_is_unfenceable_once_no_other_can_use_its_device(nodes, can_fence) -> None:
     report = NodeReport(node="n2", device_faults=(DeviceFault(device="power", target="n1"),))

@@ -40,13 +40,14 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.edit import edit_cib, read_cib
 from paceline.commands.request.output_format import JSON, as_json, output_format, wants_json
-from paceline.commands.request.watchdog import own_watchdog_ms
+from paceline.commands.request.watchdog import own_watchdog_ms, runs_diskless_sbd
 from paceline.display.configuration.commands import property_commands
 from paceline.display.configuration.option_records import defined_options, described_options
 from paceline.display.configuration.resource_records import set_records
 from paceline.display.configuration.resources import quote, set_lines
 from paceline.model.corosync.watchdog_times import configured_ring_ms, why_too_short
 from paceline.model.errors import InvalidRequestError
+from paceline.model.host.sbd_devices import DISKLESS, DISKLESS_FIX
 from paceline.model.rights import Right
 
 _NO_WATCHDOG = (
@@ -159,7 +160,10 @@ def _check_watchdog_timeout(request: Request, ports: Ports, name: str, value: st
         request.findings.add(bad_value(name, value, TIME_INTERVAL))
         return
     own_ms = own_watchdog_ms(ports) if timeout_ms else 0
-    if timeout_ms and not own_ms:
+    if timeout_ms and not own_ms and runs_diskless_sbd(ports):
+        advice = "\n    ".join(("  Use Paceline's own watchdog fencing:", *DISKLESS_FIX))
+        request.findings.error("diskless-sbd", f"{name} cannot be set: {DISKLESS}", advice=advice)
+    elif timeout_ms and not own_ms:
         request.findings.error(
             "watchdog-without-sbd",
             f"{name} can only be unset or set to 0 while SBD is disabled",

@@ -12,6 +12,7 @@ from paceline.cib.fencing.ability import Obstacle, device_faults, find_unfenceab
 from paceline.cib.fencing.devices import FenceDevice, levels_for, read_devices, usable_by
 from paceline.cib.fencing.paused_guests import Exposure, find_exposure
 from paceline.cib.parse.option_names import FENCE_TESTS
+from paceline.display.diagnosis.fencing import may_be_wrong_plug
 from paceline.display.paused_guests import protection_remedies, why_unprotected
 from paceline.display.problems import names_are, names_text
 from paceline.display.status.last_fenced import last_fenced_of, overdue_text
@@ -149,7 +150,7 @@ def _device_faults(known: Known) -> Iterator[Problem]:
                     title=f"{member} cannot use {device.id} to fence {name}",
                     cause=f"The device does not tell {member} the power status of {name}.",
                     evidence=(fault.reason,),
-                    remedies=_reach_device(member, device.id),
+                    remedies=_reach_device(member, device, name, fault.reason),
                     since_ms=fault.since_ms,
                     caused_by=(
                         problem_id("unfenceable", name),
@@ -158,9 +159,16 @@ def _device_faults(known: Known) -> Iterator[Problem]:
                 )
 
 
-def _reach_device(member: str, device: str) -> tuple[Remedy, ...]:
+def _reach_device(member: str, device: FenceDevice, target: str, reason: str) -> tuple[Remedy, ...]:
+    show = join(("pcs", "stonith", "config", device.id))
     text = f"Check the network from {member} to the device, and its login"
-    return (Remedy(text=text, command=join(("pcs", "stonith", "config", device))),)
+    if may_be_wrong_plug(device.agent_type, reason):
+        text = (
+            f"Check that the device knows a machine '{device.plug_of(target)}'. If {target} has "
+            f"another name or a number there, put {target}:PLUG into pcmk_host_map. Otherwise, "
+            f"check the network from {member} and the login"
+        )
+    return (Remedy(text=text, command=show),)
 
 
 def _plug_off(known: Known, device: FenceDevice, name: str, since_ms: int) -> Problem:

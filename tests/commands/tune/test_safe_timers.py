@@ -352,6 +352,17 @@ def test_sbd_enable_and_doctor_warn_of_fewer_than_three_devices(count: int) -> N
     assert ("resets every node" in cluster.pcs("doctor")[1]) is (count < 3)
 
 
+@pytest.mark.parametrize("line", ["doctor", "property set stonith-watchdog-timeout=24s"])
+def test_running_sbd_without_a_disk_is_named_with_the_way_to_watchdogs(line: str) -> None:
+    cluster = guarded(reset_s=0, fencing_s=0)
+    for node in cluster.network.nodes.values():
+        node.files[FileName.SBD_CONFIG] = b"SBD_DEVICE=\n"
+        node.active[Service.SBD] = True
+    status, out, err = cluster.pcs(line)
+    assert (status, "sbd without a disk is not supported" in out + err) == (1, True)
+    assert "stonith sbd disable" in out + err
+
+
 def test_doctor_finds_a_node_that_would_not_read_its_sbd_message() -> None:
     cluster = Cluster()
     device = b'<resources><primitive id="pill" class="stonith" type="fence_sbd"/></resources>'

@@ -13,7 +13,7 @@ from paceline.model.corosync.ring_timers import (
     unfenced_warning,
 )
 from paceline.model.corosync.watchdog_times import configured_ring_ms, why_too_short
-from paceline.model.host.sbd_devices import few_devices_warning
+from paceline.model.host.sbd_devices import DISKLESS, DISKLESS_FIX, few_devices_warning
 from paceline.model.host.watchdog_devices import NO_WAY_OUT, find_backup, find_device
 from paceline.model.host.watchdog_drivers import SHORTENED_S_MAX, driver_of
 from paceline.ports.node_calls import NodeFacts, SbdRead, Service
@@ -83,7 +83,7 @@ def check_watchdog_device(facts: NodeFacts) -> Iterator[Check]:
 
 
 def check_sbd(name: str, facts: NodeFacts, sbd: SbdRead, *, is_relied_on: bool) -> Iterator[Check]:
-    """Report too few devices, and an sbd that does not run although a fence device needs it."""
+    """Report no or too few devices, and a stopped sbd that a fence device needs."""
     if is_relied_on and facts.is_active(Service.PACELINE) and not sbd.is_running:
         restart = f"pcs cluster stop {name}; pcs cluster start {name}"
         yield Check(
@@ -93,5 +93,7 @@ def check_sbd(name: str, facts: NodeFacts, sbd: SbdRead, *, is_relied_on: bool) 
             "still running",
             fix=(restart,) if sbd.is_enabled else ("pcs stonith sbd enable device=...", restart),
         )
+    if sbd.is_running and sbd.device_count == 0:
+        yield Check(what="sbd", state=State.BROKEN, detail=DISKLESS, fix=DISKLESS_FIX)
     if (sbd.is_enabled or sbd.is_running) and (warning := few_devices_warning(sbd.device_count)):
         yield Check(what="sbd", state=State.WARNING, detail=warning)

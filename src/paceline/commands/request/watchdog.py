@@ -1,8 +1,10 @@
-"""Ask this node's daemon about watchdogs: its own, and those that count as fencing."""
+"""Ask this node about watchdogs: who feeds its own, and which count as fencing."""
 
 from paceline.commands.request.contract import Ports
 from paceline.model.errors import UnreachableError
+from paceline.model.host.sbd_devices import devices_in, parse
 from paceline.ports.daemon import Daemon
+from paceline.ports.node_calls import FileName, Service
 
 
 def own_watchdog_ms(ports: Ports) -> int:
@@ -14,6 +16,17 @@ def own_watchdog_ms(ports: Ports) -> int:
     except UnreachableError:
         return 0
     return int(word) if word.isdecimal() else 0
+
+
+def runs_diskless_sbd(ports: Ports) -> bool:
+    """Return whether sbd runs on this node without a disk."""
+    if not ports.cib.is_live:
+        return False
+    node = ports.open_node()
+    if node.services.states((Service.SBD,))[0].active != "active":
+        return False
+    settings = (node.files.read(FileName.SBD_CONFIG) or b"").decode(errors="replace")
+    return not devices_in(parse(settings))
 
 
 def watched_nodes(daemon: Daemon) -> list[str]:

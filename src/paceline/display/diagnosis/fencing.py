@@ -121,6 +121,13 @@ def device_advice(
     return kind, line, ADVICE[kind](replace(case, line=line))
 
 
+def may_be_wrong_plug(agent: str, line: str) -> bool:
+    """Return whether an agent's error can mean that its device does not know the plug."""
+    # A BMC has no plugs, and its agent reports a refused login as a missing status.
+    is_bmc = re.search("ipmi|ilo[3-9]$|idrac$|imm$", agent)
+    return bool(re.search(_NO_PLUG, line)) or (_NO_STATUS in line and not is_bmc)
+
+
 def _symptom(
     case: Case, lines: Sequence[str], exec_ms: int, target: str
 ) -> tuple[FailureKind, str]:
@@ -143,8 +150,6 @@ def _symptom(
         return FailureKind.UNKNOWN, lines[-1] if lines else ""
     if exec_ms > REFUSAL_MS_MAX:
         return FailureKind.UNREACHABLE, line
-    # A BMC has no plugs, and its agent reports a refused login as a missing status.
-    is_bmc = re.search("ipmi|ilo[3-9]$|idrac$|imm$", case.agent)
     has_plug = target or any(each in case.parameters for each in ("plug", "port"))
-    is_plug = _NO_STATUS in line and has_plug and not is_bmc
+    is_plug = has_plug and may_be_wrong_plug(case.agent, line)
     return FailureKind.WRONG_PLUG if is_plug else FailureKind.LOGIN_FAILED, line

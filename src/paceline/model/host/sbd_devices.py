@@ -6,6 +6,13 @@ MAGIC = b"SBD_SBD_"
 """How an sbd device begins. blkid does not know it."""
 DEVICES_SAFE = 3
 """Without its Pacemaker watcher, sbd resets a node that loses half of its devices: sbd(8)."""
+DISKLESS = "sbd without a disk is not supported: it fences nothing, and occupies the watchdog"
+DISKLESS_FIX = (
+    "pcs stonith sbd disable",
+    "pcs cluster stop --all; pcs cluster start --all",
+    "paceline init NODE... --fencing watchdog",
+)
+"""sbd stops only together with Corosync, so the cluster must restart."""
 
 
 def parse(text: str) -> dict[str, str]:
