@@ -60,6 +60,7 @@ def check_healthy(node: Member) -> None:
 @pytest.mark.expects("node loss")
 def test_init_sets_up_sbd_and_its_fencing_test_resets_the_machine(lab: Lab) -> None:
     sbd = f"--fencing sbd --watchdog {SOFTDOG} --sbd-disks /dev/vdb --overwrite-disks"
+    sbd += " --reset-on-disk-outage"
     said = done(lab.nodes[0], f"paceline init worker1 worker2 {LOGIN} {sbd} --test-fencing 2>&1")
     print(said)
     assert "worker2: fencing works" in said

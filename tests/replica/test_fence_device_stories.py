@@ -11,7 +11,7 @@ from paceline.model.operation import FenceOperation, FenceResult
 from paceline.model.status import OperationOutcome
 from paceline.replica.events import Departure, FenceDelayOver, FenceFinished
 from paceline.replica.log.entries import AttributesSet, FenceReported, FenceWanted, Flight
-from paceline.replica.member.fencing.delays import TWO_NODE_DELAY_MS
+from paceline.replica.member.fencing.delays import LEAD_MS
 from paceline.replica.member.fencing.power_on import Owed, PowerReturns
 from paceline.replica.member.fencing.run import FenceRun, Life
 from paceline.replica.member.fencing.steps import steps_of
@@ -72,7 +72,7 @@ def test_delays_of_device_and_plan_add_up_and_do_not_apply_to_switching_on(
 @pytest.mark.parametrize(
     ("names", "survivors", "why", "task", "parameters", "expected"),
     [
-        (NAMES[:2], ["worker2"], Departure.NODE_DOWN, "reboot", {}, [TWO_NODE_DELAY_MS]),
+        (NAMES[:2], ["worker2"], Departure.NODE_DOWN, "reboot", {}, [LEAD_MS]),
         (NAMES[:2], ["worker1"], Departure.NODE_DOWN, "reboot", {}, []),
         (NAMES[:2], ["worker2"], Departure.PROCESS_DOWN, "reboot", {}, []),
         (NAMES[:2], ["worker2"], Departure.NODE_DOWN, "on", {}, []),

@@ -106,13 +106,25 @@ def test_question_has_the_timeout_of_the_command(parameters, expected_s):
     assert question.timeout_ms == expected_s * 1000
 
 
-@pytest.mark.parametrize(("delay_s", "expected_s"), [(15, 15), (3, 6)])
+@pytest.mark.parametrize(("delay_s", "expected_s"), [(30, 30), (15, 24), (3, 24)])
 def test_priority_delay_keeps_a_lead_over_the_default_delay_of_the_other_node(delay_s, expected_s):
     bmc = device("bmc", "fence_ipmilan", pcmk_host_list="worker1 worker2")
     bus = fencing(bmc, names=NAMES[:2], priority_fencing_delay=f"{delay_s}s")
     bus.lose("worker2")
     bus.plan(replace(fence(1, "worker2"), fencing_delay_ms=delay_s * 1000))
     assert waits(bus) == [expected_s * 1000]
+
+
+@pytest.mark.parametrize(("release", "expected_s"), [("0.7.0", 36), (None, 12)])
+def test_second_node_comes_after_the_priority_delay_of_another_release(release, expected_s):
+    bmc = device("bmc", "fence_ipmilan", pcmk_host_list="worker1 worker2")
+    bus = fencing(bmc, names=NAMES[:2], priority_fencing_delay="15s")
+    bus.lose("worker1")
+    nodes = bus.replica("worker2")._state.nodes
+    for name, version in (("worker1", release or "0.8.0"), ("worker2", "0.8.0")):
+        nodes.put(name, replace(nodes.get(name), version=version))
+    bus.plan(fence(1, "worker1"))
+    assert waits(bus, "worker2") == [expected_s * 1000]
 
 
 def test_next_device_is_used_at_once_if_it_answers():
@@ -297,16 +309,14 @@ def test_next_level_is_asked_after_a_command_has_failed(now, expected):
 @pytest.mark.parametrize(
     ("first", "for_worker2", "expected_ms"),
     [
-        ((), {}, 3000),
+        ((), {}, 12_000),
         ((), {"pcmk_delay_base": "4s"}, 0),
         ((), {"delay": "4"}, 0),
-        ((), {"pcmk_delay_max": "4s"}, 3000),
-        ((KDUMP,), {}, 3000),
+        ((), {"pcmk_delay_max": "4s"}, 12_000),
+        ((KDUMP,), {}, 12_000),
     ],
 )
-def test_default_delay_suits_the_bmc_and_never_shortens_a_configured_lead(
-    first, for_worker2, expected_ms
-):
+def test_default_delay_never_shortens_a_configured_lead(first, for_worker2, expected_ms):
     bus = fencing(
         *first,
         device("bmc1", "fence_ipmilan", pcmk_host_list="worker1"),
@@ -316,7 +326,7 @@ def test_default_delay_suits_the_bmc_and_never_shortens_a_configured_lead(
     bus.lose("worker1")
     bus.plan(fence(1, "worker1"))
     waited_ms = 0
-    while not asked(bus, "worker2") and waited_ms < 10_000:
+    while not asked(bus, "worker2") and waited_ms < 20_000:
         bus.tick(500)
         waited_ms += 500
     assert waited_ms == expected_ms

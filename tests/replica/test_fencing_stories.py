@@ -10,7 +10,7 @@ from paceline.model.identifiers import NodeName
 from paceline.model.operation import FenceOperation
 from paceline.replica.effects import EXIT_STAYS_DOWN
 from paceline.replica.events import Departure, InboxEmpty, LoopStalled
-from paceline.replica.member.fencing.delays import TWO_NODE_DELAY_MS
+from paceline.replica.member.fencing.delays import LEAD_MS
 from paceline.replica.member.fencing.summary import devices_ms
 from paceline.replica.requests import (
     ConfirmOff,
@@ -118,7 +118,7 @@ def test_higher_of_two_nodes_waits_before_it_shoots_when_no_delay_is_configured(
     bus.regroup(["worker1"], ["worker2"])
     bus.settle()
     assert [wait.delay_ms for wait in bus["worker1"].fence_waits] == []
-    assert [wait.delay_ms for wait in bus["worker2"].fence_waits] == [1000]
+    assert [wait.delay_ms for wait in bus["worker2"].fence_waits] == [12_000]
 
 
 @pytest.mark.parametrize(("status", "tasks"), [(2, ["reboot"]), (0, [])])
@@ -128,7 +128,9 @@ def test_race_delay_ends_only_if_the_device_reports_the_target_off(
     bus = two_nodes(fence_agent=lambda x: None)
     bus.answer_question = lambda x: status
     bus.do_waits_last = True
-    delay = b'<instance_attributes id="d"><nvpair id="d1" name="pcmk_delay_base" value="9s"/>'
+    delay = (
+        b'<instance_attributes id="d"><nvpair id="d1" name="pcmk_delay_base" value="worker1:9s"/>'
+    )
     device = DEVICE.replace(b"</primitive>", delay + b"</instance_attributes></primitive>")
     change = configure(bus, "worker1")
     delayed = change.configuration.replace(DEVICE, device)
@@ -158,7 +160,7 @@ def test_failed_fencing_is_tried_again_with_growing_delay_and_blocks_recovery() 
         while len(bus["worker2"].fences) == tried:
             bus.tick(500)
         waits.append(bus.now_ms - began_ms)
-    assert waits == [1000, 2000, 3000]
+    assert waits == [12_000, 13_000, 14_000]
     assert len(bus["worker2"].executed) == before
     assert bus.replica("worker2").status().fencing[-1].state == "failed"
 
@@ -369,7 +371,7 @@ def failing_device(bus: Bus) -> None:
     bus.do_waits_last = True
     bus.crash("worker1")
     bus.settle()
-    bus.tick(20_000)
+    bus.tick(80_000)
 
 
 def test_order_by_hand_does_not_wait_as_tries_after_failures_do() -> None:
@@ -406,7 +408,7 @@ def test_mended_device_is_tried_at_once() -> None:
     document = change.configuration.replace(DEVICE, mended)
     bus.ask("worker2", msgspec.structs.replace(change, configuration=document))
     bus.settle()
-    bus.tick(TWO_NODE_DELAY_MS)
+    bus.tick(LEAD_MS)
     assert bus.replica("worker2").status().nodes[0].is_fenced
 
 

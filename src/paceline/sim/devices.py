@@ -99,6 +99,8 @@ class FenceDevices:
         """The machines whose BMCs have lost power with them."""
         self.cut_off: set[NodeName] = set()
         """The machines that reach no device, because their own cable is out."""
+        self.unreachable: tuple[str, ...] = ()
+        """The devices that no machine reaches."""
         self.retry_gaps_ms = RETRY_GAPS_MS["ipmitool"]
         self.ledger: list[LedgerEntry] = []
         self.lied_about: set[NodeName] = set()
@@ -148,7 +150,8 @@ class FenceDevices:
     def _is_reachable(self, entry: LedgerEntry) -> bool:
         if entry.task == "metadata" or self.runs_sbd is not None:
             return True
-        return self.is_connected(entry.executor, entry.target)
+        is_there = entry.device not in self.unreachable
+        return is_there and self.is_connected(entry.executor, entry.target)
 
     def is_connected(self, executor: NodeName, target: NodeName) -> bool:
         """Say whether a node can reach the device of another."""

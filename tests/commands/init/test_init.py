@@ -32,6 +32,7 @@ IPMI = f"{INIT} --fencing ipmi --fence-address node1=bmc1,node2=bmc2 {LOGIN}"
 VMWARE = f"{INIT} --fence-address vcenter {LOGIN}"
 UUIDS = {f"node{n}": f"564d000{n}-1122-3344-5566-778899aabbcc" for n in (1, 2, 4)}
 DISK = "/dev/disk/by-id/scsi-sbd"
+RISK = "--reset-on-disk-outage"
 
 
 class Bare(ExampleCluster):
@@ -112,7 +113,7 @@ def test_bmcs_are_found_and_their_passwords_stay_out_of_the_configuration(bare):
     screen = bare(f"{INIT} {LOGIN}")
     assert steps(screen)[-2:] == [
         "pcs stonith create fence-node1 fence_ipmilan ip=10.0.0.1 lanplus=1 username=admin "
-        "password=lrm:// pcmk_host_list=node1 pcmk_delay_base=node1:5s",
+        "password=lrm:// pcmk_host_list=node1 pcmk_delay_base=node1:12s",
         "pcs stonith create fence-node2 fence_ipmilan ip=10.0.0.2 lanplus=1 username=admin "
         "password=lrm:// pcmk_host_list=node2",
     ]
@@ -126,12 +127,39 @@ def test_bmcs_are_found_and_their_passwords_stay_out_of_the_configuration(bare):
 
 
 def test_dry_run_prints_the_steps_of_the_real_run_and_leaves_no_token(bare):
+    bare.host.resolves["bmc2"] = bare.host.addresses[:1]
     planned = steps(bare(f"{IPMI} --test-fencing --dry-run"))
     assert bare.is_untouched
     # Only a test can tell the delay.
     measured = "pcs stonith update fence-node1 pcmk_delay_base=node1:2200ms"
     assert steps(bare(f"{IPMI} --test-fencing")) == [*planned, measured]
     assert planned[-1] == "pcs stonith test node2 --yes"
+
+
+def test_measurement_shortens_no_delay_of_a_device_behind_a_router(bare):
+    bare.host.resolves["bmc2"] = ("198.51.100.7",)
+    screen = bare(f"{IPMI} --test-fencing")
+    assert "The delay stays at 12 s, because fence-node2 is not in a network of node1" in screen
+    assert "node1:12s" in bare("cluster cib")
+
+
+def test_measurement_of_the_other_device_shortens_no_delay(bare):
+    bare.host.resolves |= dict.fromkeys(("bmc1", "bmc2"), bare.host.addresses[:1])
+    bare(f"{IPMI.replace('init node1 node2', 'init node2 node1')} --test-fencing")
+    assert "node2:12s" in bare("cluster cib")
+
+
+@pytest.mark.parametrize(("asked", "stored"), [(0, "2200ms"), (5, "5000ms"), (20, "20s")])
+def test_delay_that_is_asked_for_is_not_shorter_than_the_measured_one(bare, asked, stored):
+    bare.host.resolves["bmc2"] = bare.host.addresses[:1]
+    bare(f"{IPMI} --test-fencing --fence-delay {asked}")
+    assert f"node1:{stored}" in bare("cluster cib")
+
+
+def test_witness_that_is_added_later_ends_the_delay(bare):
+    bare(IPMI)
+    bare(f"{INIT} --qdevice arbiter")
+    assert "pcmk_delay_base" not in bare("cluster cib")
 
 
 def test_second_run_does_nothing(bare):
@@ -203,6 +231,7 @@ def test_early_mistake_changes_nothing(bare, line, error):
         (IPMI.replace(",node2=bmc2", ""), "--fence-address names no BMC for node2"),
         (IPMI.replace("node2=", "node9="), "'node9=bmc2' is not NODE=VALUE"),
         (IPMI.replace("=bmc2", "=bmc2:0"), "Invalid port number"),
+        (f"{IPMI} --fence-delay 5", "--fence-delay 5 needs a measurement"),
         (f"{IPMI} --fence-delay soon", "--fence-delay: use 0 to 120 seconds"),
         (f"{IPMI} --test-fencing=maybe", "'maybe' is neither yes nor no"),
         (INIT, "--fencing ipmi|redfish"),
@@ -321,15 +350,34 @@ def test_sbd_overwrites_only_an_empty_shared_disk_with_consent(bare, second, opt
         (disk,),
         (replace(disk, **second),),
     )
-    assert error in bare(f"{INIT} --fencing sbd --sbd-disks {DISK} {options}", 1)
+    assert error in bare(f"{INIT} --fencing sbd --sbd-disks {DISK} {RISK} {options}", 1)
     assert (bare.host.disks[DISK], bare.has_cluster) == ("", False)
+
+
+def share_disks(bare, count):
+    bare.give(watchdog="/dev/watchdog")
+    paths = [DISK, f"{DISK}2", f"{DISK}3"][:count]
+    for name in NODES:
+        bare.hosts[name].hardware.disks = tuple(Disk(path=x, size=1 << 24) for x in paths)
+    return f"--sbd-disks {','.join(paths)} --overwrite-disks"
+
+
+@pytest.mark.parametrize("count", [1, 2])
+def test_sbd_with_fewer_than_three_disks_is_refused_for_a_witness(bare, count):
+    screen = bare(f"{INIT} {share_disks(bare, count)}", 1)
+    assert "paceline init node1 node2 --qdevice HOST --fencing watchdog" in screen
+    assert (RISK in screen, bare.host.disks[DISK], bare.has_cluster) == (True, "", False)
+
+
+def test_sbd_with_three_disks_needs_no_option(bare):
+    assert "stonith sbd enable" in bare(f"{INIT} {share_disks(bare, 3)} --dry-run")
 
 
 def test_sbd_is_suggested_and_enabled_before_the_cluster_starts(bare):
     bare.give(watchdog="/dev/watchdog")
     for name in NODES:
         bare.hosts[name].hardware.disks = (Disk(path=DISK, size=1 << 24),)
-    done = steps(bare(f"{INIT} --sbd-disks {DISK} --overwrite-disks"))
+    done = steps(bare(f"{INIT} --sbd-disks {DISK} --overwrite-disks {RISK}"))
     assert [" ".join(step.split()[1:4]) for step in done[-5:]] == [
         "stonith sbd device", "cluster setup cluster-node1", "stonith sbd enable",
         "cluster start --all", "stonith create fence-sbd",
@@ -369,6 +417,17 @@ def test_slips_on_a_terminal_are_asked_again(bare):
     assert "physical servers with a BMC" in terminal.screen
     assert "ip=bmc1" in terminal.screen
     assert "loses power takes its BMC with it" in terminal.screen
+
+
+@pytest.mark.parametrize(("count", "proposed"), [(1, "watchdog"), (3, "sbd")])
+def test_terminal_proposes_a_witness_unless_there_are_three_disks(bare, count, proposed):
+    share_disks(bare, count)
+    terminal = Typist("", "arbiter" if count == 1 else "", "y")
+    session = Session(program="paceline", user="root", cwd="/", environment={}, is_terminal=True)
+    words = shlex.split(f"{INIT} --dry-run")
+    status = run_words(words, session=session, terminal=terminal, make_ports=bare._ports)
+    assert (status, f"[{proposed}]: " in terminal.screen) == (0, True), terminal.screen
+    assert ("quorum device add" in terminal.screen) == (count == 1)
 
 
 def test_guests_of_one_libvirt_host_are_a_risk(bare):

@@ -43,6 +43,7 @@ _YES_OR_NO = (
     "open-ports",
     "fence-insecure",
     "overwrite-disks",
+    "reset-on-disk-outage",
     "watchdog-fallback",
     "softdog",
     "test-fencing",
@@ -121,6 +122,8 @@ def _create(site: Site, nodes: Sequence[NamedNode]) -> str:
         plan.before_start()
     if is_new or plan.before_start:
         _start_nodes(steps, ("--all",))
+    if witness is not None:
+        more += _without_race_delay(replace(site, has_quorum_device=True))
     return _finish(site, plan, more, site.nodes, is_enabled=is_enabled)
 
 
@@ -309,7 +312,7 @@ def _start_nodes(steps: Steps, which: Sequence[str]) -> None:
 
 
 def _without_race_delay(site: Site) -> list[Words]:
-    """Three nodes have no fence race, so the delay that `init` gave two would only cost time."""
+    """With a third vote there is no fence race, so the delay of `init` would only cost time."""
     return [
         ("stonith", "update", device.id, "pcmk_delay_base=")
         for device in (() if site.has_fence_race else site.devices)
@@ -355,7 +358,8 @@ COMMANDS = (
             "fence-address=<address>|<node>=<address>,...", "fence-user=<user>",
             "fence-password-file=<file>", "fence-key=<file>", "fence-plug=<node>=<plug>,...",
             "fence-insecure[=yes|no]", "fence-delay=<seconds>",
-            "sbd-disks=<path>,...", "overwrite-disks[=yes|no]", "watchdog=<path>",
+            "sbd-disks=<path>,...", "overwrite-disks[=yes|no]", "reset-on-disk-outage[=yes|no]",
+            "watchdog=<path>",
             "watchdog-fallback[=yes|no]", "softdog[=yes|no]", "qdevice=<host>",
             "test-fencing[=yes|no]",
         ),
@@ -371,6 +375,8 @@ COMMANDS = (
         "three nodes or a quorum device, --watchdog-fallback lets the cluster recover when a node "
         "loses power together with its BMC or hypervisor. On virtual machines, a service on a "
         "shared disk needs the hypervisor, which --fencing also adds to a running cluster. "
+        "sbd needs three disks; with fewer, an outage of one resets all nodes, which "
+        "--reset-on-disk-outage accepts. A --fence-delay under 12 seconds needs --test-fencing. "
         "--softdog gives a node without a watchdog the kernel's "
         "software one. It prints each command that it runs, and can be "
         "repeated: it continues where it stopped.",

@@ -23,15 +23,12 @@ from paceline.model.explanation import Explanation, NodeVerdict, ScoreReason
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.snapshot import Snapshot
 from paceline.model.stateless import find_without_quorum, is_all_stateless
+from paceline.replica.member.fencing.delays import DETECTION_SKEW_MS, LEAD_MS
 from paceline.scheduler.explain.explanation import explanations
 from paceline.scheduler.run import run
 from paceline.scheduler.work import Kind, Resource, Role
 
 SENTENCES_MAX = 6
-DETECTION_SKEW_MS = 2_000
-"""The two sides of a partition do not notice it at the same moment."""
-HEAD_START_MS_MIN = 5_000
-"""A head start that is safe with a fence device whose speed was never measured."""
 _ON_PURPOSE = frozenset({"target-role", "stop-all-resources", "ticket", "may-not-be-promoted"})
 _SAID_ELSEWHERE = ("no-node", "fail-count", "failed-first")
 _FAILED_THERE = ("failures", "hard-failure")
@@ -153,7 +150,7 @@ def find_unfenced(steady: Steady, played: Played) -> Reason | None:
 
 def head_start_ms(fencing_ms: int) -> int:
     """Return by how much a node must lead to win a fence race. 0 means an unmeasured device."""
-    return fencing_ms + DETECTION_SKEW_MS if fencing_ms else HEAD_START_MS_MIN
+    return fencing_ms + DETECTION_SKEW_MS if fencing_ms else LEAD_MS
 
 
 def find_close_race(played: Played) -> Reason | None:
@@ -174,7 +171,7 @@ def find_close_race(played: Played) -> Reason | None:
                     " device is slower than that, both sides are switched off.",
                     advice="Add a quorum device (`pcs quorum device add`), or give one node a head"
                     " start: set pcmk_delay_base on its fence device to"
-                    f" {winner.side[0]}:{-(-needed_ms // 1000) + 5}s.",
+                    f" {winner.side[0]}:{-(-max(needed_ms, LEAD_MS) // 1000)}s.",
                     is_mistake=False,
                 )
     return None

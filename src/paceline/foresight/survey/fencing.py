@@ -2,6 +2,7 @@
 
 from msgspec import Struct
 
+from paceline.cib.fencing.agents import Levels
 from paceline.cib.fencing.devices import FenceDevice, levels_for
 from paceline.cib.fencing.paused_guests import NOTHING_EXPOSED, Exposure
 from paceline.cib.fencing.shared_power import needs_power_of_target
@@ -11,7 +12,11 @@ from paceline.foresight.survey.ring import Side
 from paceline.foresight.survey.steady import Steady, watchdog_ms
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import PlannedAction
-from paceline.replica.member.fencing.delays import default_delay_ms
+from paceline.replica.member.fencing.delays import (
+    default_delay_ms,
+    priority_delay_ms,
+    racing_delay_ms,
+)
 
 NO_ANSWER_MS = 20_000
 """When fence agents give up on a device that does not answer: their default power_timeout."""
@@ -52,7 +57,9 @@ def fence(
                 wait_ms += _failing_ms(steady, dead[0], action.task, faults)
             tried += [each.id for each in level if each.id not in tried]
             if not dead:
-                wait_ms += _delay_ms(steady, level, target, member, side)
+                wait_ms += _delay_ms(steady, level, target, member)
+                if len(steady.ring.votes) == 2 and len(side) == 1 and not has_majority:
+                    wait_ms += _race_ms(steady, action, usable, member)
                 return Fencing(target=target, is_done=True, wait_ms=wait_ms, tried=tuple(tried))
     has_watchdog = steady.snapshot.status.has_watchdog_fencing and not exposure.disks
     reset_ms = watchdog_ms(steady.options) if has_watchdog else 0
@@ -86,18 +93,25 @@ def _is_dead(device: FenceDevice, target: str, faults: Faults) -> bool:
 
 
 def _delay_ms(
-    steady: Steady, level: tuple[FenceDevice, ...], target: NodeName, member: NodeName, side: Side
+    steady: Steady, level: tuple[FenceDevice, ...], target: NodeName, member: NodeName
 ) -> int:
-    """Return the delays of the cluster and of the agents, and the wait of the second of two."""
+    """Return the configured delays of the cluster and of the agents."""
     members = list(steady.ring.votes)
-    rank = members.index(member)
-    default_ms = 0
-    if len(members) == 2 and len(side) == 1 and rank > 0:
-        attributes = tuple(steady.attributes.get(member, {}).items())
-        theirs = levels_for(steady.snapshot.configuration, member, attributes, executor=target)
-        default_ms = default_delay_ms((level,), theirs, member)
-    return default_ms + sum(
-        each.delay_ms(target, rank, len(members))
+    return sum(
+        each.delay_ms(target, members.index(member), len(members))
         + duration_ms_or(dict(each.parameters).get("delay"), 0)
         for each in level
     )
+
+
+def _race_ms(steady: Steady, action: PlannedAction, own: Levels, member: NodeName) -> int:
+    """Return what one of two nodes adds to its configured delays, so that one of them survives."""
+    target, rank = action.node, list(steady.ring.votes).index(member)
+    attributes = tuple(steady.attributes.get(member, {}).items())
+    theirs = levels_for(steady.snapshot.configuration, member, attributes, executor=target)
+    default_ms = default_delay_ms(own, theirs, member, target, rank)
+    own_ms = default_ms + racing_delay_ms(own, target, rank)
+    other_ms = default_delay_ms(theirs, own, target, member, 1 - rank)
+    other_ms += racing_delay_ms(theirs, member, 1 - rank)
+    priority_ms = priority_delay_ms(action.fencing_delay_ms, abs(own_ms - other_ms))
+    return default_ms + priority_ms - action.fencing_delay_ms

@@ -5,7 +5,7 @@ its checks, and changes nothing.
 
     power     IPMI, Redfish, VMware, libvirt and Proxmox: `kinds` has what differs between them,
               and `matching` finds each node's plug
-    sbd       a shared disk and watchdogs
+    sbd       shared disks and watchdogs
     watchdog  watchdogs alone
     fallback  watchdogs behind BMCs
     testing   the real test

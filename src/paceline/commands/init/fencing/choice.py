@@ -20,6 +20,7 @@ from paceline.commands.request.contract import Request
 from paceline.commands.request.questions import ask_value, is_in_dialogue
 from paceline.commands.request.watchdog import watched_nodes
 from paceline.model.errors import refusal
+from paceline.model.host.sbd_devices import DEVICES_SAFE
 from paceline.model.identifiers import NodeName
 from paceline.replica.member.settings import read_settings
 
@@ -29,7 +30,7 @@ METHODS: Mapping[str, tuple[str, ...]] = {
         name: (*_POWER_OPTIONS, *kind.options, *FALLBACK_OPTIONS)
         for name, kind in POWER_KINDS.items()
     },
-    "sbd": ("sbd-disks", "overwrite-disks", "watchdog", "fence-delay"),
+    "sbd": ("sbd-disks", "overwrite-disks", "reset-on-disk-outage", "watchdog", "fence-delay"),
     "watchdog": ("watchdog", "softdog"),
     "none": (),
 }
@@ -41,7 +42,7 @@ Fencing makes sure that a node which stops responding is off, before its service
   vmware    virtual machines in vCenter
   libvirt   KVM guests, through ssh to their host
   proxmox   virtual machines in Proxmox VE
-  sbd       any machines that have a shared disk and a watchdog
+  sbd       any machines that have three shared disks and a watchdog
   watchdog  each node resets itself when it loses quorum; needs three nodes or a quorum device
   none      a choice for production while every service is stateless (service add --stateless);
             any other service can run on two nodes after a network failure
@@ -198,6 +199,7 @@ def _suggest(site: Site) -> str | None:
         return hypervisor
     if site.is_adding or not all(machine.has.watchdog for machine in machines):
         return None
-    if find_shared_disks(site):
+    if request.has("sbd-disks") or len(find_shared_disks(site)) >= DEVICES_SAFE:
         return "sbd"
-    return None if site.has_fence_race else "watchdog"
+    # Two nodes are then asked for a witness.
+    return "watchdog" if request.is_terminal or not site.has_fence_race else None

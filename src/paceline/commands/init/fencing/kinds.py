@@ -28,14 +28,12 @@ class PowerKind:
     """The options that only some kinds have."""
     needs: tuple[str, ...] = ()
     """Programs beside the agent. Each is in the package of its name."""
-    delay_s: int = 10
-    """More than it takes to log in and switch a machine off: the head start in a fence race."""
 
 
 POWER_KINDS: Mapping[str, PowerKind] = {
     "ipmi": PowerKind(
         agent=PowerAgent.IPMI, device="BMC", is_bmc=True, plug_parameter="",
-        parameters=(("lanplus", "1"),), needs=("ipmitool",), delay_s=5,
+        parameters=(("lanplus", "1"),), needs=("ipmitool",),
     ),
     "redfish": PowerKind(
         agent=PowerAgent.REDFISH, device="BMC", is_bmc=True, plug_parameter="systems_uri",

@@ -8,16 +8,17 @@ from paceline.cib.fencing.devices import FenceDevice
 from paceline.commands.init.access import Access
 from paceline.commands.init.nodes import Machine
 from paceline.commands.request.contract import Ports, Request
-from paceline.commands.request.questions import ask_value
+from paceline.commands.request.questions import ask_value, is_granted
 from paceline.commands.request.steps import Steps
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.host.packages import install_advice
 from paceline.model.secrecy.secret_names import MASK
 from paceline.ports.node_calls import Done, File, FileName, PutFiles, RemoveFiles, secret_instance
+from paceline.replica.member.fencing.delays import DEVICE_MS_MAX, LEAD_MS
 
 Words = tuple[str, ...]
 PASSWORD = "password"
-DELAY_S_MAX = 120
+DELAY_S, DELAY_S_MAX = LEAD_MS // 1000, 120
 TWO_NODES = 2
 
 
@@ -96,7 +97,7 @@ def check_installed(site: Site, packages: Mapping[str, str]) -> None:
     site.request.findings.refuse_if_errors()
 
 
-def race_delay(site: Site, default_s: int) -> Words:
+def race_delay(site: Site) -> Words:
     """Return the parameter that lets the first of two nodes win a fence race, or nothing."""
     request, first = site.request, site.nodes[0]
     if not site.has_fence_race or first not in site.targets:
@@ -105,20 +106,31 @@ def race_delay(site: Site, default_s: int) -> Words:
                 "invalid-answer", "--fence-delay is only for two new nodes without a quorum device"
             )
         return ()
+    delay_s = find_asked_delay_s(request)
+    if delay_s is not None and delay_s < DELAY_S and not is_granted(request, "test-fencing"):
+        raise refusal(
+            "invalid-answer",
+            f"--fence-delay {delay_s} needs a measurement: with a device that takes up to "
+            f"{DEVICE_MS_MAX // 1000} s, a delay under {DELAY_S} s lets both nodes be switched off",
+            advice="  leave it out, or add --test-fencing, which measures the device",
+        )
+    delay_s = max(delay_s or 0, DELAY_S)
+    request.progress(
+        f"If the nodes lose contact, {first} wins: fencing it waits {delay_s} s (--fence-delay)."
+    )
+    return (f"pcmk_delay_base={first}:{delay_s}s",)
+
+
+def find_asked_delay_s(request: Request) -> int | None:
+    """Return the value of --fence-delay, if it is given. Raises InvalidRequestError."""
 
     def find_problem(answer: str) -> str:
         is_valid = answer.isascii() and answer.isdecimal() and len(answer) <= len(str(DELAY_S_MAX))
         return "" if is_valid and int(answer) <= DELAY_S_MAX else f"use 0 to {DELAY_S_MAX} seconds"
 
-    delay_s = default_s
-    if request.has("fence-delay"):
-        delay_s = int(ask_value(request, "fence-delay", "Delay", find_problem=find_problem))
-    if not delay_s:
-        return ()
-    request.progress(
-        f"If the nodes lose contact, {first} wins: fencing it waits {delay_s} s (--fence-delay)."
-    )
-    return (f"pcmk_delay_base={first}:{delay_s}s",)
+    if not request.has("fence-delay"):
+        return None
+    return int(ask_value(request, "fence-delay", "Delay", find_problem=find_problem))
 
 
 def configure(site: Site, plan: FencingPlan, more: Sequence[Words]) -> None:

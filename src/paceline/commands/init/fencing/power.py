@@ -59,7 +59,7 @@ def plan_power(site: Site, name: str, kind: PowerKind) -> FencingPlan:
         for node in switch.nodes
         if not _check_power(site, kind, switch, node, matches[node])
     ]
-    delay = race_delay(site, kind.delay_s)
+    delay = race_delay(site)
     commands: list[Words] = []
     passwords: dict[str, str] = {}
     for switch in switches:

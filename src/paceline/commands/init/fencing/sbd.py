@@ -1,17 +1,19 @@
 """Plan fencing by sbd: find disks that all nodes see, and never overwrite one that has data."""
 
 from collections.abc import Mapping, Sequence
+from shlex import join
 
 from paceline.commands.init.fencing.plan import FencingPlan, Site, check_installed, race_delay
 from paceline.commands.init.fencing.watchdog import find_watchdogs
-from paceline.commands.request.questions import ask_value, ask_yes_no
+from paceline.commands.request.questions import ask_value, ask_yes_no, is_in_dialogue
 from paceline.model.corosync.platforms import BARE_METAL
 from paceline.model.errors import refusal
+from paceline.model.host.sbd_devices import DEVICES_SAFE
 from paceline.model.values.node_name import find_name
 from paceline.ports.setup_calls import Disk, DisksRead, ReadDisks
 
 DISKS_MAX = 3
-DELAY_S = 5
+RISK_OPTION = "reset-on-disk-outage"
 
 
 def find_shared_disks(site: Site) -> list[Disk]:
@@ -26,6 +28,7 @@ def plan_sbd(site: Site) -> FencingPlan:
     """Return the plan. Raises InvalidRequestError."""
     check_installed(site, {"sbd": "sbd", "fence_sbd": "fence-agents-sbd"})
     watchdogs, paths = find_watchdogs(site), _ask_disks(site)
+    _check_number(site, paths)
     empty = [path for path in paths if not _is_prepared(site, path)]
     question = f"Overwrite the beginning of {', '.join(empty)}?"
     if empty and not ask_yes_no(
@@ -36,7 +39,7 @@ def plan_sbd(site: Site) -> FencingPlan:
             f"sbd has to overwrite {', '.join(empty)}",
             advice="  if there is no data on it, use --overwrite-disks",
         )
-    delay = race_delay(site, DELAY_S)
+    delay = race_delay(site)
 
     def prepare_disks() -> None:
         if empty:
@@ -57,6 +60,28 @@ def plan_sbd(site: Site) -> FencingPlan:
     )
 
 
+def _check_number(site: Site, paths: Sequence[str]) -> None:
+    """Raise InvalidRequestError for too few disks, unless the user accepts the risk."""
+    request = site.request
+    if len(paths) >= DEVICES_SAFE:
+        if request.has(RISK_OPTION):
+            request.progress(f"sbd tolerates the outage of one disk. Not used: --{RISK_OPTION}.")
+        return
+    witness = ("--qdevice", "HOST") * site.has_fence_race
+    instead = join(("paceline", "init", *site.nodes, *witness, "--fencing", "watchdog"))
+    risk = "an outage of one disk that lasts for a few seconds resets all nodes"
+    advice = f"  use the watchdogs{' and a witness' * bool(witness)}, without a disk:  {instead}"
+    if is_in_dialogue(request) and not request.has(RISK_OPTION):
+        request.progress(f"With fewer than {DEVICES_SAFE} disks, {risk}. Better:\n{advice}")
+    if not ask_yes_no(request, RISK_OPTION, "Accept such resets?", default=False):
+        raise refusal(
+            "too-few-disks",
+            f"sbd needs {DEVICES_SAFE} disks: with {len(paths)}, {risk}",
+            advice=f"{advice}\n  or name {DEVICES_SAFE} disks on independent storage, or accept "
+            f"the risk with --{RISK_OPTION}",
+        )
+
+
 def _devices(paths: Sequence[str]) -> list[str]:
     return [f"device={path}" for path in paths]
 
@@ -71,7 +96,7 @@ def _ask_disks(site: Site) -> list[str]:
     for disk in found:
         site.request.progress(f"Unused shared disk: {disk.path} ({disk.size >> 20} MiB)")
     # A script must name the disks that it lets us overwrite.
-    is_obvious = site.request.is_terminal and 0 < len(found) <= DISKS_MAX
+    is_obvious = site.request.is_terminal and len(found) == DEVICES_SAFE
     answer = ask_value(
         site.request,
         "sbd-disks",

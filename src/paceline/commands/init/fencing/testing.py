@@ -1,20 +1,23 @@
 """Offer the real fencing test for the nodes that were never fenced."""
 
 from collections.abc import Sequence
+from ipaddress import ip_address, ip_interface
 from math import ceil
 
 from paceline.cib.features.fence_tests import under_test
-from paceline.cib.fencing.devices import read_devices
+from paceline.cib.fencing.devices import FenceDevice, devices_for
 from paceline.cib.parse.document import read_configuration
-from paceline.commands.init.fencing.kinds import POWER_KINDS
-from paceline.commands.init.fencing.plan import DELAY_S_MAX, Site
+from paceline.commands.init.fencing.plan import DELAY_S, DELAY_S_MAX, Site, find_asked_delay_s
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.snapshots import view_of_snapshot
 from paceline.display.dates import length_text
 from paceline.foresight.survey.causes import head_start_ms
 from paceline.model.history import FENCE
+from paceline.model.identifiers import NodeName
 from paceline.model.status import last_real_fencings
+from paceline.model.values.node_name import is_address
+from paceline.replica.member.fencing.delays import LEAD_MS, has_guessed_delay
 
 
 def never_fenced(site: Site, nodes: Sequence[str]) -> list[str]:
@@ -46,24 +49,44 @@ def offer_test(site: Site, nodes: Sequence[str], unconfirmed: Sequence[str]) -> 
         if not steps.is_dry_run:  # The test refuses a cluster that is busy.
             steps.read("status", "wait", "5min")
         steps.run("stonith", "test", node, "--yes")
-        if steps.is_dry_run or request.has("fence-delay"):
+        if steps.is_dry_run or not site.has_fence_race:
             continue
         if took_ms := site.ports.open_history().timings().find_ms(FENCE, resource=node):
-            _fit_delay(site, took_ms)
+            _fit_delay(site, node, took_ms)
 
 
-def _fit_delay(site: Site, took_ms: int) -> None:
+def _fit_delay(site: Site, tested: str, took_ms: int) -> None:
     """Replace the guessed delay of a fence race by one that fits the time that the test took."""
-    for device in read_devices(read_configuration(read_cib(site.ports))):
-        first, _, given = (device.find_special("pcmk_delay_base") or "").partition(":")
-        kind = next((x for x in POWER_KINDS.values() if x.agent.value == device.agent_type), None)
-        if kind and device.id.startswith("fence-") and given == f"{kind.delay_s}s":
-            delay_ms = race_delay_ms(took_ms)
-            site.request.progress(
-                f"The device took {length_text(took_ms)}, so {first} needs a lead of "
-                f"{length_text(delay_ms)}."
-            )
+    configuration = read_configuration(read_cib(site.ports))
+    for first in site.nodes:
+        for device in devices_for(configuration, NodeName(first)):
+            given = device.find_special("pcmk_delay_base") or ""
+            is_guess = device.id.startswith("fence-") and given == f"{first}:{DELAY_S}s"
+            if not is_guess and not (has_guessed_delay(device) and given.startswith(f"{first}:")):
+                continue
+            needed_ms = race_delay_ms(took_ms)
+            delay_ms = max(needed_ms, (find_asked_delay_s(site.request) or 0) * 1000)
+            used = devices_for(configuration, NodeName(tested))
+            took = f"Fencing {tested} took {length_text(took_ms)}"
+            if delay_ms < LEAD_MS and (why := _why_not_shorter(site, first, tested, used)):
+                site.request.progress(f"{took}. The delay stays at {DELAY_S} s, because {why}.")
+                continue
+            site.request.progress(f"{took}, so {first} gets a lead of {length_text(delay_ms)}.")
             site.steps.run("stonith", "update", device.id, f"pcmk_delay_base={first}:{delay_ms}ms")
+
+
+def _why_not_shorter(site: Site, first: str, tested: str, used: Sequence[FenceDevice]) -> str:
+    """Return why the test of `tested` does not show how long `first` needs to win; else ""."""
+    if tested == first:
+        return "what counts is the time to fence the other node"
+    interfaces = site.machines[first].facts.interfaces
+    networks = [ip_interface(each).network for one in interfaces for each in one.addresses]
+    for device in used:
+        host = device.address
+        addresses = (host,) if is_address(host) else site.ports.open_node().look.resolve(host)
+        if not any(ip_address(each) in network for each in addresses for network in networks):
+            return f"{device.id} is not in a network of {first}, so its speed may vary"
+    return ""
 
 
 def race_delay_ms(took_ms: int) -> int:

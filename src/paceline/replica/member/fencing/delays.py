@@ -2,9 +2,9 @@
 
 Two nodes that lose contact both keep quorum, and each fences the other. A command that a device has
 received takes effect even if its sender is switched off. So a node survives only if its command
-takes effect before the other node sends one. The delays give one node, the leader, that lead. We
-assume that the lead is longer than a device needs to act. The nodes cannot talk, so each computes
-the other's delays from the configuration.
+takes effect before the other node sends one. The delays give one node, the leader, that lead. It
+must be longer than a device needs to act: `LEAD_MS`, unless a delay is configured. The nodes cannot
+talk, so each computes the other's delays from the configuration.
 
 An agent retries internally while its device is unreachable. A *gap* is the time between two of
 those retries.
@@ -27,9 +27,15 @@ those retries.
 6. A command that is sent into an outage would arrive just when the outage ends, and hit a node that
    is about to rejoin. So after a failed network test, a node takes no turn until the test has
    passed for the length of a turn.
+7. No test shows an outage on the way to a device behind a router. Its only sign is a slow answer,
+   and the leader's command may then arrive a gap later. So the node that is to lose waits for the
+   longest gap that can follow its own query. It also does if that query fails and the level is
+   skipped, because the leader tries its command there twice.
 
-An outage that neither node notices can use up the lead. The ADR lists those cases.
+The ADR lists the cases in which the lead can still be lost.
 """
+
+import re
 
 from msgspec import Struct
 
@@ -38,12 +44,18 @@ from paceline.cib.fencing.devices import FenceDevice
 from paceline.model.client_network import VirtualAddress
 from paceline.model.identifiers import NodeName
 from paceline.model.values.agent_name import is_fence_plugin
-from paceline.replica.member.fencing.steps import IPMI_AGENTS
 
-TWO_NODE_DELAY_MS = 1000
-"""The delay of the node with the higher id, if the administrator has configured none."""
-TWO_NODE_BMC_DELAY_MS = 3000
-"""The same with a BMC, which may cut the power two seconds after it has acknowledged a command."""
+DEVICE_MS_MAX = 10_000
+"""A device that nobody has measured is assumed to act within this time."""
+DETECTION_SKEW_MS = 2000
+"""The two sides of a partition do not notice it at the same moment."""
+LEAD_MS = DEVICE_MS_MAX + DETECTION_SKEW_MS
+"""The lead that wins a race with such a device."""
+GAP_GROWTH_MS = 1000
+"""A gap is at most this much longer than all earlier ones together.
+
+TCP doubles its gaps from one second, and ipmitool adds a second to each.
+"""
 LEAD_MS_MIN = 5000
 """The smallest lead that a node grants when it gives way. A few more seconds matter little then."""
 REJOIN_MS_MIN = 5000
@@ -73,6 +85,8 @@ BACKOFF_MS_MAX = 60_000
 """The wait between failed attempts doubles from `BACKOFF_MS`. This limit keeps retries frequent
 enough that a repaired device is soon used.
 """
+_GUESS_OF_INIT = re.compile(r"[^;]+:(5|10)s")
+"""The `pcmk_delay_base` that `init` stored up to 0.7.0 for a device that it had not measured."""
 
 
 class Race(Struct, frozen=True, gc=False, kw_only=True):
@@ -160,7 +174,7 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
         was_cut_off: bool,
         is_cut_off: bool,
     ) -> int:
-        """Return how long to wait between the devices' answer and the command (rules 1 to 5).
+        """Return how long to wait between the devices' answer and the command (rules 1 to 5, 7).
 
         `call_ms` is how long the successful query took, and `asking_ms` includes the failed ones
         before it. `was_cut_off` means that this node has stalled or lost the clients' network at
@@ -168,7 +182,7 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
         network.
         """
         if not has_device_outage and not was_cut_off:
-            return self.usual_ms
+            return self.after_query_ms(call_ms)
         if self.race is None:
             return max(self.usual_ms, self.rejoin_ms)
         if is_cut_off and not has_device_outage:
@@ -185,6 +199,14 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
         if age_ms + wait_ms >= self.round_ms - TURN_MARGIN_MS:
             wait_ms += gap_ms
         return wait_ms
+
+    def after_query_ms(self, call_ms: int) -> int:
+        """Return the usual delay, plus the time until the leader's next try (rule 7).
+
+        That try comes within the command's timeout. If none does, the leader gives way.
+        """
+        gap_ms = min(call_ms + min(call_ms, GAP_GROWTH_MS), self.timeout_ms - call_ms)
+        return self.usual_ms + self.place * max(0, gap_ms)
 
     def next_turn_ms(self, age_ms: int, *, used_ms: int, failed_test_ms: int | None) -> int:
         """Return the age from which a device that has not answered may get the command.
@@ -227,24 +249,36 @@ def backoff_ms(failures: int) -> int:
     return min(BACKOFF_MS_MAX, BACKOFF_MS << min(failures - 1, 10)) if failures else 0
 
 
-def default_delay_ms(higher: Levels, lower: Levels, higher_node: NodeName) -> int:
-    """Return the default delay of the node with the higher id, in a cluster of two.
+def default_delay_ms(own: Levels, theirs: Levels, me: NodeName, other: NodeName, rank: int) -> int:
+    """Return the delay that one of two nodes adds to its configured ones, to be `LEAD_MS` behind.
 
-    `higher` and `lower` are the levels that each node uses to fence the other. There is no default
-    if the administrator has configured a delay for the higher node. Nor is there one if the lower
-    node has a delay, because it would reduce the lead that the administrator intended.
+    `own` and `theirs` are the levels with which each node fences the other, and `rank` is 1 for the
+    higher id. That node waits if the configured delays give neither a lead. A lead that somebody
+    has chosen or measured is kept, but one that `init` has guessed is lengthened.
     """
-    own = _up_to_first_acting(higher)
-    has_own_delay = any(each.has_delay or agent_delay_ms(each) for each in own)
-    if has_own_delay or racing_delay_ms((_up_to_first_acting(lower),), higher_node, 0):
+
+    def behind_ms(ours: Levels, others: Levels) -> int:
+        return racing_delay_ms(ours, other, rank) - racing_delay_ms(others, me, 1 - rank)
+
+    first = _up_to_first_acting(own)
+    first_ms = behind_ms((first,), (_up_to_first_acting(theirs),))
+    is_guessed = first_ms > 0 and any(map(has_guessed_delay, first))
+    if not is_guessed and (first_ms or not rank):
         return 0
-    is_bmc = any(each.agent_type in IPMI_AGENTS for each in own)
-    return TWO_NODE_BMC_DELAY_MS if is_bmc else TWO_NODE_DELAY_MS
+    return max(0, LEAD_MS - min(first_ms, behind_ms(own, theirs)))
 
 
-def priority_delay_ms(configured_ms: int, default_ms: int) -> int:
-    """Return `priority-fencing-delay`, raised so that the default delay cannot cancel it out."""
-    return max(configured_ms, 2 * default_ms) if configured_ms > 0 else 0
+def has_guessed_delay(device: FenceDevice) -> bool:
+    """Return whether the device has the name and the delay that an earlier `init` gave it."""
+    delay = device.find_special("pcmk_delay_base") or ""
+    return device.id.startswith("fence-") and _GUESS_OF_INIT.fullmatch(delay) is not None
+
+
+def priority_delay_ms(configured_ms: int, lead_ms: int) -> int:
+    """Return `priority-fencing-delay`, raised so that it cannot cancel out the usual lead."""
+    needed_ms = min(lead_ms, LEAD_MS)
+    is_too_close = configured_ms > 0 and abs(configured_ms - lead_ms) < needed_ms
+    return lead_ms + needed_ms if is_too_close else max(0, configured_ms)
 
 
 def _up_to_first_acting(levels: Levels) -> tuple[FenceDevice, ...]:

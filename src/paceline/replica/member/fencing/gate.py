@@ -114,6 +114,11 @@ class Gate:
         return *failures, f"no command is sent without an answer while this node {self._connection}"
 
     @property
+    def query_ms(self) -> int:
+        """How long the latest query took."""
+        return self._question.took_ms
+
+    @property
     def lacks_answer(self) -> bool:
         """Whether the latest query is still running or has failed."""
         return self._question.is_open or self._question.response < Response.ANSWERS

@@ -395,6 +395,7 @@ class FenceRun:
         if gate.verdict is Verdict.SKIP:
             self._answers += gate.failures
             self._has_run_agent = True
+            self._gate_delays = replace(delays, usual_ms=delays.after_query_ms(gate.query_ms))
             return (*effects, *self._next_level())
         is_acting = not all(each.only_observes for each in (first, *others))
         self._has_answer |= is_acting and gate.verdict is Verdict.GO

@@ -121,7 +121,9 @@ class FenceTiming:
         if first is None or is_manual(action) or not self._needs_gate(run.target):
             return run.begin(levels, delay_ms=usual_ms + waited_ms)
         theirs = self._find_other_levels(run.target)
-        race = None if theirs is None else self._race(action, levels, theirs)
+        race = None
+        if theirs is not None and self._may_others_fence():
+            race = self._race(action, levels, theirs)
         usual_ms += agent_delay_ms(first) + (race.default_ms if race else 0)
         usual_ms += max(0, self._awaited_until_ms.get(run.target, 0) - self._outlet.now_ms)
         default_ms = self._settings.read().fence_timeout_ms
@@ -134,7 +136,7 @@ class FenceTiming:
             timeout_ms=min(timeout_ms, CONNECT_MS_MAX),
             patience_ms=patience_ms,
             rejoin_ms=rejoin_ms(self.token_ms),
-            race=race if self._may_others_fence() else None,
+            race=race,
             ignores_quorum=self._settings.read().no_quorum_policy == "ignore",
             addresses=find_active_addresses(self._state),
         )
@@ -180,15 +182,22 @@ class FenceTiming:
     def _race(self, action: PlannedAction, levels: Levels, theirs: Levels) -> Race:
         """Compute both nodes' delays. `levels` are this node's, and `theirs` the other node's."""
         (rank, _), me, settings = self._rank(), self._identity.node, self._settings.read()
-        own_default_ms = default_delay_ms(levels, theirs, me) if rank else 0
-        other_default_ms = 0 if rank else default_delay_ms(theirs, levels, action.node)
-        configured_ms = settings.priority_fencing_delay_ms
-        priority_ms = priority_delay_ms(configured_ms, own_default_ms + other_default_ms)
-        has_priority_delay = action.fencing_delay_ms > 0
+        other = action.node
+        own_default_ms = default_delay_ms(levels, theirs, me, other, rank)
+        own_ms = own_default_ms + racing_delay_ms(levels, other, rank)
+        other_ms = default_delay_ms(theirs, levels, other, me, 1 - rank)
+        other_ms += racing_delay_ms(theirs, me, 1 - rank)
+        priority_ms = priority_delay_ms(settings.priority_fencing_delay_ms, abs(own_ms - other_ms))
+        # Another release may assume a shorter default here, and so raise its priority delay too
+        # little. This node then comes last whatever the priorities are.
+        is_mixed = len({row.version for row in self._state.nodes.values() if row.version}) > 1
+        is_last = is_mixed and own_default_ms > 0 and priority_ms > 0
+        has_priority_delay = action.fencing_delay_ms > 0 or is_last
+        raised_ms = max(0, priority_ms - action.fencing_delay_ms) if has_priority_delay else 0
         return Race(
-            own_ms=own_default_ms + racing_delay_ms(levels, action.node, rank),
-            other_ms=other_default_ms + racing_delay_ms(theirs, me, 1 - rank),
-            default_ms=own_default_ms + (priority_ms - configured_ms if has_priority_delay else 0),
+            own_ms=own_ms,
+            other_ms=other_ms,
+            default_ms=own_default_ms + raised_ms,
             priority_ms=priority_ms,
             has_priority_delay=has_priority_delay,
             has_higher_id=rank > 0,
