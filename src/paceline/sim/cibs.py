@@ -27,7 +27,7 @@ CONFIGS = ("any", "builtin", "generated")
 DEVICE_NAMES = ("power", "power2")
 DEVICES = ("plain", "ipmi", "pair", "sbd", "bmc")
 """One that reboots; one whose reboot is an off and an on; two in a level, asked at once; sbd;
-a slow one like `ipmi`, with the delay for the first node that `init` would give it."""
+a slow one like `ipmi`, with the delay for the first node that `init` would measure."""
 BMC_ACTS_MS = 2_000
 BMC_DELAY_MS = 6_000
 DEVICE_AGENTS = {"ipmi": "fence_ipmilan", "bmc": "fence_ipmilan", "sbd": "fence_sbd"}

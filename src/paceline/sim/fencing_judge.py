@@ -25,6 +25,8 @@ REJOINED_MS = 3_000
 """After this time in one ring, the daemons have agreed on a view."""
 COMMAND_MS_MAX = BMC_DELAY_MS + 2_000
 """The longest delay that a run configures, and the time to ask a healthy device a question."""
+RACE_MS_MAX = 30_000
+"""The same for two nodes: twice the default lead if priorities count, a delay, and a retry."""
 RECONNECTED_MS = 10_000
 """For so long after a node has reached its Corosync, it may still wait for others to rejoin."""
 STALLS_MIN, STALLS_MS = 3, 600_000
@@ -95,7 +97,8 @@ class FencingJudge:
         )
         is_undisturbed &= began_us > self._connected_us.get(executor.name, 0) + RECONNECTED_MS * MS
         waited_ms = (self._clock.now_us - began_us) // MS
-        if is_undisturbed and waited_ms > COMMAND_MS_MAX and self._has_only_old_failures(began_us):
+        limit_ms = RACE_MS_MAX if len(self._machines) == 2 else COMMAND_MS_MAX
+        if is_undisturbed and waited_ms > limit_ms and self._has_only_old_failures(began_us):
             what = f"waited {waited_ms} ms to fence {target.name} with a device that works"
             self._judge.accuse("N7", executor.name, what)
 

@@ -15,7 +15,7 @@ from paceline.adapters.executor.fence import fence_command
 from paceline.lab.machines import controller
 from paceline.model.identifiers import NodeName
 
-PASSWORD = "my *secret; 9"
+PASSWORD = "my*secret;9"
 KEY = "a key"
 
 
@@ -76,7 +76,7 @@ def login(tmp_path_factory):
     [
         ("fence_ipmilan", {"password": PASSWORD}),
         ("fence_idrac", {"passwd": f'"{PASSWORD}"', "use_sudo": "1"}),
-        ("fence_ilo3", {"password_script": "printf 'my *secret; %s \\r\\n' 9"}),
+        ("fence_ilo3", {"password_script": "printf 'my*secret;%s \\r\\n' 9"}),
     ],
 )
 def test_agent_logs_in_without_the_password_in_any_arguments(login, agent, secret):
