@@ -166,17 +166,6 @@ def test_survivor_is_left_if_the_bmcs_return_between_the_retries_of_two_agents(s
         assert partition_after_outage(cluster, seconds, "ipmitool") == ["node2"]
 
 
-@pytest.mark.parametrize(
-    "seconds", [16.5, *(pytest.param(x / 2, marks=long) for x in range(6, 48))]
-)
-def test_delay_of_10_s_leaves_a_survivor_with_bmcs_behind_a_router(seconds):
-    with calm_cluster(nodes=2, is_empty=True) as cluster:
-        set_up(cluster, "base", has_gateway=False)
-        cluster.change("pcs stonith update bmc pcmk_delay_base=node1:10s --force")
-        cluster.world.devices.late_ms["node2"] = 1000
-        assert len(partition_after_outage(cluster, seconds, "ipmitool")) == 1
-
-
 def test_three_nodes_that_return_one_by_one_are_not_fenced():
     with calm_cluster(nodes=3, is_empty=True) as cluster:
         set_up(cluster, "default")

@@ -187,7 +187,7 @@ def why_interrupted(played: Played) -> Reason:
             why=f"Both partitions try to fence each other, and {', '.join(shot[0].side)} loses the"
             " race.",
             advice="To let the node that runs the important resource win, give that resource a"
-            " priority and run `pcs property set priority-fencing-delay=15s`.",
+            " priority and run `pcs property set priority-fencing-delay=24s`.",
         )
     if played.effect.waiting and played.effect.waiting.keys() == played.effect.away_ms.keys():
         return Reason(

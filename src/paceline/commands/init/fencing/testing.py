@@ -56,37 +56,39 @@ def offer_test(site: Site, nodes: Sequence[str], unconfirmed: Sequence[str]) -> 
 
 
 def _fit_delay(site: Site, tested: str, took_ms: int) -> None:
-    """Replace the guessed delay of a fence race by one that fits the time that the test took."""
+    """Replace the guessed delay of a fence race by one that fits the time that the test took.
+
+    The first node's lead must cover the time in which it fences the other, so only that counts.
+    """
     configuration = read_configuration(read_cib(site.ports))
-    for first in site.nodes:
-        for device in devices_for(configuration, NodeName(first)):
-            given = device.find_special("pcmk_delay_base") or ""
-            is_guess = device.id.startswith("fence-") and given == f"{first}:{DELAY_S}s"
-            if not is_guess and not (has_guessed_delay(device) and given.startswith(f"{first}:")):
-                continue
-            needed_ms = race_delay_ms(took_ms)
-            delay_ms = max(needed_ms, (find_asked_delay_s(site.request) or 0) * 1000)
-            used = devices_for(configuration, NodeName(tested))
-            took = f"Fencing {tested} took {length_text(took_ms)}"
-            if delay_ms < LEAD_MS and (why := _why_not_shorter(site, first, tested, used)):
-                site.request.progress(f"{took}. The delay stays at {DELAY_S} s, because {why}.")
-                continue
-            site.request.progress(f"{took}, so {first} gets a lead of {length_text(delay_ms)}.")
+    first, say = next(node for node in site.nodes if node != tested), site.request.progress
+    delay_ms = max(race_delay_ms(took_ms), (find_asked_delay_s(site.request) or 0) * 1000)
+    took = f"Fencing {tested} took {length_text(took_ms)}"
+    if any(_is_guess(each, tested) for each in devices_for(configuration, NodeName(tested))):
+        say(f"The delay stays at {DELAY_S} s, because it depends on the time to fence {first}.")
+    for device in (x for x in devices_for(configuration, NodeName(first)) if _is_guess(x, first)):
+        used = devices_for(configuration, NodeName(tested))
+        routed = [each.id for each in used if not _is_in_network_of(site, first, each)]
+        if routed and delay_ms < LEAD_MS:
+            why = f"{routed[0]} is not in a network of {first}, so its speed may vary"
+            say(f"{took}. The delay stays at {DELAY_S} s, because {why}.")
+        else:
+            say(f"{took}, so {first} needs a lead of {length_text(delay_ms)}.")
             site.steps.run("stonith", "update", device.id, f"pcmk_delay_base={first}:{delay_ms}ms")
 
 
-def _why_not_shorter(site: Site, first: str, tested: str, used: Sequence[FenceDevice]) -> str:
-    """Return why the test of `tested` does not show how long `first` needs to win; else ""."""
-    if tested == first:
-        return "what counts is the time to fence the other node"
-    interfaces = site.machines[first].facts.interfaces
+def _is_guess(device: FenceDevice, target: str) -> bool:
+    """Return whether the device has a delay for this target that `init` has not measured."""
+    node, _, given = (device.find_special("pcmk_delay_base") or "").partition(":")
+    is_default = device.id.startswith("fence-") and given == f"{DELAY_S}s"
+    return node == target and (is_default or has_guessed_delay(device))
+
+
+def _is_in_network_of(site: Site, node: str, device: FenceDevice) -> bool:
+    host, interfaces = device.address, site.machines[node].facts.interfaces
+    addresses = (host,) if is_address(host) else site.ports.open_node().look.resolve(host)
     networks = [ip_interface(each).network for one in interfaces for each in one.addresses]
-    for device in used:
-        host = device.address
-        addresses = (host,) if is_address(host) else site.ports.open_node().look.resolve(host)
-        if not any(ip_address(each) in network for each in addresses for network in networks):
-            return f"{device.id} is not in a network of {first}, so its speed may vary"
-    return ""
+    return any(ip_address(each) in network for each in addresses for network in networks)
 
 
 def race_delay_ms(took_ms: int) -> int:
