@@ -25,7 +25,9 @@ def cases():
 )
 @pytest.mark.parametrize(("version", "script"), list(cases()))
 def test_script_does_the_same(version: str, script: Script, tmp_path: Path, is_terminal) -> None:
-    assert play(script, tmp_path, is_terminal=is_terminal) == recorded(version)[script.name]
+    # The fence delay of `init` was too short for a slow BMC; the changelog has that change.
+    expected = json.dumps(recorded(version)[script.name]).replace("=node1:5s", "=node1:12s")
+    assert play(script, tmp_path, is_terminal=is_terminal) == json.loads(expected)
 
 
 @pytest.mark.long
