@@ -165,7 +165,7 @@ PLANTED = {
         "fence-device-banned", "pdu",
     ),
     "equal delays": (
-        GOOD["pair"].plus("stonith update pdu pcmk_delay_base=5s --force"), "fence-duel", "delay",
+        GOOD["three"].plus("property set no-quorum-policy=ignore"), "fence-duel", "delay",
     ),
     "promoted is not watched": (
         GOOD["database"].plus("resource op delete db-monitor-interval-9s"),

@@ -68,7 +68,9 @@ def test_bmc_that_loses_power_with_its_node_is_a_limit() -> None:
 
 
 def test_close_fence_race_promises_no_recovery_until_one_node_has_a_head_start() -> None:
-    (race,) = (f for f in GOOD["pair"].findings("limit", "--single") if "race" in f["code"])
+    short = GOOD["pair"].plus("stonith update pdu pcmk_delay_base=n1:3s --force")
+    assert not [f for f in GOOD["pair"].findings("limit", "--single") if "race" in f["code"]]
+    (race,) = (f for f in short.findings("limit", "--single") if "race" in f["code"])
     assert race["cases"][0]["at_risk"] == ["ip", "web"]
     delay = race["change"].split()[-1].removesuffix(".")
     delayed = GOOD["pair"].plus(f"stonith update pdu pcmk_delay_base={delay} --force")

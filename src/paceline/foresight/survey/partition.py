@@ -61,7 +61,7 @@ class Partition(Rounds):
         self.fenced: dict[str, int] = {}
         """When nodes were confirmed off."""
         self.fencing_ms = 0
-        """The longest time that a fence device took, without any delay."""
+        """The longest time that a fence device was measured to take, without any delay."""
         self.unfenced: dict[str, Fencing] = {}
         self.needed: set[str] = set()
         """The fence devices that were asked, and the resources that were stopped."""
@@ -228,10 +228,10 @@ class Partition(Rounds):
         if step.lines and action.task == "stop" and not self._steady.is_typical:
             return action.timeout_ms
         took_ms = self._steady.length_of(action)
-        if took_ms is None and (fencing is not None or action.task in _CHANGES):
-            took_ms = UNMEASURED_MS
         if fencing is not None:
             self.fencing_ms = max(self.fencing_ms, took_ms or 0)
+        if took_ms is None and (fencing is not None or action.task in _CHANGES):
+            took_ms = UNMEASURED_MS
         return (took_ms or 0) + (fencing.wait_ms if fencing else action.start_delay_ms)
 
     def _note_fenced(self, node: str, at_ms: int) -> None:
