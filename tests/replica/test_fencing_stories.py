@@ -129,8 +129,7 @@ def test_race_delay_ends_only_if_the_device_reports_the_target_off(
     bus.answer_question = lambda x: status
     bus.do_waits_last = True
     delay = (
-        b'<instance_attributes id="d">'
-    delay += b'<nvpair id="d1" name="pcmk_delay_base" value="worker1:9s"/>'
+        b'<instance_attributes id="d"><nvpair id="d1" name="pcmk_delay_base" value="worker1:9s"/>'
     )
     device = DEVICE.replace(b"</primitive>", delay + b"</instance_attributes></primitive>")
     change = configure(bus, "worker1")
