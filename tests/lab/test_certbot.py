@@ -166,7 +166,7 @@ def test_release_is_left_out_until_the_advice_is_followed(nodes: Nodes) -> None:
     for node in nodes:
         run(node, f"N=1; {deploy}")
     run(one, "sed -i s,www/html,www/app/current/public, /etc/apache2/sites-available/000*")
-    said = run(one, f"N=2; {deploy}; {SYNC}")
+    said = run(one, f"N=2; {deploy}; ! {SYNC}")
     wait_for(two, "curl -s localhost", "release 1")
     wait_for(one, OVERVIEW, "which the sync leaves out")
     print(said, run(one, "paceline overview || true"))

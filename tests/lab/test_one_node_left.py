@@ -60,7 +60,8 @@ def check_site_stops_and_starts(lab, down, up):
 
 
 def check_files_are_synced_and_verified(lab):
-    run(lab, "echo new >/var/www/html/new.html && paceline service sync web --yes")
+    run(lab, "echo new >/var/www/html/new.html && ! paceline service sync web --yes")
+    assert "generation 1" in run(lab, "paceline service files show web")
     assert "worker1: ready" in run(lab, "paceline service verify web")
 
 

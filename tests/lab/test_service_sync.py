@@ -111,7 +111,8 @@ def test_conflict_is_refused_then_overwritten_and_restored(nodes: Nodes) -> None
 def test_returning_node_catches_up_by_itself(nodes: Nodes) -> None:
     one, two = nodes
     run(two, "paceline cluster stop")
-    assert "worker2 is offline" in run(one, f"echo synced >{PAGE}; {SYNC}; echo later >{PAGE}")
+    assert "worker2 is offline" in refused(one, f"echo synced >{PAGE}; {SYNC}")
+    run(one, f"echo later >{PAGE}")
     run(two, "paceline cluster start")
     wait_for(two, f"cat {PAGE}", "synced")
     wait_for(two, OVERVIEW, f"{SYNC} --from worker1")

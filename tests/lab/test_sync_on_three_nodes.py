@@ -102,7 +102,8 @@ def test_live_database_is_not_replaced(lab):
 
 def test_growing_log_stops_neither_a_sync_nor_a_new_node(lab):
     one, two, three = lab.nodes
-    assert f"skip     {ROOT}/debug.log" in run(one, f"echo two >{ROOT}/index.html; {SYNC}")
+    said = run(one, f"echo two >{ROOT}/index.html; {SYNC}", is_ok=False)
+    assert f"skip     {ROOT}/debug.log" in said
     assert run(two, f"cat {ROOT}/index.html") == "two\n"
     run(three, f"pcs cluster stop && rm -r /var/lib/paceline/files {ROOT}/*.* && pcs cluster start")
     wait_for(three, f"cat {ROOT}/index.html", "two")

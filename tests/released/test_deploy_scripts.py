@@ -81,7 +81,8 @@ def site(releases, tmp_path, monkeypatch):
         for version in versions:
             lay_out(tops[0], f"etc/apache2/{version}")
             with nodes_with(releases[version]):
-                assert "is current" in cluster.run(SYNC)
+                cluster.attempt(SYNC)  # Today's command fails if they cannot compare a part.
+            assert (tops[1] / f"etc/apache2/{version}").exists()
         return cluster, *tops
 
     return make
@@ -105,7 +106,7 @@ def test_page_is_delivered_to_a_standby_that_is_not_upgraded_yet(site, releases,
     for text in ("second", "third"):
         (one / PAGE).write_text(text)
         with nodes_with(releases[version], ["node2"]):
-            cluster.run(SYNC, is_terminal=False)
+            assert "could not be compared" in cluster.run(SYNC, 1, is_terminal=False)
         assert (two / PAGE).read_text() == text
 
 
@@ -118,6 +119,7 @@ def give_away(top):
 def test_page_of_the_web_user_is_delivered_from_the_standby(site, version):
     cluster, one, two = site(SHOP, PAGE, version, prepare=give_away)
     lay_out(two, MARKER)
+    cluster.run(f"paceline service files add web {SHOP}")
     (two / PAGE).write_text("second")
     cluster.run(f"{SYNC} --from node2", is_terminal=False)
     assert (one / PAGE).read_text() == "second"
@@ -127,11 +129,11 @@ def test_application_that_was_always_left_out_stays_so_and_a_new_one_is_synced(s
     cluster, one, two = site(SHOP, f"{PAGE} {MARKER}", "0.6.0")
     (one / PAGE).write_text("second")
     lay_out(one, "etc/apache2/new")
-    cluster.run(SYNC)
+    cluster.run(SYNC, 1)
     lay_out(one, "srv/new/www/index srv/new/package.json")
     for name in NODES:
         cluster.system(name).write(SITE, f"DocumentRoot {SHOP}\nDocumentRoot /srv/new/www\n")
-    assert f"{SHOP}: it seems to be part of an application" in cluster.run(SYNC)
+    assert f"{SHOP}: it seems to be part of an application" in cluster.run(SYNC, 1)
     assert (two / PAGE).read_text() == PAGE
     assert (two / "srv/new/www/index").exists()
 
@@ -141,7 +143,7 @@ def test_application_that_was_always_left_out_stays_so_and_a_new_one_is_synced(s
 def test_synced_release_link_is_followed_only_to_a_whole_release(site, root, number):
     cluster, one, two = site(root, RELEASE.format(1), "0.5.0")
     lay_out(one, RELEASE.format(2))
-    cluster.run(SYNC)
+    cluster.run(SYNC, int(number == 1))
     assert (two / "srv/app/current/code").read_text() == f"srv/app/releases/{number}/code"
 
 

@@ -138,7 +138,7 @@ def _failovers(known: Known) -> tuple[Outlook, ...]:
     return tuple(
         Outlook(
             service=name,
-            level=Level.WELL if each.state == YES else Level.WARNING,
+            level=Level.WELL if each.state == YES and not each.why else Level.WARNING,
             text=f"{name} {each.text}",
             caveat=each.caveat,
         )

@@ -11,6 +11,7 @@ from paceline.model.health.problem import Remedy
 from paceline.model.service.file_state import FileState, Generation, LeftOut
 from paceline.model.service.readiness import Readiness
 from paceline.model.values.json import Json
+from paceline.services.files.unsynced_parts import parts_of
 
 
 def files_record(current: Generation | None, results: Sequence[Readiness]) -> dict[str, Json]:
@@ -48,9 +49,8 @@ def difference_lines(files: FileState | None) -> Iterator[str]:
 
 
 def left_out_of(states: Iterable[FileState]) -> list[LeftOut]:
-    """Return what any of the nodes leaves out, each path once."""
-    found = {each.path: each for state in states for each in state.left_out}
-    return [found[path] for path in sorted(found)]
+    """Return what the service is known to use, and any of the nodes leaves out."""
+    return [each for each in parts_of(states) if not each.is_guess]
 
 
 def left_out_remedies(service: str, left_out: Sequence[LeftOut]) -> Iterator[Remedy]:

@@ -23,7 +23,7 @@ from paceline.replica.log.interlock import Limits
 from paceline.services.databases import read_databases
 from paceline.services.failover.marks import FAILED_MARKS, marks_of
 from paceline.services.left_behind import left_behind_by, places_text
-from paceline.services.readiness import find_result
+from paceline.services.readiness import find_file_caveat, find_result
 
 YES, NO, UNKNOWN = "yes", "no", "unknown"
 NO_OTHER_NODE = "no other node may run it"
@@ -33,6 +33,7 @@ class Failover(NamedTuple):
     """`state` is yes, no or unknown. `node` is where the service would go, if that is known.
 
     With `no`, it would run there, but without the data that `why` names.
+    With `yes`, `why` says which files would not be the same there.
 
     `caveat` is a sentence about the one kind of loss that the service would not survive.
     """
@@ -46,7 +47,7 @@ class Failover(NamedTuple):
     def text(self) -> str:
         """The rest of a sentence that begins with the service's name."""
         if self.state == YES:
-            return f"can fail over to {self.node}"
+            return f"can fail over to {self.node}{self.why and ', but '}{self.why}"
         if self.state == NO and self.node:
             return f"would fail over to {self.node} without its data: {self.why}"
         return f"{'cannot' if self.state == NO else 'may be unable to'} fail over: {self.why}"
@@ -84,7 +85,9 @@ def foresee_failovers(
             elif targets:
                 is_fenced_first = _waits_for_fencing(now, service, limits)
                 caveat = _power_caveat(now, view, holder) if is_fenced_first else ""
-                found[service.name] = _arrival(now, service, targets[0])._replace(caveat=caveat)
+                found[service.name] = _arrival(now, service, holder, targets[0])._replace(
+                    caveat=caveat
+                )
             elif not any(each.is_online for each in view.nodes if each.name != holder):
                 found[service.name] = Failover(NO, why="no other node is online")
             elif not has_quorum and (absent := _find_passing_absence(view, holder)):
@@ -140,7 +143,7 @@ def _after(events: Events, now: Snapshot) -> Snapshot:
     return apply_events(now, events)[0]
 
 
-def _arrival(now: Snapshot, service: Service, node: str) -> Failover:
+def _arrival(now: Snapshot, service: Service, holder: str, node: str) -> Failover:
     main = service.resources[0]
     result = find_result(now.status.readiness, main, node)
     if not service.kind:
@@ -156,4 +159,5 @@ def _arrival(now: Snapshot, service: Service, node: str) -> Failover:
         return Failover(UNKNOWN, node, f"its check has recently failed on {node}")
     if result.failed:
         return Failover(UNKNOWN, node, f"it has not run on {node} since it failed there")
-    return Failover(YES, node)
+    active = find_result(now.status.readiness, main, holder)
+    return Failover(YES, node, find_file_caveat(result, active or result))

@@ -203,6 +203,8 @@ class Fingerprint(Struct, frozen=True, kw_only=True, tag="fingerprint"):
     """Read the parts of the site that some node leaves out."""
 
     parts: tuple[LeftOut, ...]
+    is_periodic: bool = False
+    """The last answer will do, unless a new scan is due."""
 
 
 class FindPackages(Struct, frozen=True, kw_only=True, tag="find-packages"):
@@ -319,6 +321,8 @@ class Planned(Struct, frozen=True, kw_only=True):
     replaced: Names = Names()
     deleted: Names = Names()
     kept: Names = Names()
+    undelivered: Names = Names()
+    """Those of `kept` of which the generation has another version."""
     conflicts: Names = Names()
     unproven: Names = Names()
     emptied: Names = Names()

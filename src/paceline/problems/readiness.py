@@ -19,6 +19,7 @@ from paceline.model.health.problem import (
 )
 from paceline.model.service.check_settings import COMMAND_CHECK
 from paceline.model.service.decision import Condition, find_decision
+from paceline.model.service.file_state import FILES_WRITTEN
 from paceline.model.service.readiness import CERTIFICATE_EXPIRED, SERVER_SILENT, Obstacle, Readiness
 from paceline.model.service.services import Service
 from paceline.model.status import NodeKind, NodeStatus
@@ -88,7 +89,7 @@ def readiness_problems(known: Known) -> Iterator[Problem]:
             obstacles[node] = (*obstacles.get(node, ()), obstacle)
         holders = serving_nodes(known.view, service.resources)
         for node, found in obstacles.items():
-            explained = _explained_elsewhere(known, main, node)
+            explained = (FILES_WRITTEN, *_explained_elsewhere(known, main, node))
             if others := [each for each in found if each.code not in explained]:
                 yield _not_ready(known, service, node, others, holders)
         yield from (_hint(service, node, x) for node, x in find_hints(results, main).items() if x)

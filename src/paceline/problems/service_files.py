@@ -14,7 +14,7 @@ from paceline.model.health.problem import (
     problem_id,
     resource,
 )
-from paceline.model.service.file_state import Difference, FileState, Written
+from paceline.model.service.file_state import FILES_WRITTEN, Difference, FileState, Written
 from paceline.model.service.readiness import Readiness
 from paceline.model.service.services import Service
 from paceline.problems.known import Known
@@ -130,7 +130,7 @@ def _written(
     if other in holders:
         missing = f"{'is' if written.count == 1 else 'are'} missing on {other}, the active node"
     return Problem(
-        code="files-written",
+        code=FILES_WRITTEN,
         severity=Severity.WARNING,
         subject=resource(service.resources[0]),
         key=node,

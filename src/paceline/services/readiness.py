@@ -13,7 +13,7 @@ from zlib import crc32
 
 from msgspec.structs import replace
 
-from paceline.model.service.file_state import Difference
+from paceline.model.service.file_state import FILES_WRITTEN, Difference
 from paceline.model.service.readiness import (
     CERTIFICATE_EXPIRED,
     FIREWALL,
@@ -25,6 +25,7 @@ from paceline.model.service.readiness import (
     Readiness,
     Setup,
 )
+from paceline.services.files.unsynced_parts import UNCOMPARED, compare_parts, parts_of
 from paceline.services.reachability import find_closed_ports, find_reached_instead, is_reached
 
 CERTIFICATE_WARNING_MS = 14 * 86_400_000
@@ -114,6 +115,18 @@ def find_file_difference(one: Readiness, other: Readiness) -> Difference | None:
     return next((each for each in found if each.node == earlier.node and each.count), None)
 
 
+def find_file_caveat(own: Readiness, active: Readiness) -> str:
+    """Return a clause if a node that can take over might then serve another site, or ""."""
+    if own.node != active.node and find_file_difference(own, active):
+        return f"some of its files are not as on {active.node}"
+    if own.files and own.files.is_behind:
+        return "its files are outdated"
+    lacks = _confirmed_lacks(own, (own, active))
+    is_unread = any(x.files and x.files.error for x in (own, active)) and own.node != active.node
+    is_unknown = is_unread or any(each.obstacle.code == UNCOMPARED for each in lacks)
+    return "some of its files were not compared" * is_unknown
+
+
 def has_other_version(one: Readiness, other: Readiness) -> bool:
     """Say whether two nodes have different versions of the server."""
     return _VERSION in _differing(one, other) and _is_confirmed(_VERSION, one, other)
@@ -195,6 +208,8 @@ def _lacks(own: Readiness, other: Readiness, results: Sequence[Readiness]) -> It
     for name, ids in (each for each in own.accounts if theirs.get(each[0], each[1]) != each[1]):
         obstacle = other_ids_obstacle(name, (own.node, ids), (other.node, theirs[name]))
         yield _Lack(name, obstacle)
+    if other.is_active and not own.is_active:
+        yield from _lacking_files(own, other)
     if own.setup and other.setup:
         yield from _lacking_content(own.node, own.setup, other.node, other.setup)
         yield from _lacking_sockets(own.node, own.setup, other.node, other.setup)
@@ -211,6 +226,28 @@ def _closed(node: str, port: int, source: str) -> Obstacle:
         advice=f"Allow port {port}/tcp in the firewall of {node}. To see its rules, run there",
         command="nft list ruleset",
     )
+
+
+def _lacking_files(own: Readiness, active: Readiness) -> Iterator[_Lack]:
+    """Synced files that the user has changed are no obstacle: the standby has a whole site."""
+    ours, theirs = own.files, active.files
+    if ours is None or theirs is None:
+        return
+    if ours.fingerprints is not None and theirs.fingerprints is not None:
+        pair = {own.node: ours.fingerprints, active.node: theirs.fingerprints}
+        for each in compare_parts(ours.service, parts_of((ours, theirs)), pair):
+            yield _Lack(each.text, each, is_hint=each.code == UNCOMPARED)
+    difference = find_file_difference(own, active)
+    for written in (x for x in (difference.written if difference else ()) if x.node == active.node):
+        files = f"{written.count:,} file{'s' * (written.count != 1)}"
+        obstacle = Obstacle(
+            code=FILES_WRITTEN,
+            text=f"{own.node} lacks {files} that the server has written in {written.folder}",
+            advice=f"Sync from {active.node}, or exclude the folder if it is a cache. For uploads, "
+            "see the advice of",
+            command="paceline overview",
+        )
+        yield _Lack(_FILES, obstacle)
 
 
 def _lacking_content(node: str, own: Setup, other: str, theirs: Setup) -> Iterator[_Lack]:

@@ -180,6 +180,7 @@ class FolderCluster:
             active=(self.active,),
             find_active=lambda: (self.active,),
             warn=lambda _code, message: self.warnings.append(message),
+            omit=lambda _code, message: self.warnings.append(message),
             current=expected,
             record=record,
             progress=lambda _line: None,

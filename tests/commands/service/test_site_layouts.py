@@ -114,7 +114,7 @@ def test_folder_that_the_index_program_loads_is_named(tmp_path, path):
     (tmp_path / "srv/shop/public/index.php").write_text(f"<?php require {path}; f('../gone');")
     declared = Declared(paths=("/srv/shop/public",), guessed=("/srv/shop/public",))
     chosen = choose_roots(Tree(tmp_path), declared, EarlierSyncs())
-    assert [each.addition for each in chosen.left_out] == ["/srv/shop/app"]
+    assert [x.addition for x in chosen.left_out if not x.is_guess] == ["/srv/shop/app"]
 
 
 def test_release_is_synced_whole_or_not_at_all(tmp_path):
@@ -125,13 +125,13 @@ def test_release_is_synced_whole_or_not_at_all(tmp_path):
     assert f"but not {ROOT}" in said
     assert "Warning: a part of 'web'" in said
     lay_out(tmp_path / "node1/root", f"{RELEASE.format(2)} etc/apache2/new")
-    said = cluster.run(SYNC)
+    said = cluster.run(SYNC, 1)
     assert (standby / "srv/app/current/code").read_text() == "srv/app/releases/1/code"
-    assert "It lacks a part of the site" in said
-    assert "Nothing to sync" not in cluster.run(SYNC)
-    assert "node2: ready, but some of its files are not as on node1" in cluster.run(VERIFY)
-    assert "left-out-differs" in cluster.run(f"{VERIFY} --json")
-    assert [*titles(cluster)] == ["files-left-out"]
+    assert "is current" not in said
+    assert "Nothing to sync" not in cluster.run(SYNC, 1)
+    assert "node2: NOT READY" in cluster.run(VERIFY, 1)
+    assert "left-out-differs" in cluster.run(f"{VERIFY} --json", 1)
+    assert {*titles(cluster)} == {"files-left-out", "not-ready"}
     cluster.run(re.findall("To sync it too: (.*)", said)[0])
     assert "Warning" not in cluster.run(SYNC)
     assert (standby / "srv/app/current/code").read_text() == "srv/app/releases/2/code"
@@ -155,7 +155,7 @@ def test_left_out_part_is_compared(tmp_path, monkeypatch, root, layout, changed)
 
     def compare():
         found = compare_left_out(cluster.site().nodes, cluster.sync("a").left_out, "a", "b")
-        return [each.code for each in found["b"]]
+        return [each.code for each in found]
 
     assert compare() == []
     cluster.nodes["a"].write(changed, "new")
@@ -171,7 +171,7 @@ def test_root_that_was_synced_and_is_now_left_out_loses_no_file(tmp_path):
         cluster.run(line)
     cluster.run(f"paceline service files remove web {ROOT}/")
     lay_out(tmp_path / "node1/root", f"{RELEASE.format(2)} etc/apache2/new")
-    assert "Generation 2" in cluster.run(SYNC)
+    assert "The other changes were copied" in cluster.run(SYNC, 1)
     assert "releases/1" in (tmp_path / f"node2/root{ROOT}/index").read_text()
 
 

@@ -39,14 +39,16 @@ def cluster(tmp_path: Path) -> Cluster:
 def test_warning_names_the_file_and_offers_the_sync_from_the_changed_node(cluster):
     cluster.run(SYNC)
     page(cluster, "node2").write_text("second")
-    assert "Nothing to sync" not in cluster.run(SYNC)
+    assert "Nothing to sync" not in cluster.run(SYNC, 1)
     said = cluster.run(VERIFY)
     assert "/srv/www/index.html is not as on node1" in said
     assert "node1: ready\n  node2: ready, but some of its files" in said
     assert titles(cluster) == {
         "files-differ": "/srv/www/index.html differs between node1 and node2"
     }
-    assert "can fail over to node2" in cluster.run("paceline service list")
+    assert "can fail over to node2, but some of its files are not as on node1" in cluster.run(
+        "paceline service list"
+    )
     (concern,) = (each for each in overview(cluster)["concerns"] if each["code"] == "files-differ")
     assert "service files exclude web /srv/www/index.html" in str(concern)
     command = concern["offer"]["choices"][0]["command"]

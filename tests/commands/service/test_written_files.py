@@ -38,7 +38,7 @@ def write(cluster, path, node="node1", user="nobody"):
 
 
 def found(cluster):
-    cluster.run("paceline service verify web")
+    cluster.run("paceline service files show web")
     return titles(cluster)
 
 
@@ -49,7 +49,10 @@ def test_uploads_are_reported_until_they_are_synced_or_excluded(cluster):
     assert found(cluster) == {
         "files-written": f"2 files {WRITTEN} would be missing after a failover"
     }
-    cluster.run("paceline service move web node2")
+    lack = "node2 lacks 2 files that the server has written"
+    assert f"web cannot fail over: {lack}" in cluster.run("paceline service list")
+    assert lack in cluster.refused("paceline service move web")
+    cluster.run("paceline resource move web node2")
     assert found(cluster)["files-written"].endswith("are missing on node2, the active node")
     cluster.run("paceline service sync web --from node1")
     assert found(cluster) == {}
@@ -60,6 +63,22 @@ def test_uploads_are_reported_until_they_are_synced_or_excluded(cluster):
     assert both["files-differ"].startswith("/srv/www/new.php")
     cluster.run("paceline service files exclude web /srv/content/uploads")
     assert found(cluster).keys() == {"files-differ"}
+
+
+@pytest.mark.safety("0.8.0")
+def test_uploads_from_before_and_after_a_failover_are_all_kept(cluster):
+    cluster.run(WEB)
+    cluster.run("paceline service sync web")
+    write(cluster, "srv/content/uploads/before.png")
+    cluster.run("paceline resource move web node2")
+    write(cluster, "srv/content/uploads/after.png", "node2")
+    assert "node1 lacks 1 file" in cluster.refused("paceline service move web node1")
+    for node in ("node2", "node1"):
+        cluster.run(f"paceline service sync web --from {node}")
+    cluster.run("paceline service move web node1")
+    for system in map(cluster.system, NODES):
+        names = os.listdir(system.folder / "root/srv/content/uploads")
+        assert sorted(names) == ["after.png", "before.png"]
 
 
 def test_site_that_was_given_to_the_servers_user_only_differs(cluster):

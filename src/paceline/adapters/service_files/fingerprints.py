@@ -1,48 +1,91 @@
-"""Read the parts of a site that are left out, so that a command can say whether they differ."""
+"""Read the parts of a site that are left out, so that the nodes can compare them."""
 
 import hashlib
 import os
+import time
 from collections.abc import Iterable
 from contextlib import suppress
 from glob import escape
+
+from msgspec import Struct
 
 from paceline.adapters.service_files.left_out import find_extent
 from paceline.adapters.service_files.mounts import has_own_device
 from paceline.adapters.service_files.scanner import Scanned, scan
 from paceline.adapters.service_files.store import Store
+from paceline.adapters.service_files.summary import rest_s_after
 from paceline.adapters.service_files.tree import Tree
 from paceline.model.errors import InvalidRequestError
 from paceline.model.service.file_paths import why_forbidden
 from paceline.model.service.file_state import LeftOut
 from paceline.model.service.file_tree import Entries, Scope, is_within, pack
-from paceline.ports.file_calls import Shelf
+from paceline.ports.file_calls import Fingerprint, Shelf
+from paceline.services.files.layouts import SCRATCH_FILES, SCRATCH_FOLDERS
 
 RECORD = "left-out"
 """The last scan of those parts. The next reads only what has changed."""
+ANSWERED = "left-out-digests"
 READING_S_MAX = 3.0
 """A sync must not wait long for files that it does not copy."""
 
 
-def find_fingerprints(tree: Tree, store: Store, parts: Iterable[LeftOut]) -> dict[str, str]:
+class _Answered(Struct, frozen=True, kw_only=True):
+    """The last complete answer. Its times are of the monotonic clock."""
+
+    parts: tuple[LeftOut, ...]
+    fingerprints: dict[str, str]
+    made_s: float
+    rest_s: float
+
+
+def find_fingerprints(tree: Tree, store: Store, request: Fingerprint) -> dict[str, str]:
     """Return a digest for each part that could be read, and "" for one that is missing.
 
-    A file system of its own is not read: it may be huge, or hang. Raises OSError.
+    Raises OSError.
     """
-    extents = {each.path: find_extent(tree, each) for each in parts}
-    tops = {x: y for x, y in extents.items() if not (why_forbidden(y) or has_own_device(tree, y))}
+    began_s, last = time.thread_time(), store.load(ANSWERED, _Answered)
+    is_fresh = last and request.is_periodic and 0 <= time.monotonic() - last.made_s < last.rest_s
+    if last and is_fresh and last.parts == request.parts:
+        return last.fingerprints
+    if (found := _read_parts(tree, store, request.parts)) is None:
+        return {}
+    answered = _Answered(
+        parts=request.parts,
+        fingerprints=found,
+        made_s=time.monotonic(),
+        rest_s=rest_s_after(began_s),
+    )
+    with suppress(OSError):  # A full disk has a warning of its own.
+        store.cache(ANSWERED, answered)
+    return found
+
+
+def _read_parts(tree: Tree, store: Store, parts: Iterable[LeftOut]) -> dict[str, str] | None:
+    """Return None if time has run out.
+
+    A file system that has no synced root is not read: it may be huge, or hang.
+    """
+    extents = ((each, find_extent(tree, each)) for each in parts)
+    tops = {
+        part.path: top
+        for part, top in extents
+        if not why_forbidden(top) and (part.synced or not has_own_device(tree, top))
+    }
     synced = (store.load(Shelf.LISTING, Scanned) or Scanned()).listing.scope
-    inner = (x for x in synced.roots if any(x.startswith(top + b"/") for top in tops.values()))
-    excludes = (*synced.excludes, *(escape(os.fsdecode(each)) for each in inner))
+    inner = [x for x in synced.roots if any(x.startswith(top + b"/") for top in tops.values())]
+    inner += (top + b"/" + name for top in tops.values() for name in SCRATCH_FOLDERS)
+    excludes = (*synced.excludes, *SCRATCH_FILES, *(escape(os.fsdecode(each)) for each in inner))
     scope = Scope(roots=tuple(sorted({*tops.values()})), excludes=excludes)
-    with suppress(InvalidRequestError):
-        last = store.load(RECORD, Scanned) or Scanned()
+    last = store.load(RECORD, Scanned) or Scanned()
+    try:
         found, _ = scan(tree, scope, last, reading_s_max=READING_S_MAX)
-        if found != last:
-            store.cache(RECORD, found)
-        if found.is_complete:
-            skipped, entries = found.listing.scope.skipped, found.listing.entries
-            return {x: _digest(entries, top) for x, top in tops.items() if top not in skipped}
-    return {}
+    except InvalidRequestError:
+        return {}
+    if found != last:
+        store.cache(RECORD, found)
+    skipped, entries = found.listing.scope.skipped, found.listing.entries
+    digests = {x: _digest(entries, top) for x, top in tops.items() if top not in skipped}
+    return digests if found.is_complete else None
 
 
 def _digest(entries: Entries, top: bytes) -> str:

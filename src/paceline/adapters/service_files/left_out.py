@@ -2,13 +2,13 @@
 
 Half of a release is worse than none: with the link `current` and without the rest of its folder, a
 standby fails. So nothing of such a path is synced, and the user is asked. Any other root is synced,
-and the rest of an application around it is only named.
+and the rest of an application around it is compared (`fingerprints`).
 """
 
 import os
 import re
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from itertools import chain, islice
 from posixpath import join, normpath
@@ -30,7 +30,13 @@ from paceline.model.service.file_tree import (
     path_text,
 )
 from paceline.ports.file_calls import GIT, Declared
-from paceline.services.files.scope import Coverage
+from paceline.services.files.layouts import (
+    PROGRAM_SUFFIXES,
+    SCRATCH_FILES,
+    SCRATCH_FOLDERS,
+    may_be_application_of,
+)
+from paceline.services.files.scope import Coverage, excluder
 
 TEXT_LENGTH_MAX = 300
 """The state must stay one small message."""
@@ -84,6 +90,8 @@ def choose_roots(tree: Tree, declared: Declared, earlier: EarlierSyncs) -> Roots
         if x and (path in excluded or not _is_synced(tree, path, x, earlier))
     }
     plain, notes = resolve_roots(tree, (path for path in declared.paths if path not in doubts))
+    accepted = [x for x in declared.paths if x == os.devnull or is_excluded(x.encode())]
+    notes = [x for x in notes if not x.startswith(tuple(f"{path} is " for path in accepted))]
     covered = Coverage(Scope(roots=plain, excludes=excludes))
     roots, links, left_out = {*plain}, set[bytes](), list[LeftOut]()
     for path, doubt in doubts.items():
@@ -98,7 +106,7 @@ def choose_roots(tree: Tree, declared: Declared, earlier: EarlierSyncs) -> Roots
         left_out += _undecided(tree, used, "the server's configuration refers to it", covered)
     for root in (each.encode() for each in declared.guessed if each not in doubts):
         left_out += _rest_of_application(tree, root, covered)
-    notes += (f"{each.path} is left out: {each.why}" for each in left_out[:LEFT_OUT_MAX])
+    notes += (f"{each.path} is left out: {each.why}" for each in _named(left_out))
     roots -= links
     roots.update(earlier.find_bind_mounts(tree, Scope(roots=tuple(roots), excludes=excludes)))
     withheld = tuple(
@@ -122,18 +130,51 @@ def _is_synced(tree: Tree, path: str, doubt: _Doubt, earlier: EarlierSyncs) -> b
 
 
 def _rest_of_application(tree: Tree, root: bytes, covered: Coverage) -> Iterator[LeftOut]:
-    """Yield the application around a synced root, or else what its `index.php` loads beside it."""
+    """Yield the application around a synced root, and what its `index.php` loads beside it."""
     real = _real_path(tree, root)
     if real not in covered or not stat.S_ISDIR(_mode(tree, real)):
         return
+    synced = path_text(root)[:TEXT_LENGTH_MAX]
     if not (evidence := _find_application_file(tree, real)):
+        if whole := _guess_application(tree, real, covered):
+            guess = _left_out(whole, "a document root is in it", whole)
+            yield replace(guess, synced=synced, is_guess=True)
         program = real + b"/index.php"
         for name in _find_neighbours(tree, program):
             why = f"{path_text(program)} refers to it"
             yield from _undecided(tree, parent_of(real) + b"/" + name, why, covered)
     elif (whole := parent_of(evidence)) not in covered:
         why = f"it has {path_text(name_of(evidence))}, and only {path_text(real)} is synced"
-        yield replace(_left_out(whole, why, whole), synced=path_text(root)[:TEXT_LENGTH_MAX])
+        yield replace(_left_out(whole, why, whole), synced=synced)
+
+
+def _guess_application(tree: Tree, path: bytes, covered: Coverage) -> bytes:
+    """Return the nearest folder around a path that has more than is synced, or nothing."""
+    is_scratch = excluder((*SCRATCH_FILES, *map(os.fsdecode, SCRATCH_FOLDERS)))
+    for _ in range(APPLICATION_LEVELS):
+        if not may_be_application_of(path, is_folder=stat.S_ISDIR(_mode(tree, path))):
+            break
+        inner, path = path, parent_of(path)
+        others = [x for x in _paths_in(tree, path) if x != inner and not is_scratch(x)]
+        if others or path in covered:
+            return b"" if all(x in covered or covered.is_excluded(x) for x in others) else path
+    return b""
+
+
+def _has_program(tree: Tree, path: bytes) -> bool:
+    """Say whether a path is a program, or a folder with one."""
+    return any(
+        stat.S_ISREG(mode := _mode(tree, each))
+        and (bool(mode & stat.S_IXUSR) or os.fsdecode(each).endswith(PROGRAM_SUFFIXES))
+        for each in (path, *_paths_in(tree, path))
+    )
+
+
+def _paths_in(tree: Tree, path: bytes) -> list[bytes]:
+    """Return the first paths in a folder."""
+    with suppress(OSError), tree.folder(path) as folder, os.scandir(folder) as names:
+        return [path + b"/" + os.fsencode(each.name) for each in islice(names, FOLLOWED_MAX)]
+    return []
 
 
 def _find_neighbours(tree: Tree, program: bytes) -> list[bytes]:
@@ -145,7 +186,12 @@ def _find_neighbours(tree: Tree, program: bytes) -> list[bytes]:
 def find_left_out(tree: Tree, chosen: Roots, listing: Listing) -> tuple[LeftOut, ...]:
     """Return the first of all that is left out, with what the scan has found."""
     found = chain(chosen.left_out, _skipped(tree, listing), _link_targets(tree, listing))
-    return tuple({each.path: each for each in found}.values())[:LEFT_OUT_MAX]
+    guesses = (each for each in chosen.left_out if each.is_guess)
+    return tuple({each.path: each for each in (*guesses, *_named(found))}.values())
+
+
+def _named(found: Iterable[LeftOut]) -> list[LeftOut]:
+    return [*{each.path: each for each in found if not each.is_guess}.values()][:LEFT_OUT_MAX]
 
 
 def find_extent(tree: Tree, left_out: LeftOut) -> bytes:
@@ -180,7 +226,7 @@ def _find_application_file(tree: Tree, root: bytes) -> bytes:
 
 
 def _skipped(tree: Tree, listing: Listing) -> Iterator[LeftOut]:
-    """A socket or a device is nothing that another node could lack."""
+    """A socket or a device cannot be compared, and has only a note."""
     for path in listing.scope.skipped[:FOLLOWED_MAX]:
         if stat.S_ISDIR(mode := _mode(tree, path)):
             yield _left_out(path, "it is a mount point", path)
@@ -213,7 +259,8 @@ def _undecided(tree: Tree, path: bytes, why: str, covered: Coverage) -> Iterator
         return
     if stat.S_IFMT(_mode(tree, real)) in (stat.S_IFREG, stat.S_IFDIR):
         larger = _find_doubt(tree, path, is_guessed=True)
-        yield _left_out(path, why, larger.whole if larger else real)
+        guess = _guess_application(tree, real, covered) if _has_program(tree, real) else b""
+        yield _left_out(path, why, larger.whole if larger else guess or real)
 
 
 def _is_empty_folder(tree: Tree, path: bytes) -> bool:

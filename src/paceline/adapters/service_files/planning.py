@@ -190,7 +190,10 @@ def plan_as_target(tree: Tree, store: Store, state: State, request: Prepare) -> 
     for entry in (each.new for each in merged.steps if each.new):
         tree.accounts.check_known(entry)
     plan = Plan(digest=generation.digest, state=state, merge=merged, mounts=state.mounts)
-    return replace(_complete(tree, store, plan, scanned, choice, request), generation=generation)
+    answer = _complete(tree, store, plan, scanned, choice, request)
+    undelivered = [x for x in merged.kept if choice.selects(x) and x in manifest.entries]
+    planned = replace(answer.planned, undelivered=names_of(undelivered))
+    return replace(answer, generation=generation, planned=planned)
 
 
 def _protect(

@@ -166,7 +166,7 @@ class _Service:
             case calls.Assess():
                 return assess_difference(tree, store, self._system, request)
             case calls.Fingerprint():
-                return FilesHandled(fingerprints=find_fingerprints(tree, store, request.parts))
+                return FilesHandled(fingerprints=find_fingerprints(tree, store, request))
             case _:
                 assert_never(request)
 

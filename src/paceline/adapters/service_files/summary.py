@@ -100,17 +100,21 @@ def summarize(tree: Tree, store: Store, state: State, request: Examine) -> Summa
     except OSError as error:
         files = replace(files, error=f"its scan failed: {error.strerror}")
     is_unfinished = not (files.digest or files.error)
-    rest_s = (time.thread_time() - began_s) * REST_FACTOR
     summary = Summary(
         declared=request.declared,
         serial=state.serial,
         state=replace(files, notes=tuple(notes)),
         made_s=time.monotonic(),
-        rest_s=0 if is_unfinished else min(max(rest_s, REST_S_MIN), REST_S_MAX),
+        rest_s=0 if is_unfinished else rest_s_after(began_s),
     )
     with suppress(OSError):  # A full disk has a warning of its own.
         store.cache(SUMMARY, summary)
     return summary
+
+
+def rest_s_after(began_s: float) -> float:
+    """Return how long to rest after a scan that began at this processor time of the thread."""
+    return min(max((time.thread_time() - began_s) * REST_FACTOR, REST_S_MIN), REST_S_MAX)
 
 
 def _short(path: bytes) -> str:

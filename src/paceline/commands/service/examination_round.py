@@ -15,7 +15,7 @@ from paceline.commands.request.service_failures import publish_readiness, with_f
 from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.service.examining import examine, without_moves
 from paceline.commands.service.recipe import Job, address_of
-from paceline.commands.service.sync.watching import with_differences
+from paceline.commands.service.sync.watching import with_differences, with_fingerprints
 from paceline.commands.service.unit_settings import show_command
 from paceline.display.status.view import StatusView, view_of
 from paceline.model.errors import InvalidRequestError, InvariantError
@@ -64,6 +64,9 @@ def examine_services(services: Sequence[tuple[Service, Job]]) -> list[Readiness]
     results = [
         with_differences(ports, by_main[x.resource], x, known[x.resource], earlier) for x in results
     ]
+    jobs = {service.resources[0]: job for service, job in services}
+    results = [with_fingerprints(jobs[x.resource], x, known[x.resource]) for x in results]
+    known = _merge(earlier, results)
     # A cleanup or a move may have run meanwhile.
     now, view_now, again = before, view, ports.cib.read()
     if _essence(again) != _essence(read):

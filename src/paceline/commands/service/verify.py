@@ -28,8 +28,6 @@ from paceline.commands.service.mounts import record_file_systems
 from paceline.commands.service.preparing import disable_units, write_files
 from paceline.commands.service.recipe import Job
 from paceline.commands.service.settings import add_missing_failover
-from paceline.commands.service.sync.left_out import DIFFERS, UNCOMPARED, compare_left_out
-from paceline.commands.service.sync.site import FileNodes
 from paceline.display.checks import caveat_lines
 from paceline.display.dates import date_text
 from paceline.display.problems import remedy_text
@@ -49,7 +47,7 @@ from paceline.services.readiness import (
     find_avoided,
     find_differences,
     find_expiring,
-    find_file_difference,
+    find_file_caveat,
     find_hints,
     find_obstacles,
     has_other_version,
@@ -75,8 +73,6 @@ def verify(request: Request, ports: Ports) -> Outcome:
     results = [_with_probe(_judged(each, known.readiness), now) for each in results]
     for service, _ in services:
         results = with_data_faults(now, service, results)
-    for service, _ in () if request.has("local") else services:
-        results = _with_left_out(ports, service, results)
     status = int(len(services) < len(asked) or any(x.obstacles or x.unchecked for x in results))
     if is_json:
         return as_json(
@@ -105,34 +101,6 @@ def _judged(result: Readiness, published: Sequence[Readiness]) -> Readiness:
         hints=find_hints(known, resource).get(node, ()),
         firewall=tuple(judge_ports(result, known)),
     )
-
-
-def _with_left_out(ports: Ports, service: Service, results: list[Readiness]) -> list[Readiness]:
-    """Give each standby a hint for the unsynced parts that may not be as on the active node."""
-    main = service.resources[0]
-    own = [each for each in results if each.resource == main and each.files]
-    if not (parts := left_out_of(each.files for each in own if each.files)):
-        return results
-    nodes = FileNodes(ports.open_peers(), service.name)
-    found = compare_left_out(nodes, parts, _reference(own).node, (each.node for each in own))
-    return [
-        msgspec.structs.replace(x, hints=(*x.hints, *found.get(x.node, ()))) if x in own else x
-        for x in results
-    ]
-
-
-def _reference(results: Sequence[Readiness]) -> Readiness:
-    return min(results, key=lambda each: not each.is_active)
-
-
-def _file_caveat(result: Readiness, reference: Readiness) -> str:
-    """Files never keep a node from taking over, but it would then serve another site."""
-    codes = {each.code for each in result.hints}
-    if DIFFERS in codes or find_file_difference(result, reference):
-        return f", but some of its files are not as on {reference.node}"
-    if result.files and result.files.is_behind:
-        return ", but its files are outdated"
-    return ", but some of its files were not compared" * (UNCOMPARED in codes)
 
 
 def _with_probe(result: Readiness, now: Snapshot) -> Readiness:
@@ -188,8 +156,8 @@ def _lines(
     yield f"{service.name}:"
     first = next((each for each in results if each.setup), None)
     for each in results:
-        caveat = _file_caveat(each, _reference(results))
-        state = "NOT READY" if each.obstacles else f"ready{caveat}"
+        caveat = find_file_caveat(each, min(results, key=lambda x: not x.is_active))
+        state = "NOT READY" if each.obstacles else f"ready{caveat and ', but '}{caveat}"
         yield f"  {each.node}: {f'unknown: {each.unchecked}' if each.unchecked else state}"
         if is_untested(service) and not (each.obstacles or each.unchecked):
             yield "    but its configuration was not tested, because there is no --test-command"

@@ -4,6 +4,8 @@ from msgspec import Struct
 
 SYNC_INTERRUPTED = "sync-interrupted"
 """The obstacle of a node that has some old and some new files."""
+FILES_WRITTEN = "files-written"
+"""The obstacle of a standby that lacks files which the server has written on the active node."""
 LEFT_OUT_MAX = 10
 """So many paths are named. The state must stay one small message."""
 
@@ -55,6 +57,8 @@ class LeftOut(Struct, frozen=True, kw_only=True):
     """What to add so that it is synced; empty if nothing would help."""
     synced: str = ""
     """The document root in it, if that is synced. Adding the root says that it is enough."""
+    is_guess: bool = False
+    """It only lies around a document root, and so is named only if it differs between nodes."""
 
 
 class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -70,6 +74,10 @@ class FileState(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What is left out, and why."""
     left_out: tuple[LeftOut, ...] = ()
     """The first of the paths that the user has yet to add or exclude."""
+    fingerprints: dict[str, str] | None = None
+    """Of what any node leaves out, by path. A part that could not be read has none."""
+    service: str = ""
+    """The name for commands in advice. Set with `fingerprints`."""
     certificates: tuple[str, ...] = ()
     """The synced paths that a renewal changes."""
     generation: int = 0

@@ -2,9 +2,8 @@
 
 import posixpath
 import shlex
-from collections.abc import Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
-from itertools import chain
 
 from msgspec import structs
 
@@ -13,24 +12,30 @@ from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.snapshots import status_of, view_of_snapshot
 from paceline.commands.request.steps import DRY_RUN_NOTICE
+from paceline.commands.service.examination_round import examine_services
 from paceline.commands.service.lookup import find_job
+from paceline.commands.service.recipe import Job
 from paceline.commands.service.sync.choosing import check_turned_on
 from paceline.commands.service.sync.configured import open_site
 from paceline.commands.service.sync.consent import get_consent
-from paceline.commands.service.sync.left_out import compare_left_out
+from paceline.commands.service.sync.left_out import report_left_out
 from paceline.commands.service.sync.lines import name_lines, plan_lines
 from paceline.commands.service.sync.packages import find_package_conflicts
 from paceline.commands.service.sync.renewal import is_renewal, reload_source
 from paceline.commands.service.sync.site import Site
 from paceline.commands.service.sync.syncing import Prepared, carry_out, catch_up, prepare
-from paceline.display.service_files import left_out_text, other_notes
 from paceline.display.services import is_worked_on
 from paceline.model.errors import InvalidRequestError, refusal
+from paceline.model.reports import Report
 from paceline.model.rights import Right
 from paceline.model.service.file_paths import parse_path
-from paceline.ports.file_calls import BROKEN_BEFORE
+from paceline.model.service.file_state import FILES_WRITTEN
+from paceline.model.service.services import Service
+from paceline.ports.file_calls import BROKEN_BEFORE, Reload
 from paceline.services.files.merge import Choice
+from paceline.services.files.unsynced_parts import DIFFERS
 from paceline.services.maintenance import is_in_maintenance
+from paceline.services.readiness import find_obstacles
 from paceline.services.records import read_services
 
 _NOT_FOR_CATCHING_UP = ("from", "overwrite", "force", "yes", "confirm", "dry-run")
@@ -67,58 +72,92 @@ def sync(request: Request, ports: Ports) -> Outcome:
     if not site.declared.paths:
         advice = f"  To add some: {request.program} service files add {name} PATH"
         raise refusal("no-files", f"service '{name}' has no files to sync", advice=advice)
+    omitted: list[str] = []
+    site = _noting_omissions(site, omitted)
     prepared = prepare(site, source, choice, is_dry_run=is_dry_run, is_forced=request.is_forced)
-    is_complete = _warn_of_left_out(request, site, prepared, choice)
-    for note in other_notes(prepared.notes, prepared.left_out):
-        request.findings.inform("file-left-out", note)
+    report_left_out(site, prepared, choice)
     for node, plan in prepared.plans.items():
         for line in plan_lines(node, plan.planned, is_whole=is_dry_run):
             request.progress(line)
     for report in find_package_conflicts(site.nodes, prepared, choice.only):
         request.findings.error(report.code, report.message, advice=report.advice)
-    _check(request, name, prepared)
+    _check(request, site, prepared)
     plans = {node: each.planned for node, each in prepared.plans.items()}
     prepared = replace(prepared, has_consent=get_consent(request, plans))
-    failures, text = prepared.failures, f"Nothing to sync: {source} has no new changes."
-    if prepared.leaves_differences or not is_complete:
-        text = f"No file was copied, but some files of '{name}' may differ between its nodes."
-    if prepared.has_work and is_dry_run:
-        text = DRY_RUN_NOTICE
-    elif prepared.has_work:
+    failures = prepared.failures
+    if prepared.has_work and not is_dry_run:
         _confirm(request, prepared)
         generation = structs.replace(prepared.generation, time_ms=ports.now_ms())
         failures = carry_out(site, replace(prepared, generation=generation))
-        text = f"Generation {generation.number} of the files of '{name}' is current."
-        text += " It lacks a part of the site that may differ between the nodes." * (
-            not is_complete
-        )
-    for node in site.away if prepared.has_work else ():
+        _reload_new_active(job, service, site, source)
+    _report_absent(request, site, failures)
+    if not is_dry_run:
+        _examine_again(job, service, omitted)
+    return _conclude(request, name, prepared, is_complete=not (omitted or failures))
+
+
+def _noting_omissions(site: Site, codes: list[str]) -> Site:
+    def omit(code: str, message: str) -> None:
+        codes.append(code)
+        site.omit(code, message)
+
+    return replace(site, omit=omit)
+
+
+def _conclude(request: Request, name: str, prepared: Prepared, *, is_complete: bool) -> Outcome:
+    is_dry_run = request.has("dry-run")
+    if not is_complete:
+        rest = "The other changes were copied." if prepared.has_work else "No file was copied."
+        message = f"not every node has all files of '{name}', for the reasons above"
+        if is_dry_run:
+            request.findings.warn("sync-incomplete", f"the sync would fail: {message}")
+        else:
+            request.findings.error("sync-incomplete", message, advice=f"  {rest}")
+        return Outcome(text=DRY_RUN_NOTICE * is_dry_run)
+    if prepared.has_work:
+        done = f"Generation {prepared.generation.number} of the files of '{name}' is current."
+        return Outcome(text=DRY_RUN_NOTICE if is_dry_run else done)
+    if any(each.planned.kept.count for each in prepared.plans.values()):
+        return Outcome(text=f"No file was copied, but other nodes have further files of '{name}'.")
+    return Outcome(text=f"Nothing to sync: {prepared.source} has no new changes.")
+
+
+def _report_absent(request: Request, site: Site, failures: Mapping[str, Report]) -> None:
+    for node in site.away:
         message = f"{node} is offline, and catches up when it is back"
         if site.current is None:
             message += ". It keeps the files that it has changed, or that always differed"
-        request.findings.warn("node-away", message)
+        site.omit("node-away", message)
     for node, report in failures.items():
         advice = f"  {node} was left out. It catches up by itself as soon as it can."
         if report.code == BROKEN_BEFORE:
-            again = f"{request.program} service sync {name} --catch-up"
+            again = f"{request.program} service sync {site.nodes.service} --catch-up"
             advice = f"  {node} was left out. Correct that, then run there: {again}"
         request.findings.error(report.code, report.message, advice=advice)
-    return Outcome(text=text)
 
 
-def _warn_of_left_out(request: Request, site: Site, prepared: Prepared, choice: Choice) -> bool:
-    """Say whether all that is left out of the chosen paths is the same on all nodes."""
-    parts = [each for each in prepared.left_out if choice.selects(each.path.encode())]
-    if text := left_out_text(site.nodes.service, parts):
-        request.findings.warn("files-left-out", text)
-    found = compare_left_out(site.nodes, parts, prepared.source, prepared.plans)
-    for each in chain.from_iterable(found.values()):
-        request.findings.warn(each.code, each.text)
-    return not any(found.values())
+def _reload_new_active(job: Job, service: Service, site: Site, source: str) -> None:
+    """A server that has started during the sync may have read the old configuration."""
+    if not (started := {*site.find_active()} - {*site.active}):
+        return
+    now = open_site(job, service, source).online
+    requests = {x: Reload(activation=now[x]) for x in sorted(started) if x in now}
+    answers, failures = site.nodes.ask_each(requests)
+    for node in requests:
+        if why := failures[node].message if node in failures else answers[node].failure:
+            site.omit("not-reloaded", f"{node} has taken over, and was not reloaded: {why}")
 
 
-def _check(request: Request, name: str, prepared: Prepared) -> None:
-    findings, source = request.findings, prepared.source
+def _examine_again(job: Job, service: Service, omitted: Collection[str]) -> None:
+    """Publish at once if the sync has found or cured what keeps a standby from being ready."""
+    results = status_of(job.ports.cib.read(), job.ports.now_ms()).readiness
+    found = find_obstacles(results, service.resources[0]).values()
+    if DIFFERS in omitted or any(x.code in (DIFFERS, FILES_WRITTEN) for own in found for x in own):
+        examine_services([(service, job)])
+
+
+def _check(request: Request, site: Site, prepared: Prepared) -> None:
+    findings, name, source = request.findings, site.nodes.service, prepared.source
 
     def winning(node: str) -> str:
         words = (request.program, "service", "sync", name, "PATH", "--from", node, "--overwrite")
@@ -145,7 +184,7 @@ def _check(request: Request, name: str, prepared: Prepared) -> None:
             lines = "\n".join(name_lines("keep", planned.kept))
             advice = f"To copy them too, sync from {node}. To discard them, add --overwrite."
             message = f"{node} has changes of its own, which stay:\n{lines}\n  {advice}"
-            findings.warn("files-kept", message)
+            (site.omit if planned.undelivered.count else site.warn)("files-kept", message)
         for folder in planned.unmounted.first:
             message = f"{folder} was a mount point on {node} at the last sync, and is not now"
             findings.error("not-mounted", message, is_forceable=True)
@@ -176,20 +215,24 @@ def _catch_up(request: Request, ports: Ports) -> Outcome:
         raise UsageError("--catch-up takes no paths")
     node, lines = local_node(ports), []
     for name in request.arguments or _waiting_services(ports, node):
+        omitted: list[str] = []
         try:
             job, service = find_job(request, ports, name)
             check_turned_on(job)
-            planned = catch_up(open_site(job, service, node), node)
+            site = _noting_omissions(open_site(job, service, node), omitted)
+            planned = catch_up(site, node)
         except InvalidRequestError as error:
             for report in error.reports:
                 request.findings.keep(report)
             continue
-        is_partial = planned and (planned.withheld.count or planned.changing.count)
-        rest = ", except those that were skipped" if is_partial else ""
-        lines.append(f"{node} has the last synced files of '{name}'{rest}.")
         if planned and planned.conflicts.count:
             names = "\n".join(name_lines("conflict", planned.conflicts))
-            request.findings.warn("files-conflict", f"{node} keeps its own changes of:\n{names}")
+            site.omit("files-conflict", f"{node} keeps its own changes of:\n{names}")
+        if omitted:
+            message = f"{node} has the last synced files of '{name}', except those above"
+            request.findings.error("sync-incomplete", message)
+        else:
+            lines.append(f"{node} has the last synced files of '{name}'.")
     return Outcome(text="\n".join(lines))
 
 
@@ -231,6 +274,8 @@ COMMANDS = (
         "If the paths have only certificates, their source reloads first, whatever follows. "
         "A file that was also changed on another node is a conflict, and nothing is copied. "
         "Nor are the files of a package copied to a node that has another version of it. "
+        "If a node does not get everything, because it is offline, a file is being written, or a "
+        "part of the site is left out and differs, the rest is copied and the exit status is 1. "
         "--overwrite discards the other nodes' changes; see 'service files restore'. "
         "On the active node, it replaces or deletes open files, databases, and the application's "
         "unsynced files only if you enter the code that it shows, or pass that with --confirm. "

@@ -78,6 +78,7 @@ def open_site(job: Job, service: Service, node: str) -> Site:
             view_of_snapshot(job.ports.cib.read(), job.ports.now_ms()), job, service
         ),
         warn=job.request.findings.warn,
+        omit=job.request.findings.warn,
         current=current,
         record=lambda new: _record(job, current, new),
         progress=job.request.progress,

@@ -1,40 +1,46 @@
-"""Compare the parts of a site that the sync leaves out. Only a user's command does that."""
+"""Find and report what a sync has left out. The other files are copied all the same."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+import shlex
+from collections.abc import Iterable, Iterator, Sequence
+from glob import escape
 
-from paceline.commands.service.sync.site import FileNodes
-from paceline.model.service.file_state import LEFT_OUT_MAX, LeftOut
+from paceline.commands.service.sync.site import FileNodes, Site
+from paceline.commands.service.sync.syncing import Prepared
+from paceline.display.service_files import left_out_text, other_notes
+from paceline.model.service.file_state import LeftOut
 from paceline.model.service.readiness import Obstacle
 from paceline.ports.file_calls import Fingerprint
-
-DIFFERS, UNCOMPARED = "left-out-differs", "left-out-uncompared"
+from paceline.services.files.merge import Choice
+from paceline.services.files.unsynced_parts import compare_parts
 
 
 def compare_left_out(
     nodes: FileNodes, parts: Sequence[LeftOut], first: str, others: Iterable[str]
-) -> dict[str, list[Obstacle]]:
-    """Return for each of the other nodes which parts are not known to be as on the first."""
-    if not (parts and (others := [each for each in others if each != first])):
-        return {}
-    answers, _ = nodes.ask_each(dict.fromkeys((first, *others), Fingerprint(parts=tuple(parts))))
-    found = {node: each.fingerprints for node, each in answers.items()}
-    return {node: [*_compare(parts, found, first, node)] for node in others}
-
-
-def _compare(
-    parts: Sequence[LeftOut], found: Mapping[str, Mapping[str, str]], first: str, node: str
 ) -> Iterator[Obstacle]:
-    def uncompared(what: str) -> Obstacle:
-        text = f"{what} is not synced, and could not be compared between {first} and {node}"
-        return Obstacle(code=UNCOMPARED, text=text)
+    """Yield the parts that are not known to be on each of the other nodes as on the first."""
+    if not (parts and (others := [each for each in others if each != first])):
+        return
+    answers, _ = nodes.ask_each(dict.fromkeys((first, *others), Fingerprint(parts=tuple(parts))))
+    for node in others:
+        pair = {x: answers[x].fingerprints if x in answers else {} for x in (first, node)}
+        yield from compare_parts(nodes.service, parts, pair)
 
-    for part in parts:
-        digests = {found.get(each, {}).get(part.path) for each in (first, node)}
-        what = f"the rest of {part.path}" if part.synced else part.path
-        if None in digests or not any(digests):
-            yield uncompared(what)
-        elif len(digests) > 1:
-            text = f"{what} is not synced, and differs between {first} and {node}"
-            yield Obstacle(code=DIFFERS, text=text)
-    if len(parts) >= LEFT_OUT_MAX:
-        yield uncompared("whatever else is left out")
+
+def report_left_out(site: Site, prepared: Prepared, choice: Choice) -> None:
+    """Report the chosen paths that no sync copies, unless they are the same on all nodes."""
+    service = site.nodes.service
+    parts = [
+        each
+        for each in prepared.left_out
+        if any(choice.selects(path.encode()) for path in (each.path, each.synced))
+    ]
+    if text := left_out_text(service, [each for each in parts if not each.is_guess]):
+        site.warn("files-left-out", text)
+    for each in compare_left_out(site.nodes, parts, prepared.source, prepared.plans):
+        cure = ": ".join(filter(None, (each.advice, each.command)))
+        site.omit(each.code, "\n  ".join((each.text, cure, *each.evidence)))
+    for note in other_notes(prepared.notes, prepared.left_out):
+        path = note.partition(" is left out: ")[0]
+        if choice.selects(path.encode()):
+            words = ("paceline", "service", "files", "exclude", service, escape(path))
+            site.omit("file-left-out", f"{note}\n  If it may differ: {shlex.join(words)}")

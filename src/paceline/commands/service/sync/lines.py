@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from paceline.model.service.file_tree import Harm
 from paceline.ports.file_calls import PROTECTED, Names, Planned
 
+SHARED = "files-shared"
 SHOWN_MAX = 20
 """Of each kind, outside a dry run."""
 _HARM = {
@@ -55,7 +56,7 @@ def omissions(service: str, node: str, planned: Planned) -> Iterator[tuple[str, 
             f"To see why: paceline service sync {service} --dry-run",
         ),
         (
-            "files-shared",
+            SHARED,
             planned.shared,
             "these files are in a folder that nodes share, and a sync does not change them",
             "If they should change, edit them there.",

@@ -69,6 +69,8 @@ class Site:
     find_active: Callable[[], Collection[str]]
     warn: Callable[[str, str], None]
     """Takes a code and a message."""
+    omit: Callable[[str, str], None]
+    """The same, for something that a node does not get. The command fails once the rest is done."""
     current: Generation | None
     record: Callable[[Generation], bool]
     """Makes a generation current, and says so, unless another has replaced `current` meanwhile."""

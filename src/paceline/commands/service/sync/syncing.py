@@ -14,15 +14,15 @@ from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
-from paceline.commands.service.sync.lines import omissions
+from paceline.commands.service.sync.lines import SHARED, omissions
 from paceline.commands.service.sync.older_nodes import judge_plan
 from paceline.commands.service.sync.shared import observe_all, observe_one
 from paceline.commands.service.sync.site import Site
 from paceline.commands.service.sync.transfer import CONTENT_MISSING, send_contents, send_manifest
-from paceline.display.service_files import left_out_of
 from paceline.model.errors import InvalidRequestError, InvariantError, refusal
 from paceline.model.reports import Report
 from paceline.model.service.file_state import Generation, LeftOut
+from paceline.model.service.file_tree import is_within
 from paceline.ports.file_calls import (
     OVERTAKEN,
     Adopt,
@@ -35,13 +35,14 @@ from paceline.ports.file_calls import (
     Scan,
     Undo,
 )
+from paceline.services.files.layouts import PROGRAM_SUFFIXES
 from paceline.services.files.merge import Choice
+from paceline.services.files.unsynced_parts import parts_of
 
 SCANS_MAX = 10_000
 """Each reads for five seconds."""
 _REFUSING = ("old-release", "no-user", OVERTAKEN)
 """These stop a sync before it changes anything. After other errors it goes on without that node."""
-_PROGRAMS = (".php", ".py", ".pl", ".rb", ".cgi", ".fcgi", ".wsgi")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -64,14 +65,6 @@ class Prepared:
     def has_work(self) -> bool:
         """Say whether any node's files or base would change."""
         return any(x.planned.step_count or x.planned.changed.count for x in self.plans.values())
-
-    @property
-    def leaves_differences(self) -> bool:
-        """Say whether a node is left out, or keeps another version of a file than the source."""
-        plans = [each.planned for each in self.plans.values()]
-        return bool(self.failures) or any(
-            x.kept.count or x.changing.count or x.withheld.count for x in plans
-        )
 
 
 def prepare(
@@ -96,7 +89,7 @@ def prepare(
         failures = prepared.failures | observed.failures
         prepared = _plan(site, source, choice, scans, failures, watches=watches)
     for node, plan in prepared.plans.items():
-        _show_omitted(site, node, plan.planned)
+        _show_omitted(site, node, plan.planned, observed.shared[source])
         if not scans[node].has_protection:
             judged = judge_plan(site, node, plan.planned, observed.shared[node])
             prepared.plans[node] = replace(plan, planned=judged)
@@ -153,7 +146,7 @@ def _plan(
         generation=replace(own.generation, source=source),
         plans={node: plans[node] for node in site.online if node in plans},
         notes=state.notes if state else (),
-        left_out=left_out_of(each.state for each in scans.values() if each.state),
+        left_out=parts_of(each.state for each in scans.values() if each.state),
         failures=failures | more,
         behind=[each for each in targets if is_behind(scans[each].generation, site.current)],
     )
@@ -326,9 +319,11 @@ def _is_active(site: Site, node: str, planned: Planned) -> bool:
     return node in (site.find_active() if planned.step_count else site.active)
 
 
-def _show_omitted(site: Site, node: str, planned: Planned) -> None:
+def _show_omitted(site: Site, node: str, planned: Planned, shared: Collection[bytes] = ()) -> None:
+    """A folder that the source shares too has its changes, even if a node's cache hides them."""
+    has_arrived = all(any(is_within(x.encode(), y) for y in shared) for x in planned.shared.first)
     for code, message in omissions(site.nodes.service, node, planned):
-        site.warn(code, message)
+        (site.warn if code == SHARED and has_arrived else site.omit)(code, message)
 
 
 def _show_applied(site: Site, node: str, planned: Planned, done: FilesHandled) -> None:
@@ -348,7 +343,7 @@ def _warn_if_untested(site: Site, node: str, planned: Planned) -> None:
     if activation.sites or activation.check or not is_checked:
         return
     names = (*planned.added.first, *planned.replaced.first)
-    if program := next((each for each in names if each.endswith(_PROGRAMS)), ""):
+    if program := next((each for each in names if each.endswith(PROGRAM_SUFFIXES)), ""):
         site.warn(
             "site-untested",
             f"{node} got programs such as {program}, but has no running server to test them\n"

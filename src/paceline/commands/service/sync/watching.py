@@ -16,13 +16,15 @@ from paceline.commands.service.sync.site import FileNodes
 from paceline.commands.service.sync.syncing import is_behind
 from paceline.commands.service.sync.transfer import read_listing
 from paceline.model.errors import InvalidRequestError
+from paceline.model.reports import Report
 from paceline.model.service.file_state import SYNC_INTERRUPTED, Difference, FileState
 from paceline.model.service.file_tree import Listing, Scope, Step, differing, unpack
 from paceline.model.service.readiness import Obstacle, Readiness
 from paceline.model.service.services import Service
-from paceline.ports.file_calls import Assess, Examine, NoteCommon, Usage
+from paceline.ports.file_calls import Assess, Examine, FilesHandled, Fingerprint, NoteCommon, Usage
 from paceline.services.files.comparison import NAMES_MAX, Side, compare, digest_of, find_steps
 from paceline.services.files.scope import Coverage
+from paceline.services.files.unsynced_parts import parts_of
 from paceline.services.readiness import find_result
 
 SCAN_MS_MAX = 30_000
@@ -43,19 +45,8 @@ def examine_files(
     if not declared.paths:
         return None, []
     request = Examine(declared=declared, is_periodic=job.request.has("local"))
-    nodes, until_ms = (
-        FileNodes(job.ports.open_peers(), job.name),
-        job.ports.monotonic_ms() + SCAN_MS_MAX,
-    )
-
-    def check_time() -> None:
-        if job.ports.monotonic_ms() >= until_ms:
-            raise TimeoutError()
-
     try:
-        answers, failures = nodes.ask_each(
-            {node: request}, check_time if request.is_periodic else None
-        )
+        answers, failures = _ask_in_time(job, node, request, SCAN_MS_MAX)
     except TimeoutError:
         why = (
             f"reading them takes more than {SCAN_MS_MAX // 1000} s: a disk hangs, or a file is huge"
@@ -87,6 +78,33 @@ def examine_files(
         command=f"paceline service sync {job.name} --catch-up",
     )
     return state, [obstacle] * found.is_interrupted
+
+
+def _ask_in_time(
+    job: Job, node: str, request: Examine | Fingerprint, wait_ms_max: int
+) -> tuple[dict[str, FilesHandled], dict[str, Report]]:
+    """Raise TimeoutError if a periodic request takes too long."""
+    until_ms = job.ports.monotonic_ms() + wait_ms_max
+
+    def check_time() -> None:
+        if job.ports.monotonic_ms() >= until_ms:
+            raise TimeoutError()
+
+    nodes = FileNodes(job.ports.open_peers(), job.name)
+    return nodes.ask_each({node: request}, check_time if request.is_periodic else None)
+
+
+def with_fingerprints(job: Job, own: Readiness, known: Sequence[Readiness]) -> Readiness:
+    """Return a new result with the fingerprints of what this node or another leaves out."""
+    parts = tuple(parts_of(each.files for each in known if each.files))
+    if own.files is None or own.files.error or not parts:
+        return own
+    request = Fingerprint(parts=parts, is_periodic=job.request.has("local"))
+    found: dict[str, str] = {}
+    with suppress(TimeoutError):
+        answers, _ = _ask_in_time(job, own.node, request, SCAN_MS_MAX // 3)
+        found = answers[own.node].fingerprints if answers else {}
+    return replace(own, files=replace(own.files, fingerprints=found, service=job.name))
 
 
 def with_differences(
