@@ -11,6 +11,8 @@ from paceline.display.reasons.causes import cause_text
 from paceline.display.reasons.services import BY_SCORES
 from paceline.display.reasons.stateless import start_condition
 from paceline.display.status.view import find_resources, places, primitives
+from paceline.history.lookup import find_down_since_ms
+from paceline.model.activation import ActiveRole
 from paceline.model.health.problem import (
     Impact,
     Problem,
@@ -22,6 +24,7 @@ from paceline.model.health.problem import (
 )
 from paceline.model.identifiers import base_name
 from paceline.model.resource_tree import own_meta, with_inner
+from paceline.model.serving import services_by
 from paceline.model.state import ResourceState
 from paceline.model.temporary_change import Purpose, temporary_changes
 from paceline.problems.beginnings import down_since_ms, faults_behind
@@ -58,11 +61,40 @@ def service_problems(known: Known) -> Iterator[Problem]:
     held = held_parts(known)
     for top in (each for each in services(known.view) if each.id not in held):
         missing = missing_parts(top)
-        if missing:
+        if (missing or lacks_promoted(top)) and (node := _find_unprobed(known, top, missing)):
+            yield Problem(
+                code="resource-changing",
+                severity=Severity.BUSY,
+                subject=resource(top.id),
+                title=f"{top.id} is being probed on {node}",
+                cause="It was last seen running there. A cleanup has this effect for a moment.",
+            )
+        elif missing:
             first = next((each for each in missing if each.is_failed), missing[0])
             yield from _down(known, top, first, parts)
         elif lacks_promoted(top):
             yield from _not_promoted(known, top, parts)
+
+
+def _find_unprobed(known: Known, top: ResourceState, missing: Sequence[ResourceState]) -> str:
+    """Return the node on which all that a service seems to lack only waits for its new probe."""
+    parts = missing or [each for each in primitives((top,)) if each.is_promotable]
+    names = {base_name(each.id) for each in parts}
+    is_promotion = not missing
+    if not (names and known.view.is_quorate) or any(each.is_failed for each in parts):
+        return ""
+    if find_down_since_ms(known.episodes, names, is_promotion=is_promotion):
+        return ""
+    for node in (x for x in known.snapshot.status.nodes if x.has_joined and not x.is_silent):
+        forgotten = {
+            base_name(each.resource)
+            for each in node.activations
+            if not each.interrupted and (each.role is ActiveRole.PROMOTED or not is_promotion)
+            if services_by(row for row in node.history if row.resource == each.resource) is None
+        }
+        if names <= forgotten:
+            return node.name
+    return ""
 
 
 def temporary_problems(known: Known) -> Iterator[Problem]:
