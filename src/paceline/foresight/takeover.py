@@ -66,8 +66,8 @@ def foresee_takeovers(now: Snapshot, votes: Votes) -> dict[str, Takeover]:
         elif votes.keeps_quorum(holders):
             successor = explained[first].successor
             obstacles = find_obstacles(now.status.readiness, name).get(successor, ())
-            why = next((each.text for each in obstacles if not each.is_shared), "")
-            found[name] = Takeover(successor, obstacle=why)
+            obstacle = next((each.text for each in obstacles if not each.is_shared), "")
+            found[name] = Takeover(successor, obstacle=obstacle)
         else:
             found[name] = Takeover(why_none=f"quorum would be lost with {holders[0]}")
     return found
