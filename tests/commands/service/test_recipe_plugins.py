@@ -101,6 +101,7 @@ def test_web_ui_gets_a_form_and_may_run_only_its_options(cluster: Cluster, folde
     assert [x["name"] for x in kinds(cluster)["cache"]["options"]] == [
         "address",
         "interval",
+        "without-fencing",
         "needs",
         "nodes",
     ]
