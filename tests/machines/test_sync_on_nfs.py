@@ -37,7 +37,9 @@ def test_returning_node_writes_its_own_export_and_not_the_shared_one() -> None:
 
         done(two, "pcs cluster stop --force")
         print(
-            done(one, f"echo maintenance >{PAGE}; echo 2 >{OWN}/file; ! {SYNC} && echo usual >{PAGE}")
+            done(
+                one, f"echo maintenance >{PAGE}; echo 2 >{OWN}/file; ! {SYNC} && echo usual >{PAGE}"
+            )
         )
         done(two, "pcs cluster start")
         wait_for(two, f"cat {OWN}/file", "^2$")

@@ -13,7 +13,9 @@ from paceline.adapters.service_files.earlier_syncs import EarlierSyncs
 from paceline.adapters.service_files.left_out import choose_roots, find_left_out
 from paceline.adapters.service_files.scanner import Scanned, scan
 from paceline.adapters.service_files.tree import Tree
+from paceline.commands.service.sync.syncing import carry_out
 from paceline.ports.file_calls import Declared
+from paceline.ports.host_calls import RunProgram
 
 
 @pytest.fixture(autouse=True)
@@ -132,3 +134,18 @@ def test_code_beside_an_alias_is_compared(tmp_path, line):
     cluster.run(SYNC)
     lay_out(tmp_path / "node1/root", "opt/a/lib/new")
     assert "service files add web /opt/a\n" in cluster.run(SYNC, 1)
+
+
+def test_server_that_starts_during_a_sync_is_reloaded(tmp_path, monkeypatch):
+    cluster = cluster_with(tmp_path, "DocumentRoot /srv/www\n", "srv/www/index")
+    cluster.run(WEB)
+    lay_out(tmp_path / "node1/root", "etc/apache2/new")
+
+    def moving_first(site, prepared):
+        cluster.run("paceline resource move web node2")
+        return carry_out(site, prepared)
+
+    monkeypatch.setattr("paceline.commands.service.sync.command.carry_out", moving_first)
+    cluster.run(SYNC)
+    programs = (each for each in cluster.system("node2").changes if isinstance(each, RunProgram))
+    assert any("graceful" in each.argv for each in programs)
