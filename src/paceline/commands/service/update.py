@@ -394,6 +394,7 @@ def _command(recipes: Iterable[Recipe]) -> Command:
         right=Right.EVERYTHING,
         arguments="<name>",
         options=(*options, *_COMMON),
+        later_options=("clients",),
         help="Change the addresses, port, nodes, check or other options of a service.",
         details="All that depends on the change follows in the same step, such as the checks and "
         "the address that a database's standbys connect to. --more-addresses replaces the list of "
