@@ -74,7 +74,7 @@ def test_missing_bind_mount_deletes_nothing(lab):
     run(two, f"umount {ROOT}/media")
     assert SYNC not in run(two, OVERVIEW)
     assert "was a mount point on worker2" in run(two, f"{SYNC} --yes", is_ok=False)
-    run(two, f"{SYNC} --yes --force --overwrite && mount --bind /srv/media {ROOT}/media")
+    run(two, f"! {SYNC} --yes --force --overwrite && mount --bind /srv/media {ROOT}/media")
     assert run(one, "ls /srv/media | wc -l") == "300\n"
 
 
