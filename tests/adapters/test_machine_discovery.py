@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from paceline.adapters.setup.hardware import find_disks
+from paceline.adapters.setup.hardware import find_disks, whole_disk_of
 from paceline.adapters.setup.machine import LocalMachineSetup
 from paceline.model.errors import InvalidRequestError
 
@@ -99,3 +99,13 @@ def test_firewalld_port_that_is_not_permanent_counts_as_closed(tmp_path):
 def test_only_ports_can_be_opened(tmp_path):
     with pytest.raises(InvalidRequestError, match="is not a port"):
         machine(tmp_path, ufw=f"printf '{UFW_STATUS}'").open_ports(("ssh",))
+
+
+def test_partition_and_link_lead_to_their_whole_disk(tmp_path):
+    (disk := tmp_path / "sys/devices/sdq/sdq1").mkdir(parents=True)
+    (disk / "partition").touch()
+    (block := tmp_path / "sys/class/block").mkdir(parents=True)
+    (block / "sdq1").symlink_to(disk)
+    (block / "sdq").symlink_to(disk.parent)
+    (tmp_path / "by-id").symlink_to("/dev/sdq")
+    assert {whole_disk_of(tmp_path, x) for x in ("/dev/sdq1", str(tmp_path / "by-id"))} == {"sdq"}

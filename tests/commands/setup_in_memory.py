@@ -58,8 +58,9 @@ class MemorySetup:
         )
 
     def read_disks(self, paths: Sequence[str]) -> DisksRead:
-        found = (disk for disk in self._hardware.disks if not paths or disk.path in paths)
-        return DisksRead(disks=tuple(found))
+        found = tuple(disk for disk in self._hardware.disks if not paths or disk.path in paths)
+        whole = tuple(disk.path.partition("-part")[0] for disk in found)
+        return DisksRead(disks=found, whole_disks=whole)
 
     def open_ports(self, ports: Sequence[str]) -> None:
         closed = tuple(port for port in self._hardware.has.closed_ports if port not in ports)

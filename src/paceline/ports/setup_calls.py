@@ -82,6 +82,8 @@ class DisksRead(Struct, frozen=True, kw_only=True):
     """The disks. A path that is no block device is left out."""
 
     disks: tuple[Disk, ...] = ()
+    whole_disks: tuple[str, ...] = ()
+    """For each, the kernel's name of the disk that it is, or is a partition of."""
 
 
 class OpenPorts(Struct, frozen=True, kw_only=True):

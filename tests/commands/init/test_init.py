@@ -369,6 +369,14 @@ def test_sbd_with_fewer_than_three_disks_is_refused_for_a_witness(bare, count):
     assert (RISK in screen, bare.host.disks[DISK], bare.has_cluster) == (True, "", False)
 
 
+def test_sbd_on_three_partitions_of_one_disk_is_refused(bare):
+    paths = [f"{DISK}-part{number}" for number in (1, 2, 3)]
+    bare.give(watchdog="/dev/watchdog")
+    for name in NODES:
+        bare.hosts[name].hardware.disks = tuple(Disk(path=x, size=1 << 24) for x in paths)
+    assert "3 separate disks: with 1," in bare(f"{INIT} --sbd-disks {','.join(paths)}", 1)
+
+
 def test_sbd_with_three_disks_needs_no_option(bare):
     assert "stonith sbd enable" in bare(f"{INIT} {share_disks(bare, 3)} --dry-run")
 
@@ -377,7 +385,8 @@ def test_sbd_is_suggested_and_enabled_before_the_cluster_starts(bare):
     bare.give(watchdog="/dev/watchdog")
     for name in NODES:
         bare.hosts[name].hardware.disks = (Disk(path=DISK, size=1 << 24),)
-    done = steps(bare(f"{INIT} --sbd-disks {DISK} --overwrite-disks {RISK}"))
+    done = steps(screen := bare(f"{INIT} --sbd-disks {DISK} --overwrite-disks {RISK}"))
+    assert "With 1 SBD device" in screen.partition("What still threatens")[2]
     assert [" ".join(step.split()[1:4]) for step in done[-5:]] == [
         "stonith sbd device", "cluster setup cluster-node1", "stonith sbd enable",
         "cluster start --all", "stonith create fence-sbd",

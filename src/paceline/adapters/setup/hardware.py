@@ -51,6 +51,12 @@ def find_disks(root: Path) -> list[str]:
     return list(names.values())
 
 
+def whole_disk_of(root: Path, path: str) -> str:
+    """Return the kernel's name of the disk that a block device is, or is a partition of."""
+    device = (root / "sys/class/block" / Path(path).resolve().name).resolve()
+    return device.parent.name if (device / "partition").exists() else device.name
+
+
 def describe_disks(programs: Programs, paths: Sequence[str]) -> tuple[Disk, ...]:
     """Describe those of the paths that are block devices."""
     return tuple(_describe(programs, path) for path in paths if Path(path).is_block_device())

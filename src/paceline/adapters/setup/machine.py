@@ -76,7 +76,9 @@ class LocalMachineSetup:
     def read_disks(self, paths: Sequence[str]) -> DisksRead:
         """Describe the disks; without paths, all that could be shared."""
         chosen = paths or hardware.find_disks(self._root)
-        return DisksRead(disks=hardware.describe_disks(self._programs, chosen))
+        disks = hardware.describe_disks(self._programs, chosen)
+        whole = tuple(hardware.whole_disk_of(self._root, each.path) for each in disks)
+        return DisksRead(disks=disks, whole_disks=whole)
 
     def open_ports(self, ports: Sequence[str]) -> None:
         """Open ports in the active firewall."""

@@ -18,6 +18,7 @@ from paceline.display.paused_guests import hypervisor_command
 from paceline.foresight.survey.survey import Level
 from paceline.model.corosync.platforms import BARE_METAL
 from paceline.model.health.problem import Severity
+from paceline.model.host.sbd_devices import few_devices_warning
 from paceline.model.identifiers import NodeName
 from paceline.ports.peers import PORT
 from paceline.ports.setup_calls import PowerAgent
@@ -118,6 +119,9 @@ def _limits_of_devices(site: Site) -> Iterator[str]:
         read_settings(document, site.ports.now_ms()),
     )
     devices = read_devices(configuration)
+    for each in (x for x in devices if x.agent_type == "fence_sbd"):
+        if risk := few_devices_warning(len(dict(each.parameters).get("devices", "").split(","))):
+            yield _item(f"{risk}.", f"Or use watchdogs without sbd: {WITNESS_PAGE}.")
     if not settings.is_fencing_on or settings.watchdog_timeout_ms:
         return
     agents = {each.agent_type for each in devices}

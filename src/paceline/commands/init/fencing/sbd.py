@@ -63,7 +63,9 @@ def plan_sbd(site: Site) -> FencingPlan:
 def _check_number(site: Site, paths: Sequence[str]) -> None:
     """Raise InvalidRequestError for too few disks, unless the user accepts the risk."""
     request = site.request
-    if len(paths) >= DEVICES_SAFE:
+    whole = site.access.get(site.access.local, ReadDisks(paths=tuple(paths)), DisksRead).whole_disks
+    count = len(paths) - (len(whole) - len(set(whole)))  # Partitions of one disk fail together.
+    if count >= DEVICES_SAFE:
         if request.has(RISK_OPTION):
             request.progress(f"sbd tolerates the outage of one disk. Not used: --{RISK_OPTION}.")
         return
@@ -76,7 +78,7 @@ def _check_number(site: Site, paths: Sequence[str]) -> None:
     if not ask_yes_no(request, RISK_OPTION, "Accept such resets?", default=False):
         raise refusal(
             "too-few-disks",
-            f"sbd needs {DEVICES_SAFE} disks: with {len(paths)}, {risk}",
+            f"sbd needs {DEVICES_SAFE} separate disks: with {count}, {risk}",
             advice=f"{advice}\n  or name {DEVICES_SAFE} disks on independent storage, or accept "
             f"the risk with --{RISK_OPTION}",
         )
