@@ -20,6 +20,7 @@ from paceline.display.status.view import places, primitives
 from paceline.model.configuration import Configuration, LocationConstraint, Primitive
 from paceline.model.corosync.ring_timers import has_quick_timers, unfenced_warning
 from paceline.model.corosync.watchdog_times import configured_ring_ms, why_too_short
+from paceline.model.health.node_report import DeviceFault
 from paceline.model.health.problem import (
     Impact,
     Problem,
@@ -150,7 +151,7 @@ def _device_faults(known: Known) -> Iterator[Problem]:
                     title=f"{member} cannot use {device.id} to fence {name}",
                     cause=f"The device does not tell {member} the power status of {name}.",
                     evidence=(fault.reason,),
-                    remedies=_reach_device(member, device, name, fault.reason),
+                    remedies=_reach_device(known, member, fault),
                     since_ms=fault.since_ms,
                     caused_by=(
                         problem_id("unfenceable", name),
@@ -159,10 +160,12 @@ def _device_faults(known: Known) -> Iterator[Problem]:
                 )
 
 
-def _reach_device(member: str, device: FenceDevice, target: str, reason: str) -> tuple[Remedy, ...]:
-    show = join(("pcs", "stonith", "config", device.id))
+def _reach_device(known: Known, member: str, fault: DeviceFault) -> tuple[Remedy, ...]:
+    target, show = fault.target, join(("pcs", "stonith", "config", fault.device))
+    devices = read_devices(known.snapshot.configuration)
+    device = next((each for each in devices if each.id == fault.device), None)
     text = f"Check the network from {member} to the device, and its login"
-    if may_be_wrong_plug(device.agent_type, reason):
+    if device is not None and may_be_wrong_plug(device.agent_type, fault.reason):
         text = (
             f"Check that the device knows a machine '{device.plug_of(target)}'. If {target} has "
             f"another name or a number there, put {target}:PLUG into pcmk_host_map. Otherwise, "
@@ -229,7 +232,7 @@ def cannot_be_fenced(known: Known, target: NodeState) -> FencingObstacle | None:
     for member, fault in device_faults(snapshot.status, target.name):
         why = f"{fault.device} reports it as powered off"
         why = why if fault.is_off else f"{fault.device} does not work from {member}"
-        return FencingObstacle(why, _reach_device(member, fault.device), (fault.reason,))
+        return FencingObstacle(why, _reach_device(known, member, fault), (fault.reason,))
     test = _test(known, "Fix the device, then test it", target.name)
     return FencingObstacle(f"{names_text(found.devices)} failed", (test,))
 
