@@ -39,12 +39,12 @@ def partition(cluster):
 
 @pytest.mark.parametrize("hung", ["node1", "node2"])
 @pytest.mark.parametrize("call_s", [25, *(pytest.param(x, marks=long) for x in (0, 3, 10, 60))])
-def test_slow_device_costs_at_most_one_more_call(call_s, hung):
+def test_slow_device_costs_only_the_second_node_a_query_and_its_time_again(call_s, hung):
     with cluster_with(call_s=call_s) as cluster:
         cluster.change("pcs stonith update bmc pcmk_reboot_timeout=480 --force")
         cluster.machine(hung).freeze()
-        calls = 2 if DELAY_S[hung] else 1
-        assert seconds_until_fenced(cluster) <= OVERHEAD_S + DELAY_S[hung] + calls * call_s
+        query_s = 2 * call_s + 1 if DELAY_S[hung] else 0
+        assert seconds_until_fenced(cluster) <= OVERHEAD_S + DELAY_S[hung] + query_s + call_s
 
 
 @pytest.mark.parametrize(

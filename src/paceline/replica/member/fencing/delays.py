@@ -185,28 +185,29 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
             return self.after_query_ms(call_ms)
         if self.race is None:
             return max(self.usual_ms, self.rejoin_ms)
+        last_place = 1 + (PRIORITY_PLACES if self.race.priority_ms else 0)
         if is_cut_off and not has_device_outage:
-            # This node gave way before its query. That did not allow for a slow device.
-            return self.usual_ms + call_ms
+            # This node gave way before its query. That did not allow for a slow device, or for
+            # what the other node adds after its own query.
+            return self.usual_ms + call_ms + last_place * self._next_gap_ms(call_ms)
         # If an agent doubles the wait between retries, no gap exceeds half of its timeout.
         gap_ms = self.timeout_ms // 2 + OUTAGE_PAUSE_MS
         wait_ms = self.usual_ms + self.give_way_ms
         wait_ms += self.place * (min(gap_ms, 2 * asking_ms) + call_ms)
         if is_cut_off:
             # The other node may be in the last place, get its answer late, and have a slow call.
-            last_place = 1 + (PRIORITY_PLACES if self.race.priority_ms else 0)
             wait_ms += self.give_way_ms + (last_place + 2) * gap_ms
         if age_ms + wait_ms >= self.round_ms - TURN_MARGIN_MS:
             wait_ms += gap_ms
         return wait_ms
 
     def after_query_ms(self, call_ms: int) -> int:
-        """Return the usual delay, plus the time until the leader's next try (rule 7).
+        """Return the usual delay, plus the time until the leader's next try (rule 7)."""
+        return self.usual_ms + self.place * self._next_gap_ms(call_ms)
 
-        That try comes within the command's timeout. If none does, the leader gives way.
-        """
-        gap_ms = min(call_ms + min(call_ms, GAP_GROWTH_MS), self.timeout_ms - call_ms)
-        return self.usual_ms + self.place * max(0, gap_ms)
+    def _next_gap_ms(self, call_ms: int) -> int:
+        """The next try comes within the command's timeout. If none does, the leader gives way."""
+        return max(0, min(call_ms + min(call_ms, GAP_GROWTH_MS), self.timeout_ms - call_ms))
 
     def next_turn_ms(self, age_ms: int, *, used_ms: int, failed_test_ms: int | None) -> int:
         """Return the age from which a device that has not answered may get the command.
