@@ -31,6 +31,7 @@ CLIENTS = (1, 8)
 _PROGRAMS = "/usr/lib/postgresql/*/bin"
 _DATA, _PORT = "/var/lib/postgresql/single", 5433
 _START_SINGLE = f"""set -e
+install -d -o postgres {_DATA}
 runuser -u postgres -- {{bin}}/initdb --no-sync --data-checksums --locale=C.UTF-8 {_DATA}
 echo 'host all all all trust' >>{_DATA}/pg_hba.conf
 runuser -u postgres -- {{bin}}/pg_ctl -D {_DATA} -l {_DATA}/log -o '-p {_PORT} -h 0.0.0.0' start
