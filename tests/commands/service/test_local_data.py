@@ -116,7 +116,9 @@ def test_data_that_comes_later_ends_the_promise_but_not_the_failover(tmp_path):
     assert not find_avoided(cluster_of(cluster.replicas.pcs.read(), 0).status.readiness, "app")
     cluster.run("paceline service restart app")
     cluster.run("paceline service update app --address 192.168.222.41/24")
-    assert "without its data" in cluster.run("paceline service move app node2")
+    assert "its data would stay behind" in cluster.refused("paceline service move app node2")
+    assert "without its data" in cluster.run("pcs node standby node1 --wait")
+    cluster.run("pcs node unstandby node1 --wait")
     assert json.loads(cluster.run("paceline service show app --json"))["nodes"] == ["node2"]
     assert "can fail over to node1" in cluster.run("paceline service update app --local-data")
     cluster.run("paceline service verify")

@@ -27,12 +27,13 @@ from paceline.foresight.failover import YES
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.model.service.readiness import RISKS, SERVER_SILENT, Obstacle, Readiness
-from paceline.model.service.services import ADDRESS_KIND, Service
+from paceline.model.service.services import ADDRESS_KIND, LOCAL_DATA, Service
 from paceline.model.temporary_change import Purpose
 from paceline.model.values.node_name import find_name
 from paceline.services.checks.configured import read_checks
 from paceline.services.failover.marks import BONUS
 from paceline.services.failover.rule import find_failover_rules
+from paceline.services.left_behind import left_behind_by, places_text
 from paceline.services.reachability import find_virtual_ports
 from paceline.services.readiness import find_avoided, find_obstacles
 from paceline.services.records import check_unambiguous, read_services
@@ -173,8 +174,12 @@ def _check_can_start(
 def _check_ready(
     request: Request, service: Service, results: Sequence[Readiness], targets: Sequence[str]
 ) -> None:
-    """Refuse a move if none of its possible targets is ready."""
+    """Refuse a move that would leave data behind, or if none of its possible targets is ready."""
     main = service.resources[0]
+    if left := left_behind_by(service, results):
+        update = f"{request.program} service update {service.name} --{LOCAL_DATA}"
+        message = f"nothing was moved, because its data would stay behind: {places_text(left)}"
+        raise refusal("local-data", message, advice=f"  If each node may have its own: {update}")
     if targets and find_avoided(results, main).issuperset(targets):
         why = next(x.text for x in find_obstacles(results, main)[targets[0]] if not x.is_shared)
         advice = f"  To see all that was found: {request.program} service verify {service.name}"
