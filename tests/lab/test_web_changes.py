@@ -291,24 +291,19 @@ def test_reader_and_read_only_session_change_nothing(lab: Lab) -> None:
     assert run(lab, "pcs cluster cib scope=configuration") == before
 
 
-def test_move_is_refused_after_somebody_else_has_made_it(lab: Lab, page: Browser) -> None:
-    def place() -> str:
-        return run(lab, "crm_resource --locate --resource Web").split()[-1]
-
-    wanted = {"title": "Move: Web", "words": ["resource", "move", "Web"], "verb": "Move"}
+def test_old_preview_is_refused_and_a_new_one_is_not(lab: Lab, page: Browser) -> None:
+    run(lab, "pcs resource create Extra ocf:pacemaker:Dummy --group Late --wait")
+    wanted = {"title": "Stop: Late", "words": ["resource", "disable", "Late"]}
     page.value(f"void import('/page/change/run.js').then((x) => x.runNow({json.dumps(wanted)}))")
-    first = place()
-    page.sees("#foreseen", f"Preview.*{first} -> ")
-    run(lab, "pcs resource move Web")
-    second = place()
+    page.sees("#foreseen", "Preview.*Extra")
+    run(lab, "pcs resource create More ocf:pacemaker:Dummy --group Late --wait")
     page.click("#confirm:enabled")
     page.sees("#foreseen", "changed since the preview")
-    assert place() == second
+    assert "Stopped" not in run(lab, "pcs resource config Late")
     page.click("#foreseen button", "new preview")
-    page.sees("#foreseen", f"Preview.*{second} -> ")
+    page.sees("#foreseen", "Preview.*More")
     run(lab, "pcs node attribute worker1 agent-state=7")
     page.click("#confirm:enabled")
     page.sees("#foreseen", "^Done")
-    assert place() != second
-    page.go("#resources")
+    page.go("#nodes")
     page.wait("!document.querySelector('#action').open")

@@ -59,7 +59,8 @@ def with_services(
                 state=state,
                 addresses=tuple(addresses[part] for part in parts if part in addresses),
                 nodes=nodes,
-                check=check if nodes or results else "-",
+                # For its first seconds, an outage is newer than the last result.
+                check=check if nodes or (results and check != "passing") else "-",
                 failover=targets.get(name, "-"),
             )
         )
