@@ -32,6 +32,8 @@ class LateEdit:
 
     It stands before the planner: the edit may be what keeps a resource from starting, so this node
     makes no plan for a quorate cluster until it is in, and starts no stateless service alone.
+    A node that has only a witness's vote may store no change. It plans as if it had no quorum,
+    for as long as that lasts.
     """
 
     def __init__(self, files: StoppedCib, planner: Planner, notes: NoteLog) -> None:
@@ -48,16 +50,24 @@ class LateEdit:
             )
         self._is_holding = self._edit is not None
         self._held: ComputePlan | None = None
+        self._is_deferred = False
+        """The edit cannot be stored until an awaited node returns."""
+        self._timer: asyncio.TimerHandle | None = None
 
     def compute(self, request: ComputePlan) -> None:
         """Have a plan computed, now or after the edit; the replica drops one that is outdated."""
-        if self._is_holding and request.status.is_quorate:
+        status = request.status
+        if status.awaited and self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
+        if self._is_holding and status.is_quorate and not (self._is_deferred and status.awaited):
             self._held = request
-            asyncio.get_running_loop().call_later(HOLD_S_MAX, self._let_plan)
+            if self._timer is None and not status.awaited:
+                self._timer = asyncio.get_running_loop().call_later(HOLD_S_MAX, self._let_plan)
         else:
             self._held = None
             if self._is_holding:
-                request = replace(request, status=replace(request.status, is_pair=False))
+                request = replace(request, status=replace(status, is_pair=False, is_quorate=False))
             self._planner.compute(request)
 
     async def close(self) -> None:
@@ -70,7 +80,7 @@ class LateEdit:
             return
         what = f"the offline edit of {self._files.path}"
         try:
-            while not await _submit(self._edit, driver, answerer):  # noqa: ASYNC110  # a pause between attempts
+            while not await self._submit(self._edit, driver, answerer):  # noqa: ASYNC110  # a pause between attempts
                 await asyncio.sleep(RETRY_S)
         except InvalidRequestError as problem:
             kept = await asyncio.to_thread(self._files.put_aside)
@@ -87,13 +97,32 @@ class LateEdit:
         if self._held is not None:
             self.compute(self._held)
 
+    async def _submit(self, edit: Edit, driver: Driver, answerer: Answerer) -> bool:
+        """Try once; say whether the configuration has the edit now. Raises InvalidRequestError."""
 
-async def _submit(edit: Edit, driver: Driver, answerer: Answerer) -> bool:
-    """Try once; say whether the configuration has the edit now. Raises InvalidRequestError."""
-    if not await driver.wait_until(lambda: driver.replica.status().is_quorate, timeout_ms=LOOK_MS):
+        def is_ready() -> bool:
+            status = driver.replica.status()
+            return status.is_quorate and not (self._is_deferred and status.awaited)
+
+        if not await driver.wait_until(is_ready, timeout_ms=LOOK_MS):
+            return False
+        change = partial(with_edit, before=edit.before, after=edit.after)
+        try:
+            return await submit_change(change, driver, answerer, client="cib.xml")
+        except InvalidRequestError as problem:
+            if problem.reports[0].code != "copy-awaited":
+                raise
+        self._notes.say(
+            "warning",
+            "edit-deferred",
+            f"the offline edit of {self._files.path} cannot be stored while the other node may "
+            "have a newer configuration, so nothing starts here. Start that node; or, if it is "
+            "off for good, run:  pcs quorum unblock",
+        )
+        self._is_deferred = True
+        if self._held is not None:
+            self.compute(self._held)
         return False
-    change = partial(with_edit, before=edit.before, after=edit.after)
-    return await submit_change(change, driver, answerer, client="cib.xml")
 
 
 async def submit_change(
