@@ -4,32 +4,22 @@ From the environment, else `/etc/paceline/paceline.conf` (lines `NAME=value`, as
 EnvironmentFile= reads them), else Pacemaker's environment files, else the defaults.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from paceline.adapters.executor.environment import unit_variables
 from paceline.adapters.host.pacemaker_environment import (
     START_STATE,
-    VARIABLES_WITH_EFFECT,
     is_ignored,
     read_environment,
 )
 from paceline.adapters.host.settings_file import SETTINGS_FILE, read_settings_file
+from paceline.adapters.host.settings_mistakes import file_mistakes, value_mistakes
 from paceline.model.values.numbers import clamped_int
 
 LEVELS = ("debug", "info", "notice", "warning", "error")
 """The levels of notes, most talkative first."""
-_NUMBERS = {
-    "PACELINE_WATCHDOG_TIMEOUT": "s",
-    "PACELINE_HISTORY_DAYS": "",
-    "PACELINE_HISTORY_MIB": "",
-}
-"""The settings that are whole numbers, each with the unit that may follow it."""
-_TEXTS = (
-    "PACELINE_RUNTIME_DIR", "PACELINE_STATE_DIR", "PACELINE_LOG_DIR", "PACELINE_LOG_LEVEL",
-    "PACELINE_WATCHDOG", "PACELINE_REMOTE_PORT", "PACELINE_PLATFORM", *VARIABLES_WITH_EFFECT,
-)  # fmt: skip
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -51,7 +41,7 @@ class Settings:
     unknown_level: str = ""
     """What was set as the level and is none; `log_level` is then the default."""
     mistakes: tuple[str, ...] = ()
-    """A warning for each value that is probably not read as it was meant."""
+    """A warning for each line, name and value that is probably not read as it was meant."""
     log_bytes_max: int = 20 * 1024 * 1024
     log_files_max: int = 5
     history_days: int = 31
@@ -92,19 +82,7 @@ def read_settings(
         history_mib=clamped_int(mib) if mib.isdecimal() else defaults.history_mib,
         log_level=level if level in LEVELS else defaults.log_level,
         unknown_level="" if level in LEVELS else given,
-        mistakes=tuple(_mistakes(words)),
+        mistakes=(*file_mistakes(file), *value_mistakes(words)),
         start_state=start_state if start_state in ("standby", "online") else "",
         variables={**unit_variables(environment), **from_files},
     )
-
-
-def _mistakes(words: Mapping[str, str]) -> Iterator[str]:
-    """As for systemd, a `#` after a value is part of the value."""
-    for name in (*_NUMBERS, *_TEXTS):
-        value, found = words.get(name, ""), []
-        if name in _NUMBERS and value and not value.removesuffix(_NUMBERS[name]).isdecimal():
-            found.append("is not a whole number, so the default is used")
-        if "#" in value:
-            found.append("includes the text after '#'; put a comment on a line of its own")
-        if found:
-            yield f"{name}={value!r} {'. It '.join(found)}"

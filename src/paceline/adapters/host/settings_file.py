@@ -18,11 +18,22 @@ _ASSIGNMENT = re.compile(
 
 def read_settings_file(file: Path = SETTINGS_FILE) -> dict[str, str]:
     """Return the settings by name; none if the file cannot be read."""
+    return parse_assignments(read_text(file))
+
+
+def read_text(file: Path) -> str:
+    """Return the text without a byte order mark, with Unix line ends; "" if it cannot be read."""
     try:
-        text = file.read_text(encoding="utf-8", errors="replace")
+        return file.read_text(encoding="utf-8-sig", errors="replace")
     except OSError:
-        return {}
-    return parse_assignments(text)
+        return ""
+
+
+def find_other_lines(text: str) -> list[int]:
+    """Return the numbers of the lines that are neither an assignment, a comment nor empty."""
+    rest = _ASSIGNMENT.sub(lambda found: "\n" * found[0].count("\n"), text.replace("\0", ""))
+    lines = enumerate(rest.split("\n"), start=1)
+    return [number for number, line in lines if line.strip()[:1] not in ("", "#", ";")]
 
 
 def parse_assignments(text: str) -> dict[str, str]:
