@@ -8,6 +8,7 @@ import errno
 import hashlib
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, fields
+from functools import partial
 from pathlib import Path
 
 import msgspec
@@ -22,6 +23,7 @@ from paceline.api.node_calls import Caller, NodeCalls
 from paceline.cib.access.authorize import Reading, remote_hosts
 from paceline.commands.request.contract import Ports, Request, Style, UsageError
 from paceline.model.corosync.corosync_conf import is_package_example
+from paceline.model.corosync.missing_vote import NoVote
 from paceline.model.errors import InvalidRequestError, UnreachableError
 from paceline.model.findings import Findings
 from paceline.model.host.watchdog_devices import WatchdogFacts
@@ -56,6 +58,7 @@ from paceline.ports.node_calls import (
 )
 from paceline.ports.peers import CALL_MS_MAX, AnswerT, Greeting, PeerProblem, Place, Trouble
 from paceline.runtime.node_actions import perform
+from paceline.runtime.outsiders import find_outsider
 
 PASSWORD = "correct horse"
 
@@ -89,6 +92,8 @@ class MemoryNode:
     """The authority of a quorum device provider here."""
     device_clusters: set[str] = field(default_factory=set)
     device_keys: str = ""
+    blocks: set[str] = field(default_factory=set)
+    """The nodes whose connections to corosync-qnetd its firewall drops."""
     disks: dict[str, str] = field(default_factory=dict)
     """Block devices and watchdogs by path, and what is written there."""
     clock_ms: int = 0
@@ -283,6 +288,15 @@ class MemoryNode:
             state = "unknown-name"
         return PeerSeen(name=name, address=address, port=port, state=state, key=key)
 
+    def try_port(self, host: str, port: int) -> NoVote:
+        addresses, network = self.resolve(host), self.network
+        found = next((x for x in network.nodes.values() if x.addresses[0] in addresses), None)
+        if found is None:
+            return NoVote.UNREACHED if addresses else NoVote.UNKNOWN_NAME
+        if found.name in network.silent or self.name in found.blocks:
+            return NoVote.UNREACHED
+        return NoVote.ANSWERS if found.active.get(Service.QNETD) else NoVote.PORT_CLOSED
+
     def try_datagrams(self, request: TryDatagrams) -> DatagramsTried:
         others = [n for n in self.network.nodes.values() if n is not self]
         heard = tuple((address, 1472) for node in others for address in node.addresses)
@@ -310,6 +324,10 @@ class MemoryNode:
 
     def set_up_arbiter(self) -> None:
         self.arbiter = f"authority of {self.name}"
+
+    def serve_as_witness(self) -> None:
+        self.set_up_arbiter()
+        self.active[Service.QNETD] = True
 
     def remove_arbiter(self) -> None:
         self.arbiter = ""
@@ -436,6 +454,7 @@ class _Look:
     def __init__(self, node: MemoryNode) -> None:
         self._node = node
         self.facts, self.probe, self.resolve = node.facts, node.probe, node.resolve
+        self.try_port = node.try_port
         self.measure_standstill, self.read_ring = node.measure_standstill, node.read_ring
         self.try_datagrams, self.time_ms, self.version = (
             node.try_datagrams,
@@ -457,6 +476,7 @@ class _QuorumDevice:
         self.make_request, self.accept = node.make_request, node.accept
         self.trust, self.import_key = node.trust, node.import_key
         self.is_suspended = lambda: False
+        self.signed_clusters = lambda: tuple(sorted(node.device_clusters))
         self.has_certificate = node.has_certificate
         self.forget, self.device_text = node.forget_device, node.device_text
 
@@ -624,16 +644,16 @@ class MemoryPeers:
         is_shown = authority is not None and here.files.get(FileName.CLUSTER_CA) == authority
         certificate = here.files.get(FileName.NODE_CERTIFICATE, b"") if is_shown else b""
         caller = Caller(
-            address="",
+            address=here.addresses[0],
             authorization=f"Bearer {host.token}",
             certified_name=certificate.decode().removeprefix("certificate of "),
             certified_key=f"key of {self._local}" if certificate else "",
         )
         calls = NodeCalls(
             there,
-            lambda wanted, _source: perform(wanted, self._network.node(node)),
+            lambda wanted, source: perform(wanted, self._network.node(node), source=source),
             has_authority=lambda: authority is not None,
-            remote_hosts=there.remote_hosts,
+            find_outsider=partial(find_outsider, self._network.node(node)),
         )
         try:
             given = calls.answer(CALL_NAMES[type(request)], msgspec.json.encode(request), caller)

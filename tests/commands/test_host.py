@@ -237,7 +237,7 @@ def test_auth_gives_remote_nodes_no_token(local: str) -> None:
     network = _with_remote_nodes("far1", "far2")
     network.add("desk")
     asked = _auth(network, local, "worker1", "worker2", "far1", "far2")
-    assert "far1 is a remote node: it gets no token" in _errors(asked)
+    assert "far1 is a remote node or a witness: it gets no token" in _errors(asked)
     assert "Error" not in _errors(asked)
     assert [host.token for host in network.nodes["far1"].hosts.values()] == [""]
     assert _driven_by(network, "worker2") == {"worker1", "far1", "far2"}

@@ -69,7 +69,7 @@ def test_new_pair_gets_a_witness_and_later_another_one_and_another_node(lab: Che
 
     lab.crash("worker3")
     wait_until(lambda: "Total votes:      2" in run(second, "pcs quorum status"), "a lost vote")
-    assert "left as it is" in follow(lab, create)
+    assert "worker3 cannot be reached" in type_in(lab, create[0].text, 1)
     run(lab.node("worker4"), WITHOUT_PACELINE)
     assert "corosync-qdevice at boot" not in follow(lab, section("witness", "Replace the witness"))
     assert has_three_votes(lab)

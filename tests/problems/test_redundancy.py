@@ -102,8 +102,8 @@ def key(digest: str, since_ms: int = 0, name: str = COROSYNC_KEY) -> dict:
     return {"files": (SharedFile(name=name, digest=digest, since_ms=since_ms),)}
 
 
-def device(*, is_running: bool) -> dict:
-    return {"quorum_device": QuorumDevice(host="arbiter", is_running=is_running)}
+def device(*, is_running: bool, found: str = "") -> dict:
+    return {"quorum_device": QuorumDevice(host="arbiter", is_running=is_running, found=found)}
 
 
 SEND_KEY = "pcs cluster authkey corosync /etc/corosync/authkey"
@@ -155,9 +155,19 @@ TROUBLES: dict[str, tuple[list[dict], str, str]] = {
         "On n2, bring eth0 back with ifup or 'nmcli connection up'",
     ),
     "a dead quorum device": (
-        [device(is_running=True)] * 2,
+        [device(is_running=True, found="port-closed")] * 2,
         "the quorum device on arbiter does not vote for any node",
         "systemctl start corosync-qnetd",
+    ),
+    "a quorum device that rejects the certificates": (
+        [device(is_running=True, found="answers")] * 3,
+        "the quorum device on arbiter does not vote for any node",
+        "paceline init n1 n2 n3 --qdevice arbiter",
+    ),
+    "a quorum device as 0.7.0 reports it": (
+        [device(is_running=True)] * 2,
+        "the quorum device on arbiter does not vote for any node",
+        "pcs quorum device status",
     ),
     "a stopped quorum device client": (
         [{}, device(is_running=False)],

@@ -10,6 +10,7 @@ import logging
 import signal
 import socket
 from collections.abc import Mapping, Sequence
+from functools import partial
 
 from paceline.adapters.auth.certificates import NodeCertificates
 from paceline.adapters.auth.pam_login import FAILURES_WINDOW_S
@@ -35,6 +36,7 @@ from paceline.model.secrecy.web_certificate import WEB_PORT
 from paceline.ports.node import Node
 from paceline.ports.node_calls import FileName
 from paceline.runtime.node_actions import perform
+from paceline.runtime.outsiders import find_outsider, revoke_outsiders
 from paceline.runtime.wiring import make_node, make_peers
 
 LOG = logging.getLogger("paceline.api")
@@ -60,6 +62,8 @@ def serve_https(
     return_large_blocks()
     share_one_heap()
     node = make_node(environment)
+    with contextlib.suppress(OSError):  # On a full disk the tokens stay, and are still refused.
+        revoke_outsiders(node)
     server, page = _make_server(node, tls, environment), make_page(node, environment)
     server.serve_site(page)
     server.serve_site(make_monitoring_site(environment))
@@ -94,7 +98,7 @@ def _make_server(node: Node, tls: ServerTls, environment: Mapping[str, str]) -> 
         node.tokens,
         lambda request, source: perform(request, node, source=source),
         has_authority=lambda: node.files.read(FileName.CLUSTER_CA) is not None,
-        remote_hosts=node.rights.remote_hosts,
+        find_outsider=partial(find_outsider, node),
     )
     ports = RoutePorts(
         node=node,

@@ -1,7 +1,7 @@
 """The node's HTTPS side without the network: which call, by whom, and the answer as bytes."""
 
 import hmac
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import dataclass
 from http import HTTPStatus
 from typing import Protocol
@@ -10,13 +10,17 @@ import msgspec
 
 from paceline.cib.access import authorize as door
 from paceline.model.errors import InvalidRequestError
+from paceline.model.outsiders import Outsider, no_rights_for
 from paceline.model.values.node_name import is_same_name
 from paceline.ports.node import TokenBook, TokenHolder
 from paceline.ports.node_calls import (
+    CALL_NAMES,
     CALLS,
     OPEN_CALLS,
     Authenticate,
     CallRefused,
+    FileName,
+    GetFiles,
     NodeAnswer,
     NodeRequest,
     right_of,
@@ -26,6 +30,7 @@ REQUEST_BYTES_MAX = 8 * 1024 * 1024
 """A few files of a MiB each, as base64."""
 _BEARER = "Bearer "
 _REQUESTS = {name: request for name, request, _, _ in CALLS}
+_BOOTH_FILES = frozenset({FileName.BOOTH_CONFIG, FileName.BOOTH_KEY})
 
 Perform = Callable[[NodeRequest, str], NodeAnswer]
 """Does a call: the request, and the address of who asks. May block."""
@@ -80,14 +85,14 @@ class NodeCalls:
         perform: Perform,
         *,
         has_authority: Callable[[], bool],
-        remote_hosts: Callable[[Sequence[str]], Sequence[str]] = lambda _hosts: (),
+        find_outsider: Callable[[str, str], Outsider | None] = lambda _holder, _address: None,
     ) -> None:
         """Keep how things are done; `has_authority` says whether this node is in a cluster.
 
-        `remote_hosts` picks the cluster's remote nodes out of some hosts.
+        `find_outsider` recognises a host without rights, by a token's holder and its address.
         """
         self._tokens, self._perform, self._has_authority = tokens, perform, has_authority
-        self._remote_hosts = remote_hosts
+        self._find_outsider = find_outsider
 
     def is_open(self, name: str) -> bool:
         """Say whether a call needs no token."""
@@ -104,6 +109,9 @@ class NodeCalls:
             # The decoder's own words may quote what was sent: a password.
             words = f"invalid request body for '{name}'"
             return _refuse(HTTPStatus.BAD_REQUEST, "bad-request", words, name)
+        is_beyond_booth = isinstance(request, GetFiles) and {*request.names} - _BOOTH_FILES
+        if is_beyond_booth and (refusal := self.find_token_refusal(name, caller)):
+            return refusal
         what = repr(request) if isinstance(request, Authenticate) else name
         host = door.Caller(is_host=name not in OPEN_CALLS, is_member=bool(caller.certified_key))
         refused = door.find_refusal(right_of(request), host, bytes)
@@ -122,18 +130,27 @@ class NodeCalls:
         if name not in _REQUESTS:
             words = f"unknown call '{name}'"
             return _refuse(HTTPStatus.NOT_FOUND, "unknown-call", words, "a call")
-        return None if self.is_open(name) else self.find_token_refusal(name, caller)
+        if self.is_open(name):
+            return None
+        return self.find_token_refusal(name, caller, may_be_for_booth=name == CALL_NAMES[GetFiles])
 
-    def find_token_refusal(self, name: str, caller: Caller) -> Answer | None:
+    def find_token_refusal(
+        self, name: str, caller: Caller, *, may_be_for_booth: bool = False
+    ) -> Answer | None:
         """Return why the caller's token does not count, or None where it does."""
         token = caller.authorization.removeprefix(_BEARER)
         holder = self._tokens.find(token) if token != caller.authorization else None
         if holder is None:
             words = "the token is invalid or has been revoked"
             return _refuse(HTTPStatus.UNAUTHORIZED, "no-token", words, name)
+        certified = caller.certified_key
+        # It may have got the token before it got its part, or share it with the nodes.
+        part = None if certified else self._find_outsider(holder.name, caller.address)
+        if part and not (part is Outsider.ARBITRATOR and may_be_for_booth):
+            words = no_rights_for(caller.address if holder.is_shared else holder.name, part)
+            return _refuse(HTTPStatus.FORBIDDEN, part.value, words, name)
         if holder.is_shared:
             return None
-        certified = caller.certified_key
         if certified and not _is_certificate_of(holder, caller):
             words = "the certificate and the token belong to different hosts"
             return _refuse(HTTPStatus.FORBIDDEN, "other-certificate", words, name)
@@ -145,11 +162,6 @@ class NodeCalls:
                 "belonged to"
             )
             return _refuse(HTTPStatus.FORBIDDEN, "no-certificate", words, name)
-        if not certified and self._remote_hosts([holder.name]):
-            # It may have got the token before it became a remote node.
-            return _refuse(
-                HTTPStatus.FORBIDDEN, "remote-node", door.no_token_for(holder.name), name
-            )
         return None
 
 

@@ -2,7 +2,7 @@
 
 The password goes to each node once, over TLS, to the key that answered. What it buys is a token
 for every named node against every other, so that afterwards any of them can drive the others; the
-keys are pinned. A remote node gets no token.
+keys are pinned. A remote node or a witness gets no token.
 """
 
 import base64

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from paceline.adapters.agents.installed import is_installed
 from paceline.adapters.auth.expiry import expiry_ms
 from paceline.adapters.corosync.redundancy import Redundancy
+from paceline.adapters.corosync.witness_port import PortWatch
 from paceline.adapters.executor.environment import AgentFolders
 from paceline.adapters.executor.service import unit_name
 from paceline.adapters.host.boot_units import boot_links, is_enabled
@@ -35,6 +36,7 @@ from paceline.model.health.node_report import (
     HookFault,
     Link,
     NodeReport,
+    QuorumDevice,
     SharedFile,
     WrittenFolder,
 )
@@ -136,6 +138,7 @@ class SelfCheck:
         self._returning = ReturningInterfaces()
         self._durations = Durations()
         self._corosync: Redundancy | None = None
+        self._witness_port: PortWatch | None = None
         self._resolved: dict[str, str] = {}
         self._shared: dict[str, SharedFile] = {}
         self._expiries: dict[bytes, int] = {}
@@ -180,7 +183,8 @@ class SelfCheck:
             api_down_since_ms=0 if self._is_api_up() else since_ms("api", SERVICE_HOLD_MS),
         )
         try:
-            report = self._with_corosync(report, self._corosync) if self._corosync else report
+            if self._corosync:
+                report = self._with_corosync(report, self._corosync, now_ms)
         except UnreachableError:
             self._disconnect()
         return self._returning.add_to(report, now_ms)
@@ -224,17 +228,24 @@ class SelfCheck:
         )
         return self._with_software(report)
 
-    def _with_corosync(self, report: NodeReport, corosync: Redundancy) -> NodeReport:
+    def _with_corosync(self, report: NodeReport, corosync: Redundancy, now_ms: int) -> NodeReport:
         links = tuple(self._lasting_links(corosync.broken_links(self._addresses)))
         if corosync.restore_device_setting():  # A failure shows as a client that is not running.
             SystemctlServices(self._environment).act(ServiceAction.START, Service.QDEVICE)
         device = corosync.silent_device() if self._has_device else None
-        since = self._durations.since_ms("quorum device", SERVICE_HOLD_MS) if device else 0
-        return replace(
-            report,
-            broken_links=links,
-            quorum_device=replace(device, since_ms=since) if device and since else None,
-        )
+        return replace(report, broken_links=links, quorum_device=self._explained(device, now_ms))
+
+    def _explained(self, device: QuorumDevice | None, now_ms: int) -> QuorumDevice | None:
+        """Return a device whose vote has been missing for a while, with the state of its port."""
+        if device is None:
+            self._witness_port = None
+            return None
+        since = self._durations.since_ms("quorum device", SERVICE_HOLD_MS)
+        if device.is_running:
+            self._witness_port = self._witness_port or PortWatch()
+            found = self._witness_port.look(device.host, device.port, now_ms)
+            device = replace(device, found=found.value if found else "")
+        return replace(device, since_ms=since) if since else None
 
     def _lasting_links(self, links: tuple[Link, ...]) -> Iterator[Link]:
         for link in links:

@@ -6,6 +6,7 @@ from enum import StrEnum
 from typing import TYPE_CHECKING, Protocol
 
 from paceline.cib.access.authorize import Reading
+from paceline.model.corosync.missing_vote import NoVote
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.model.secrecy.web_certificate import WebCertificate
@@ -227,6 +228,10 @@ class HostLook(Protocol):
 
     def probe(self, targets: Sequence[tuple[str, str, int]]) -> PeersSeen:
         """Look at other nodes' services: (name, address or "", port) each, all at once."""
+        ...
+
+    def try_port(self, host: str, port: int) -> NoVote:
+        """Connect to a witness, and say what came of it. Takes up to some seconds."""
         ...
 
     def try_datagrams(self, request: TryDatagrams) -> DatagramsTried:

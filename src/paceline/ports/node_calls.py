@@ -291,6 +291,8 @@ class NodeFacts(Struct, frozen=True, kw_only=True):
     """
     ignored_settings: tuple[tuple[str, str], ...] = ()
     """Settings for Pacemaker without effect here: file and variable, or a drop-in and ""."""
+    setting_mistakes: tuple[str, ...] = ()
+    """What in paceline.conf is probably not read as it was meant; older releases do not say."""
 
     def is_active(self, service: Service) -> bool:
         """Say whether a service runs."""
@@ -399,7 +401,7 @@ class DeviceStep(StrEnum):
     SET_UP = "set-up"
     """At the arbiter: make the authority, unless there is one. 0.6.0 refuses this and the next."""
     CLIENTS = "clients"
-    """At the arbiter: give the list of the clusters that are connected."""
+    """At the arbiter: list the clusters that are connected, and since 0.8.0 all it signed for."""
 
 
 class HandleDeviceKeys(Struct, frozen=True, kw_only=True):
@@ -459,6 +461,8 @@ class ProbePeers(Struct, frozen=True, kw_only=True):
 
     targets: tuple[tuple[str, str, int], ...]
     """Name, address ("" means: resolve the name), port."""
+    is_port_only: bool = False
+    """Only connect, as to a witness. Each state is then a `model.corosync.missing_vote.NoVote`."""
 
 
 class PeerSeen(Struct, frozen=True, kw_only=True):

@@ -27,6 +27,10 @@ class QuorumDeviceTools(Protocol):
         """Return what the running arbiter says of itself and its clusters."""
         ...
 
+    def signed_clusters(self) -> tuple[str, ...]:
+        """Return the names of the clusters for which the arbiter has ever signed."""
+        ...
+
     def authority(self) -> bytes:
         """Return the certificate of the arbiter's authority. Raises OSError."""
         ...

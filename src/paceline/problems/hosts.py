@@ -6,6 +6,8 @@ from shlex import join, quote
 
 from paceline.display.dates import date_text, length_text
 from paceline.display.problems import names_text
+from paceline.model.corosync.missing_vote import NoVote
+from paceline.model.corosync.quorum_device import QNETD_PORT
 from paceline.model.health.node_report import (
     COROSYNC_CONF,
     COROSYNC_KEY,
@@ -13,10 +15,13 @@ from paceline.model.health.node_report import (
     REMOTE_KEY,
     Disk,
     NodeReport,
+    QuorumDevice,
     SharedFile,
 )
 from paceline.model.health.problem import Problem, Remedy, Severity, node
+from paceline.model.status import NodeKind
 from paceline.problems.known import Known
+from paceline.problems.missing_vote import Explanation, explain_missing_vote
 
 DAY_MS = 86_400_000
 CERTIFICATE_WARNING_MS = 30 * DAY_MS
@@ -24,6 +29,7 @@ FILE_SETTLE_MS = 8_000
 """A file that was sent to all nodes is not reported by all of them at the same moment."""
 SET_CLOCKS = Remedy(text="On both nodes, turn on NTP", command="timedatectl set-ntp true")
 
+_DEVICE_STATUS = "pcs quorum device status"
 _OWN_LIMIT = "Too many open files"
 """The text of EMFILE: the daemon has reached its own limit, by default 1024."""
 _FILES = {
@@ -52,7 +58,7 @@ _NOT_AT_BOOT = {
 def host_problems(known: Known) -> Iterator[Problem]:
     """Yield what the members found on their hosts, and what differs between them."""
     reports = known.snapshot.status.reports
-    yield from _quorum_device(reports)
+    yield from _quorum_device(known)
     for report in reports:
         yield from (disk_problem(report.node, each) for each in report.disks)
         yield from _shortage(report)
@@ -78,31 +84,45 @@ def _warning(code: str, name: str, title: str, cause: str, *remedies: Remedy, ke
     )
 
 
-def _quorum_device(reports: Sequence[NodeReport]) -> Iterator[Problem]:
-    cause = "Without its vote, the cluster may lose quorum when a node fails or stops."
-    silent = {each.node: each.quorum_device for each in reports if each.quorum_device}
+def _quorum_device(known: Known) -> Iterator[Problem]:
+    risk = "Without its vote, the cluster may lose quorum when a node fails or stops."
+    status = known.snapshot.status
+    silent = {each.node: each.quorum_device for each in status.reports if each.quorum_device}
+    members = [each for each in status.nodes if each.kind is NodeKind.MEMBER]
+
+    def explain(why: NoVote, names: Sequence[str], device: QuorumDevice) -> Explanation:
+        return explain_missing_vote(
+            why,
+            names_text(names),
+            host=device.host or "HOST",
+            port=device.port or QNETD_PORT,
+            nodes=[each.name for each in members],
+            is_whole=all(each.is_online for each in members),
+        )
+
     for name, device in silent.items():
         if not device.is_running:
             title = f"the quorum device client, corosync-qdevice, is not running on {name}"
-            start = Remedy(text=f"On {name}, start it", command="systemctl start corosync-qdevice")
-            yield _warning("qdevice-stopped", name, title, cause, start, since_ms=device.since_ms)
+            steps = explain(NoVote.CLIENT_STOPPED, (name,), device).remedies
+            yield _warning("qdevice-stopped", name, title, risk, *steps, since_ms=device.since_ms)
     cut_off = {name: device for name, device in silent.items() if device.is_running}
     if not cut_off:
         return
-    host = next(iter(cut_off.values())).host or "its host"
-    start = Remedy(text=f"On {host}, start it", command="systemctl start corosync-qnetd")
-    look = Remedy(
-        text=f"Check the network to {host} (port 5403/tcp), and on {names_text(cut_off)} run",
-        command="pcs quorum device status",
-    )
-    is_dead = len(silent) == len(reports)
-    whom = "any node" if is_dead and len(reports) > 1 else names_text(cut_off)
+    device = next(iter(cut_off.values()))
+    found = [
+        explain(why, names, device)
+        for why in NoVote
+        if (names := [name for name in cut_off if cut_off[name].found == why])
+    ]
+    causes = [f"The cause: {each.cause}." for each in found]
+    look = Remedy(text=f"To see why, run on {names_text(cut_off)}", command=_DEVICE_STATUS)
+    whom = "any node" if len(silent) == len(status.reports) > 1 else names_text(cut_off)
     yield Problem(
         code="quorum-device-down",
         severity=Severity.WARNING,
-        title=f"the quorum device on {host} does not vote for {whom}",
-        cause=f"It is stopped or cannot be reached. {cause}" if is_dead else cause,
-        remedies=(start, look) if is_dead else (look,),
+        title=f"the quorum device on {device.host or 'its host'} does not vote for {whom}",
+        cause=" ".join((*causes, risk)),
+        remedies=tuple(dict.fromkeys(x for each in found for x in each.remedies)) or (look,),
         since_ms=min(each.since_ms for each in cut_off.values()),
         caused_by=("no-quorum",),
     )

@@ -11,10 +11,10 @@ from typing import assert_never
 
 import msgspec
 
-from paceline.cib.access.authorize import no_token_for
 from paceline.model.corosync.corosync_conf import parse_corosync_conf, read_names
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.host.sbd_devices import devices_in, parse
+from paceline.model.outsiders import Outsider, no_rights_for
 from paceline.model.rights import Right
 from paceline.ports.file_calls import HandleFiles
 from paceline.ports.host_calls import ChangeHost, InspectHost
@@ -44,6 +44,8 @@ from paceline.ports.node_calls import (
     MeasureStandstill,
     NodeAnswer,
     NodeRequest,
+    PeerSeen,
+    PeersSeen,
     ProbePeers,
     PutFiles,
     ReadFacts,
@@ -69,9 +71,16 @@ from paceline.ports.quorum_device import QuorumDeviceTools
 from paceline.ports.setup import MachineSetup
 from paceline.ports.setup_calls import OpenPorts, ReadDisks, ReadMachine, ReadPlugs, ReadPower
 from paceline.runtime.history_ports import answer_peer
+from paceline.runtime.outsiders import (
+    find_outsider,
+    read_own_conf,
+    revoke_outsiders,
+    revoke_removed,
+)
 
 PORT_MAX = 65_535
 HERE = "this node"
+_WITH_TOKEN = None, Outsider.ARBITRATOR
 _START_DEVICE = ServiceAction.START, Service.QDEVICE
 
 
@@ -90,9 +99,10 @@ def perform(request: NodeRequest, node: Node, *, source: str = HERE) -> NodeAnsw
         case IssueTokens():
             _check_count(len(request.holders))
             keys = (*request.keys, *[""] * len(request.holders))
-            remote = node.rights.remote_hosts(request.holders)
             named = (
-                each for each in zip(request.holders, keys, strict=False) if each[0] not in remote
+                (holder, key)
+                for holder, key in zip(request.holders, keys, strict=False)
+                if find_outsider(node, holder) in _WITH_TOKEN
             )
             return TokensIssued(tokens=tuple((h, node.tokens.issue(h, key)) for h, key in named))
         case RememberHosts():
@@ -145,9 +155,7 @@ def perform(request: NodeRequest, node: Node, *, source: str = HERE) -> NodeAnsw
         case HandleFiles():
             return node.open_service_files().handle(request)
         case ProbePeers():
-            _check_count(len(request.targets))
-            _check_ports(port for _, _, port in request.targets)
-            return node.look.probe(request.targets)
+            return _probe(request, node)
         case TryDatagrams():
             _check_ports((request.port,))
             for address in request.addresses:
@@ -155,6 +163,18 @@ def perform(request: NodeRequest, node: Node, *, source: str = HERE) -> NodeAnsw
             return node.look.try_datagrams(request)
         case _:
             assert_never(request)
+
+
+def _probe(request: ProbePeers, node: Node) -> PeersSeen:
+    _check_count(len(request.targets))
+    _check_ports(port for _, _, port in request.targets)
+    if not request.is_port_only:
+        return node.look.probe(request.targets)
+    seen = (
+        PeerSeen(name=name, port=port, state=node.look.try_port(address or name, port).value)
+        for name, address, port in request.targets
+    )
+    return PeersSeen(seen=tuple(seen))
 
 
 def _set_up(
@@ -201,8 +221,8 @@ def _check_address(address: str) -> None:
 def _authenticate(request: Authenticate, node: Node, source: str) -> Authenticated:
     # A token gives access to every request of the API service, so the user needs full rights.
     check_login(node, request.user, request.password, Right.EVERYTHING, source=source)
-    if node.rights.remote_hosts([request.holder]):
-        raise refusal("remote-node", no_token_for(request.holder))
+    if (part := find_outsider(node, request.holder, source)) not in _WITH_TOKEN:
+        raise refusal(str(part), no_rights_for(request.holder, part))
     return Authenticated(token=node.tokens.issue(request.holder, request.key))
 
 
@@ -248,6 +268,10 @@ def _put_files(request: PutFiles, node: Node) -> Done:
             "its corosync.conf is not the expected version: someone else changed it at the same "
             "time, or the file differs between nodes",
         )
+    has_conf = any(file.name is FileName.COROSYNC_CONF for file in request.files)
+    if has_conf:
+        old = read_own_conf(node)
+        revoke_outsiders(node)
     for file in request.files:
         try:
             node.files.write(file.name, file.content, file.instance)
@@ -255,8 +279,10 @@ def _put_files(request: PutFiles, node: Node) -> Done:
             raise refusal(
                 "file-not-written", f"'{file.name.value}' cannot be written: {_error_text(error)}"
             ) from error
-    if any(file.name is FileName.COROSYNC_CONF for file in request.files):
+    if has_conf:
         _require_certificates(node)
+        revoke_outsiders(node)
+        revoke_removed(node, old, read_own_conf(node))
     return Done()
 
 
@@ -345,7 +371,10 @@ def _handle_device_keys(request: HandleDeviceKeys, tools: QuorumDeviceTools) -> 
                 if not tools.is_arbiter_set_up():
                     tools.set_up_arbiter()
             case DeviceStep.CLIENTS:
-                return DeviceKeysHandled(content=tools.arbiter_text(is_full=False).encode())
+                # Of two lines for one name the later counts, which has the connected nodes.
+                signed = "".join(f'Cluster "{name}":\n' for name in tools.signed_clusters())
+                text = signed + tools.arbiter_text(is_full=False)
+                return DeviceKeysHandled(content=text.encode())
             case _:
                 assert_never(request.step)
     except (OSError, ValueError, UnreachableError) as error:
@@ -414,6 +443,7 @@ def _destroy(request: DestroyCluster, node: Node) -> Done:
         raise refusal("resources-active", f"{', '.join(active)} may still be running there")
     try:
         node.quorum_device.forget()
+        revoke_outsiders(node)
         node.files.remove_cluster()
     except OSError as error:
         where = f" ({error.filename})" if error.filename else ""

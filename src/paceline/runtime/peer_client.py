@@ -16,8 +16,8 @@ from msgspec.structs import replace
 
 from paceline.adapters.clients.resolver import resolve_all
 from paceline.adapters.node_paths import NodePaths
-from paceline.cib.access.authorize import no_token_for
 from paceline.model.errors import InvalidRequestError, check
+from paceline.model.outsiders import no_rights_for
 from paceline.model.values.node_name import find_name, is_address
 from paceline.ports.node import NodeFiles, TokenBook
 from paceline.ports.node_calls import (
@@ -161,8 +161,10 @@ class NodePeers:
             if isinstance(issued, PeerProblem):
                 return issued
             if not issued.tokens:
-                detail = no_token_for(wanted.holders[0])
-                return PeerProblem(trouble=Trouble.REFUSED_CALL, code="remote-node", detail=detail)
+                detail = no_rights_for(wanted.holders[0])
+                return PeerProblem(
+                    trouble=Trouble.REFUSED_CALL, code="not-permitted", detail=detail
+                )
             return replace(host, token=issued.tokens[0][1], fingerprint=greeting.fingerprint)
 
         with self._waits.saying("Not all nodes have issued a token yet."):

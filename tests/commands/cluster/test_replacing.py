@@ -51,7 +51,7 @@ def test_sync_brings_keys_certificates_and_the_settings_of_sbd(network: MemoryNe
     pcs = prompt(network)
     for node in network.nodes.values():
         node.disks = {"/dev/sdb": "", "/dev/watchdog": ""}
-    network.nodes["arbiter"].set_up_arbiter()
+    network.nodes["arbiter"].serve_as_witness()
     pcs.ok("stonith sbd enable device=/dev/sdb")
     pcs.ok("quorum device add model net host=arbiter algorithm=lms")
     old, new = network.nodes["n3"], reinstall(network)

@@ -268,7 +268,9 @@ def test_quorum_device_signs_new_certificates_or_is_named(is_authenticated: bool
     story.network.add("q")
     story.network.nodes["q"].set_up_arbiter()
     story.reinstall(*["q"] * is_authenticated)
-    assert ("Run 'pcs host auth q'" in story.restore()) is not is_authenticated
+    said = story.restore()
+    assert ("Run 'pcs host auth q'" in said) is not is_authenticated
+    assert "port 5403/tcp on q is closed for n1" in said
     for node in (story.network.nodes["n1"], story.network.nodes["n2"]):
         assert FileName.COROSYNC_CONF in node.files
         assert node.enabled.get(Service.QDEVICE, False) is is_authenticated

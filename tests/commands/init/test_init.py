@@ -15,8 +15,8 @@ from tests.commands.setup_in_memory import FENCE_PASSWORD
 from paceline.commands.dispatch.run import Session, run_words
 from paceline.commands.init import command
 from paceline.commands.init.fencing.kinds import POWER_KINDS
-from paceline.commands.quorum.device_on_nodes import arbiter_of
 from paceline.model.corosync.corosync_conf import parse_corosync_conf
+from paceline.model.corosync.quorum_device import arbiter_of
 from paceline.ports.node_calls import FileName, Service
 from paceline.ports.setup_calls import Disk, Plug
 

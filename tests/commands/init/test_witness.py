@@ -96,18 +96,12 @@ class WithPlainWitness(Bare):
         return replace(super()._ports(places), open_ssh=lambda: SimpleNamespace(run=self.ssh))
 
 
-def test_plain_witness_needs_qnetd_and_gets_its_port_opened_with_consent(tmp_path, monkeypatch):
+def test_plain_witness_needs_qnetd_and_gets_its_port_opened_with_consent(tmp_path):
     hosts, line = WithPlainWitness(tmp_path), "init node1 node2 --fencing none --qdevice arbiter"
     hosts(f"host auth node1 node2 -u hacluster -p '{PASSWORD}'")
     assert "on arbiter:  apt install corosync-qnetd" in hosts(line, 1)
     hosts.has = "installed\nset-up\nactive\nenabled\nufw"
-    probe = MemoryNode._seen
-
-    def seen(node, name, address, port):
-        return probe(node, name, "closed" if port == 5403 else address, port)
-
-    monkeypatch.setattr(MemoryNode, "_seen", seen)
-    hosts.network.unreached.add("closed")
+    hosts.hosts["arbiter"].blocks.add("node1")
     assert "node1 cannot connect to arbiter on port 5403/tcp" in hosts(line, 1)
     assert not hosts.commands
     hosts(f"{line} --open-ports", 1)
@@ -152,18 +146,17 @@ def test_node_keeps_its_vote_while_the_other_gets_a_certificate(bare):
     assert bare.voted_for() == list(NODES)
 
 
-def test_witness_that_still_does_not_vote_fails_no_script_that_names_it(bare, monkeypatch):
+def test_witness_that_still_does_not_vote_is_a_failure(bare, monkeypatch):
     bare(WITNESS)
     monkeypatch.setattr(bare, "voted_for", list)
-    assert "new certificates did not help" in bare(WITNESS)
+    assert "arbiter answers on port 5403/tcp, but does not accept" in bare(WITNESS, 1)
     assert "does not vote" in bare(f"{PAIR} --qdevice node4", 1)
 
 
-def test_dead_witness_is_recognised_by_its_address(bare):
+def test_witness_is_recognised_by_its_address(bare):
     bare(WITNESS)
     bare.host.resolves["alias"] = bare.host.resolve("arbiter")
-    bare.network.silent.add("arbiter")
-    assert "left as it is" in bare(f"{PAIR} --qdevice alias")
+    assert steps(bare(f"{PAIR} --qdevice alias")) == []
 
 
 def test_witness_that_cannot_be_reached_is_advised_ssh_first(bare):
@@ -183,16 +176,16 @@ def test_witness_is_not_added_while_a_node_is_cut_off(bare):
 def test_witness_that_votes_is_not_replaced(bare, is_for_both):
     bare(WITNESS)
     bare.hosts["node2"].active[Service.QDEVICE] = is_for_both
-    screen = bare(f"{PAIR} --qdevice node4")
+    screen = bare(f"{PAIR} --qdevice node4", 1)
     assert "first stop corosync-qnetd on arbiter" in screen
     assert steps(screen) == []
 
 
-def test_dead_witness_fails_no_script_that_names_it(bare):
+def test_dead_witness_that_cannot_be_repaired_is_a_failure(bare):
     bare(WITNESS)
     bare.network.silent.add("arbiter")
-    screen = bare.run("paceline init node1 node2 --fencing none --qdevice arbiter")
-    assert "the quorum device was left as it is" in screen
+    screen = bare.run("paceline init node1 node2 --fencing none --qdevice arbiter", 1)
+    assert "arbiter cannot be reached" in screen
     assert steps(screen) == []
 
 
@@ -207,7 +200,7 @@ def test_witness_is_not_replaced_while_a_node_is_cut_off(bare):
     bare(WITNESS)
     bare.network.silent.add("arbiter")
     bare.members = ("node1",)
-    assert "Not all nodes are members" in bare(f"{PAIR} --qdevice node4")
+    assert "not all nodes are members" in bare(f"{PAIR} --qdevice node4", 1)
     assert bare.host.active[Service.QDEVICE]
 
 

@@ -192,7 +192,7 @@ def test_timers_of_two_virtual_machines_end_with_a_third_vote_or_another_token(
 ) -> None:
     cluster = Cluster(n1="virtual", n2="virtual")
     if "device" in line:
-        cluster.network.nodes["n3"].set_up_arbiter()
+        cluster.network.nodes["n3"].serve_as_witness()
     assert cluster.timers == VIRTUAL
     cluster.pcs.ok(line)
     assert cluster.timers == timers
@@ -280,7 +280,7 @@ DEVICE_ADD = "quorum device add {} model net host=n3 algorithm=ffsplit"
 
 def guarded(*, reset_s: int, fencing_s: int) -> Cluster:
     cluster = Cluster()
-    cluster.network.nodes["n3"].set_up_arbiter()
+    cluster.network.nodes["n3"].serve_as_witness()
     set_watchdogs(cluster, reset_s=reset_s, fencing_s=fencing_s)
     return cluster
 

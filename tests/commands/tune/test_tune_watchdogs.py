@@ -33,7 +33,7 @@ class Guarded(Cluster):
     def __init__(self, monkeypatch):
         self.is_ready, self.lives = False, dict.fromkeys(NODES, 1)
         super().__init__()
-        self.network.nodes["n3"].set_up_arbiter()
+        self.network.nodes["n3"].serve_as_witness()
         self.pcs.ok(DEVICE_ADD.format(""))
         self.pcs.ok("cluster start --all")
         set_watchdogs(self, reset_s=19, fencing_s=58)

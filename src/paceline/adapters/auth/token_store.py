@@ -118,7 +118,10 @@ class FileTokenBook:
     def revoke(self, holders: Sequence[str]) -> None:
         """Forget every token of these hosts."""
         with self._locked():
-            self._write_tokens([t for t in self._read_tokens() if t.holder not in holders])
+            tokens = self._read_tokens()
+            kept = [each for each in tokens if find_name(each.holder, holders) is None]
+            if kept != tokens:
+                self._write_tokens(kept)
 
     def known_hosts(self) -> Mapping[str, KnownHost]:
         """Return the hosts this node may drive, by name."""

@@ -9,6 +9,7 @@ from paceline.adapters.corosync.cmap import Cmap
 from paceline.adapters.corosync.nodelist import read_link_addresses, read_node_list
 from paceline.adapters.corosync.ring_figures import RingFigures
 from paceline.adapters.corosync.votequorum import VoteQuorum
+from paceline.model.corosync.quorum_device import QNETD_PORT
 from paceline.model.corosync.votes import DEVICE_VOTES_KEY
 from paceline.model.health.node_report import Link, QuorumDevice
 from paceline.model.identifiers import NodeId
@@ -77,7 +78,9 @@ class Redundancy:
         if votes is None or (votes.device_votes and votes.is_device_voting):
             return None
         host = self._settings.find("quorum.device.net.host") or ""
-        return QuorumDevice(host=str(host), is_running=votes.device_votes > 0)
+        given = str(self._settings.find("quorum.device.net.port"))
+        port = int(given) if given.isdecimal() else QNETD_PORT
+        return QuorumDevice(host=str(host), port=port, is_running=votes.device_votes > 0)
 
     def restore_device_setting(self) -> bool:
         """Undo what `suspend_device_votes` has left, once all nodes are back; say whether it did.

@@ -23,11 +23,13 @@ from paceline.adapters.host.pacemaker_environment import (
     read_environment_files,
 )
 from paceline.adapters.host.platform import read_platform
-from paceline.adapters.host.settings_file import read_settings_file
+from paceline.adapters.host.settings_file import SETTINGS_FILE, read_settings_file
+from paceline.adapters.host.settings_mistakes import file_mistakes, value_mistakes
 from paceline.adapters.node_paths import NodePaths
 from paceline.adapters.process.run_command import run_bounded
 from paceline.adapters.programs.quorumtool import QuorumTool
 from paceline.model.corosync.corosync_conf import read_names
+from paceline.model.corosync.missing_vote import NoVote
 from paceline.model.errors import UnreachableError
 from paceline.model.host.watchdog_devices import WatchdogFacts
 from paceline.model.secrecy.web_certificate import WebCertificate
@@ -144,6 +146,7 @@ class LocalHostLook:
             watchdog_fencing_ms=self._watchdog_fencing_ms() or 2 * watchdog_ms * is_bound,
             firewall=self._firewall(),
             log_folders=tuple(folder for folder in COROSYNC_LOG_FOLDERS if Path(folder).is_dir()),
+            setting_mistakes=(*file_mistakes(SETTINGS_FILE), *value_mistakes(settings)),
             ignored_settings=(
                 *ignored_variables(read_environment_files()),
                 *((path, "") for path in ignored_drop_ins()),
@@ -154,6 +157,12 @@ class LocalHostLook:
         """Look at other nodes' services, all at once."""
         with ThreadPoolExecutor(max_workers=PROBES_AT_ONCE_MAX) as pool:
             return PeersSeen(seen=tuple(pool.map(_probe, targets)))
+
+    def try_port(self, host: str, port: int) -> NoVote:
+        """Connect to a witness, and say what came of it."""
+        from paceline.adapters.corosync.witness_port import try_port
+
+        return try_port(host, port)
 
     def measure_standstill(self, for_ms: int) -> StandstillMeasured:
         """Watch this machine for so long."""

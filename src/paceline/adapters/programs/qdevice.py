@@ -78,6 +78,11 @@ class NssTools:
         own = self._run(ARBITER_TOOL, "-s", *verbose, limit_ms=ASK_MS_MAX)
         return own + self._run(ARBITER_TOOL, "-l", *verbose, *named, limit_ms=ASK_MS_MAX)
 
+    def signed_clusters(self) -> tuple[str, ...]:
+        """The signing tool leaves one certificate for each cluster."""
+        files = sorted(self._arbiter.glob("cluster-*.crt"))
+        return tuple(each.stem.removeprefix("cluster-") for each in files)
+
     def authority(self) -> bytes:
         """Return the exported certificate."""
         path = self._arbiter / "qnetd-cacert.crt"

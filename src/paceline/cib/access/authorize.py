@@ -115,14 +115,6 @@ def remote_hosts(hosts: Sequence[str], configuration: bytes) -> tuple[str, ...]:
     )
 
 
-def no_token_for(host: str) -> str:
-    """Return why a remote node cannot administer the cluster."""
-    return (
-        f"'{host}' is a remote node, which may manage only its own resources and attributes: run"
-        " administrative commands on a cluster node"
-    )
-
-
 def permissions_for(running: Element, caller: Caller) -> tuple[Permission, ...]:
     """Return the caller's permissions."""
     return permissions_of(running, caller.user, caller.groups)

@@ -1,7 +1,7 @@
 """`pcs cluster sync|corosync|authkey|reload`, `pcsd sync-certificates`: the cluster's files."""
 
 import hashlib
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from pathlib import PurePosixPath
 
 from paceline.cib.edit.option_messages import quoted
@@ -9,11 +9,13 @@ from paceline.commands.cluster.refitting import refit_members
 from paceline.commands.cluster.remote_host import key_for
 from paceline.commands.corosync.spreading import check_keeps_quorum, spread
 from paceline.commands.corosync.watchdogs import find_short_watchdog
+from paceline.commands.corosync.witness_vote import keeping_vote
 from paceline.commands.peers.asking import START_THEM, ask_all, check_all_present
 from paceline.commands.peers.introducing import introduce
 from paceline.commands.peers.members import cluster_names, read_cluster_conf, read_conf_text
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.peers.web_certificate import share_web_certificate
+from paceline.commands.quorum.witness_change import check_edited_witness, read_other_confs
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.model.corosync.corosync_conf import (
@@ -55,7 +57,10 @@ def sync_files(request: Request, ports: Ports) -> Outcome:
     names = [node.name for node in read_nodes(conf)]
     refit_members(request, ports, conf, names)
     _warn_of_watchdogs(request, ports, conf)
-    spread(request, ports, ports.open_peers(), conf, names, is_edited=True)
+    others = read_other_confs(ports, names)
+    with keeping_vote(request, ports):
+        spread(request, ports, ports.open_peers(), conf, names, is_edited=True)
+    check_edited_witness(ports, conf, others)
     return Outcome()
 
 
@@ -133,7 +138,8 @@ def reload_conf(request: Request, ports: Ports) -> Outcome:
         raise UsageError
     if conf := _find_conf(ports):
         check_keeps_quorum(request, ports, conf)
-    reload_corosync(ports.open_engine_tools(), has_new_token=True)  # It may have been edited.
+    with keeping_vote(request, ports) if conf else nullcontext():
+        reload_corosync(ports.open_engine_tools(), has_new_token=True)  # It may have been edited.
     if conf:
         with suppress(InvalidRequestError):
             _warn_of_watchdogs(request, ports, conf)

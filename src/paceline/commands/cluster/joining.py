@@ -16,6 +16,7 @@ from paceline.commands.corosync.file import check_engine_takes
 from paceline.commands.corosync.link_addresses import find_addresses_like
 from paceline.commands.corosync.spreading import spread
 from paceline.commands.corosync.watchdogs import check_watchdogs
+from paceline.commands.corosync.witness_vote import check_port
 from paceline.commands.peers.asking import ask_all, check_all_present
 from paceline.commands.peers.checks import (
     check_fitness,
@@ -32,7 +33,7 @@ from paceline.commands.peers.introducing import introduce
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.trouble import repeated, report_problem
 from paceline.commands.peers.web_certificate import share_web_certificate
-from paceline.commands.quorum.device_on_nodes import add_to_node, device_of
+from paceline.commands.quorum.device_on_nodes import add_to_node
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.stonith import sbd as stonith_sbd
 from paceline.model.corosync.corosync_conf import (
@@ -42,6 +43,7 @@ from paceline.model.corosync.corosync_conf import (
     render_corosync_conf,
     with_nodes,
 )
+from paceline.model.corosync.quorum_device import device_of
 from paceline.model.corosync.ring_timers import with_safe_timers
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
@@ -129,6 +131,7 @@ def look(request: Request, ports: Ports, peers: Peers, words: NodeWords) -> Newc
     platforms = {node: each.platform for node, each in everyone.items()}
     after, chosen = with_platform_timers(findings, after, platforms)
     check_watchdogs(request, root, after, everyone)
+    check_port(request, peers, (name,), root)
     if chosen:
         request.progress(chosen)
     old, text = render_corosync_conf(root), render_corosync_conf(after)

@@ -4,7 +4,7 @@ Links are added to and taken from a running cluster (knet). What an existing lin
 and options, changes only while the cluster is stopped.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping, Sequence, Set
 from dataclasses import replace
 
 from paceline.commands.corosync.options import (
@@ -33,6 +33,12 @@ from paceline.model.findings import Findings
 from paceline.model.rights import Right
 from paceline.model.values.node_name import find_name
 from paceline.model.values.numbers import clamped_int
+from paceline.ports.node_calls import NodeFacts, ReadFacts
+from paceline.ports.peers import PeerProblem
+
+DROP_MS_MAX = 30_000
+"""It usually takes up to two seconds."""
+POLL_MS = 200
 
 
 def add_link(request: Request, ports: Ports) -> Outcome:
@@ -85,8 +91,34 @@ def remove_links(request: Request, ports: Ports) -> Outcome:
     for number in map(int, wanted):
         nothing = {node.name: "" for node in read_nodes(root)}
         root = _without_options(_with_addresses(root, number, nothing), number)
-    spread_conf(request, ports, root)
+    present = spread_conf(request, ports, root)
+    if not request.has("dry-run"):
+        _wait_until_dropped(request, ports, tuple(present), set(map(int, wanted)))
     return Outcome()
+
+
+def _wait_until_dropped(
+    request: Request, ports: Ports, names: Sequence[str], numbers: Set[int]
+) -> None:
+    """Until a Corosync has dropped a link, it refuses another address for it, and tells nobody."""
+    peers, deadline_ms = ports.open_peers(), ports.monotonic_ms() + DROP_MS_MAX
+
+    def has_link(facts: NodeFacts | PeerProblem) -> bool:
+        return isinstance(facts, PeerProblem) or any(link[0] in numbers for link in facts.links)
+
+    with request.waits.saying("Waiting for Corosync on all nodes to drop the link."):
+        while True:
+            answers = peers.ask([(name, ReadFacts()) for name in names], NodeFacts)
+            if not (names := [name for name, facts in answers if has_link(facts)]):
+                return
+            if ports.monotonic_ms() >= deadline_ms:
+                raise refusal(
+                    "link-not-dropped",
+                    f"the link was removed from corosync.conf, but Corosync on {', '.join(names)} "
+                    "may still use it",
+                    advice="  before you add a link, run there:  pcs cluster reload corosync",
+                )
+            ports.pause(POLL_MS)
 
 
 def update_link(request: Request, ports: Ports) -> Outcome:

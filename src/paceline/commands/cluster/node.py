@@ -18,6 +18,9 @@ from paceline.commands.cluster.services import (
 )
 from paceline.commands.corosync.file import check_engine_takes, show_difference
 from paceline.commands.corosync.spreading import spread
+from paceline.commands.corosync.witness_vote import (
+    keeping_vote,
+)
 from paceline.commands.peers.asking import check_all_present
 from paceline.commands.peers.dry_run import deed, show_deeds
 from paceline.commands.peers.members import cluster_names, read_cluster_conf
@@ -62,7 +65,8 @@ def add_node(request: Request, ports: Ports) -> Outcome:
         what = "any old cluster configuration, and install keys and certificates"
         show_deeds(request, ports, [deed("remove", what, (words.name,))])
         return Outcome()
-    join(request, ports, peers, newcomer, prepare(ports, peers, words.name))
+    with keeping_vote(request, ports):
+        join(request, ports, peers, newcomer, prepare(ports, peers, words.name))
     if request.has("enable"):
         enable_nodes(request, peers, (words.name,))
     if request.has("start"):
@@ -167,13 +171,14 @@ def remove_nodes(request: Request, ports: Ports) -> Outcome:
     # Again: something may have been written meanwhile, with one of them away.
     _check_in_step(request, ports, tuple(present), wait_ms=FORGET_MS_MAX)
     _check_not_outdated(ports, partners)
-    spread(request, ports, peers, after, tuple(present), base=root)
-    settled = [
-        name
-        for name in names
-        if name in stopped or not is_running or _wait_until_known(request, ports, name)
-    ]
-    _forget(request, ports, settled, off=stopped, is_needed=is_running)
+    with keeping_vote(request, ports):
+        spread(request, ports, peers, after, tuple(present), base=root)
+        settled = [
+            name
+            for name in names
+            if name in stopped or not is_running or _wait_until_known(request, ports, name)
+        ]
+        _forget(request, ports, settled, off=stopped, is_needed=is_running)
     return Outcome()
 
 

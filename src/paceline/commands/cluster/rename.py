@@ -16,6 +16,7 @@ from paceline.commands.cluster.setup_words import check_cluster_name
 from paceline.commands.corosync.spreading import spread_conf
 from paceline.commands.peers.checks import check_node_names
 from paceline.commands.peers.members import cluster_names, read_cluster_conf
+from paceline.commands.quorum.witness_change import spread_to_witness
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib
 from paceline.model.corosync.corosync_conf import read_nodes, with_nodes
@@ -41,7 +42,7 @@ def rename_cluster(request: Request, ports: Ports) -> Outcome:
     root = read_cluster_conf(ports)
     totem = root.whole("totem")
     changed = totem.with_options((("cluster_name", name),))
-    spread_conf(
+    spread_to_witness(
         request,
         ports,
         root.with_sections("totem", (changed,)),
@@ -191,7 +192,8 @@ COMMANDS = (
         options=("force", "skip-offline", "request-timeout", "dry-run"),
         help="Rename the cluster on all nodes. The cluster must be stopped.",
         details="GFS2 and DLM store the cluster name on their volumes. Change it there with their "
-        "own tools.",
+        "own tools. With a quorum device, the nodes get certificates for the new name. If that is "
+        "not possible, the command needs --force, and 'paceline init --qdevice' afterwards.",
     ),
     Command(
         words="cluster node rename-corosync",

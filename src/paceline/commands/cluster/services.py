@@ -283,6 +283,17 @@ def wait_for_nodes(request: Request, ports: Ports, names: Sequence[str]) -> None
             advice="  to find out why:  pcs status; paceline doctor",
         )
     request.progress("Cluster is running")
+    _mention_missing_vote(request, ports, names)
+
+
+def _mention_missing_vote(request: Request, ports: Ports, names: Sequence[str]) -> None:
+    """A start takes no vote away, so it does not fail because the witness is down."""
+    if Service.QDEVICE in services_of(ports):
+        from paceline.commands.corosync.witness_vote import FIRST_VOTE_MS_MAX, find_missing_vote
+
+        started = names or (ports.open_peers().local_name(),)
+        if missing := find_missing_vote(request, ports, started, FIRST_VOTE_MS_MAX):
+            request.findings.warn(missing.code, f"{missing.message}\n{missing.advice}")
 
 
 def _let_resources_start(request: Request, ports: Ports, left_ms: int) -> None:

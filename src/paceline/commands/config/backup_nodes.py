@@ -18,12 +18,14 @@ from paceline.commands.config.backup_archive import (
     Backup,
     NodeBackup,
 )
+from paceline.commands.corosync.witness_vote import find_unreached, repair_of
 from paceline.commands.peers.asking import ask_all
 from paceline.commands.peers.files import send_files
 from paceline.commands.peers.trouble import report_problem
-from paceline.commands.quorum.device_on_nodes import arbiter_of, control_device, give_certificates
+from paceline.commands.quorum.device_on_nodes import control_device, give_certificates
 from paceline.commands.request.contract import Ports, Request
 from paceline.model.corosync.corosync_conf import read_cluster_name
+from paceline.model.corosync.quorum_device import find_witness
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.findings import Findings
 from paceline.model.secrecy.secret_word import SECRET_WORD
@@ -193,8 +195,7 @@ def _restore_authority(
 def _restore_device(request: Request, ports: Ports, backup: Backup, names: Sequence[str]) -> None:
     """Get certificates from the quorum device's arbiter. The cluster can start without them."""
     conf = backup.conf()
-    arbiter = arbiter_of(conf)
-    if not arbiter:
+    if (witness := find_witness(conf)) is None:
         return
     attempt, peers = replace(request, findings=Findings(is_forced=False)), ports.open_peers()
     request.progress("Setting up qdevice certificates on nodes...")
@@ -206,6 +207,9 @@ def _restore_device(request: Request, ports: Ports, backup: Backup, names: Seque
         request.findings.warn(
             "not-restored",
             f"The quorum device is not set up: {why}. A reinstalled node cannot use its vote. "
-            f"Run 'pcs host auth {arbiter}' and restore again before you start the cluster, or "
-            f"start it with 'paceline init {' '.join(names)} --qdevice {arbiter}'",
+            f"Run 'pcs host auth {witness.host}' and restore again before you start the cluster, "
+            f"or start it with '{repair_of(conf)}'",
         )
+    if closed := find_unreached(peers, names, witness):
+        message = f"The quorum device cannot vote: {closed.message}\n{closed.advice}"
+        request.findings.warn(closed.code, message)

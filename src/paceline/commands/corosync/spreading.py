@@ -1,10 +1,11 @@
 """corosync.conf brought to all nodes, and read by a Corosync that runs."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from paceline.cib.edit.option_messages import quoted
 from paceline.commands.corosync.file import check_engine_takes, show_difference
 from paceline.commands.corosync.watchdogs import check_watchdogs
+from paceline.commands.corosync.witness_vote import keeping_vote
 from paceline.commands.peers.asking import FILES_MS_MAX, check_all_present
 from paceline.commands.peers.checks import check_own_addresses
 from paceline.commands.peers.members import read_cluster_conf
@@ -15,7 +16,15 @@ from paceline.model.corosync.corosync_conf import Section, read_nodes, render_co
 from paceline.model.corosync.ring_timers import pings_follow_new_token
 from paceline.model.errors import UnreachableError
 from paceline.ports.engine_tools import reload_corosync
-from paceline.ports.node_calls import Done, File, FileName, NodeRequest, PutFiles, Service
+from paceline.ports.node_calls import (
+    Done,
+    File,
+    FileName,
+    NodeFacts,
+    NodeRequest,
+    PutFiles,
+    Service,
+)
 from paceline.ports.peers import PeerProblem, Peers, Trouble
 
 
@@ -138,12 +147,14 @@ def spread_conf(
     needs_stopped: Sequence[str] = (),
     answers_as: Mapping[str, str] | None = None,
     if_running: str = "  stop the cluster first:  pcs cluster stop --all",
-) -> None:
-    """Bring a changed corosync.conf to all nodes.
+    check: Callable[[Mapping[str, NodeFacts]], None] = lambda _present: None,
+) -> Mapping[str, NodeFacts]:
+    """Bring a changed corosync.conf to all nodes, and return those that have answered.
 
     `needs_stopped` names what Corosync does not take over while it runs: then it must be down on
     every node, and `if_running` is the advice otherwise. `answers_as` says under which other names
-    nodes of the file are known here. Raises InvalidRequestError, and nothing is sent.
+    nodes of the file are known here. `check` is the caller's last check. Raises
+    InvalidRequestError before anything is sent, or afterwards if a node lost the witness's vote.
     """
     old = read_cluster_conf(ports)
     check_engine_takes(request, ports, render_corosync_conf(conf), old=render_corosync_conf(old))
@@ -173,7 +184,10 @@ def spread_conf(
                 advice=if_running,
             )
         request.findings.stop_if_errors()
+    check(present)
     if request.has("dry-run"):
         show_difference(request, ports, conf, ())
-        return
-    spread(request, ports, peers, conf, tuple(present), base=old)
+    else:
+        with keeping_vote(request, ports):
+            spread(request, ports, peers, conf, tuple(present), base=old)
+    return present

@@ -293,7 +293,10 @@ def _check_boot(
 
 
 def _check_settings(name: str, facts: NodeFacts) -> Iterator[Check]:
-    """Name what was set for Pacemaker and has no effect on Paceline."""
+    """Name the mistakes in paceline.conf, and what was set for Pacemaker and has no effect."""
+    for mistake in facts.setting_mistakes:
+        fix = f"on {name}: correct /etc/paceline/paceline.conf (docs/reference/settings.md)"
+        yield Check(what="settings", state=State.WARNING, detail=mistake, fix=(fix,))
     for path in dict.fromkeys(path for path, _ in facts.ignored_settings):
         variables = ", ".join(each for file, each in facts.ignored_settings if file == path)
         if variables:

@@ -159,7 +159,7 @@ def _check_members(ports: Ports, found: Examined, conf: Section) -> dict[str, li
     checks = {}
     for name, facts in members.items():
         checks[name] = [
-            *check_quorum(name, facts, conf),
+            *check_quorum(name, facts, conf, ports.open_peers()),
             *check_timers(name, facts, conf, is_unfenced=is_unfenced),
             *check_watchdog_times(facts, conf),
             *check_watchdog_device(facts),

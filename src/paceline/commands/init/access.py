@@ -187,8 +187,11 @@ class Access:
         """Return one machine's answer. Raises InvalidRequestError."""
         return self.get_each((name,), call, answer)[name]
 
-    def authenticate(self, machines: Sequence[Machine]) -> None:
-        """Start the API services, and let all machines that were connected manage each other."""
+    def authenticate(self, machines: Sequence[Machine], *, is_witness: bool = False) -> None:
+        """Start the API services, and let all machines that were connected manage each other.
+
+        A witness is managed by the others, and gets no token for them.
+        """
         for machine in machines:
             state = next(s for s in machine.facts.services if s.service is Service.NODE_SERVICE)
             if (state.active, state.enabled) != ("active", "enabled"):
@@ -199,7 +202,9 @@ class Access:
             return
         words = [word for place in self._places.values() for word in _host_words(place)]
         remark = "    # with tokens from ssh" if self._by_ssh else ""
-        self._steps.do(f"pcs host auth {' '.join(words)}{remark}", self._introduce)
+        outsiders = [machine.name for machine in machines if is_witness]
+        introducing = partial(self._introduce, outsiders)
+        self._steps.do(f"pcs host auth {' '.join(words)}{remark}", introducing)
 
     def release(self) -> None:
         """Revoke the tokens that were only borrowed."""
@@ -348,7 +353,7 @@ class Access:
         for action in (ServiceAction.ENABLE, ServiceAction.START):
             self.get(name, ControlServices(action=action, services=(Service.NODE_SERVICE,)), Done)
 
-    def _introduce(self) -> None:
+    def _introduce(self, outsiders: Sequence[str]) -> None:
         hosts = {host.name: host for host in self._peers.known_hosts()}
         own_key = self._verified_key(self.local)
         hosts[self.local] = _known_host(self._places[self.local], "", own_key)
@@ -360,7 +365,8 @@ class Access:
         hosts |= self._borrowed
         self._by_ssh.clear()
         chosen = [host for name, host in hosts.items() if find_name(name, self._places)]
-        introduce(self._request, self._peers, chosen)  # It gives this node lasting tokens too.
+        # It gives this node lasting tokens too.
+        introduce(self._request, self._peers, chosen, outsiders)
         self.release()
         self._request.findings.refuse_if_errors()
 

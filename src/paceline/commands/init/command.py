@@ -11,6 +11,7 @@ from dataclasses import replace
 from functools import partial
 
 from paceline.cib.parse.document import read_configuration
+from paceline.commands.corosync.witness_vote import check_vote
 from paceline.commands.init import network, quorum_device
 from paceline.commands.init.access import Access
 from paceline.commands.init.call import check_root
@@ -20,14 +21,17 @@ from paceline.commands.init.fencing.testing import never_fenced, offer_test
 from paceline.commands.init.membership import Stage, stage_of_added, stage_of_new
 from paceline.commands.init.nodes import Machine, NamedNode, check_addresses, parse_nodes
 from paceline.commands.init.summary import summary
+from paceline.commands.peers.introducing import revoke_tokens_of_witnesses
 from paceline.commands.peers.members import cluster_names, read_cluster_conf
-from paceline.commands.quorum.device_on_nodes import add_to_node, device_of
+from paceline.commands.quorum.device_on_nodes import add_to_node
+from paceline.commands.quorum.witness_change import is_same_host
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import read_cib
 from paceline.commands.request.questions import ask_yes_no
 from paceline.commands.request.steps import DRY_RUN_NOTICE, Steps, step_failure
 from paceline.commands.service.refit import extend_services
 from paceline.model.corosync.corosync_conf import read_nodes
+from paceline.model.corosync.quorum_device import arbiter_of, device_of
 from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.model.secrecy.masked_command import masked_command
@@ -95,6 +99,9 @@ def _create(site: Site, nodes: Sequence[NamedNode]) -> str:
     else:
         request.progress(f"The cluster '{machines[0].facts.cluster_name}' is already set up.")
         _mention_unused_addresses(site, nodes)
+        if not steps.is_dry_run:
+            current, peers = arbiter_of(read_cluster_conf(site.ports)), site.ports.open_peers()
+            revoke_tokens_of_witnesses(request, peers, current, members=site.nodes)
         if _start_with_device(site, host) and steps.is_dry_run:
             return f"Fencing can be examined only while the cluster runs.\n{DRY_RUN_NOTICE}"
         site, is_enabled = _with_cluster(site)
@@ -123,6 +130,7 @@ def _create(site: Site, nodes: Sequence[NamedNode]) -> str:
     if is_new or plan.before_start:
         _start_nodes(steps, ("--all",))
     if witness is not None:
+        quorum_device.check_device_votes(site)
         more += _without_race_delay(replace(site, has_quorum_device=True))
     return _finish(site, plan, more, site.nodes, is_enabled=is_enabled)
 
@@ -138,6 +146,13 @@ def _start_with_device(site: Site, host: str | None) -> bool:
     is_decided = quorum_device.renew_device(site, host)
     has_started = _start(site, machines)
     if not (is_decided or quorum_device.renew_device(site, host, has_started=has_started)):
+        current = arbiter_of(read_cluster_conf(site.ports))
+        if not (site.steps.is_dry_run or is_same_host(site.ports, host, current)):
+            raise refusal(
+                "nodes-missing",
+                "the quorum device cannot be replaced while not all nodes are members",
+                advice="  find the cause with 'pcs doctor'. Then run this command again",
+            )
         site.request.progress("Not all nodes are members at the moment. Not used: --qdevice.")
     return has_started
 
@@ -188,6 +203,8 @@ def add_node(site: Site, node: NamedNode) -> str:
         _start(site, (new,))
     else:
         _start_nodes(steps, (node.name,))
+    if not steps.is_dry_run:
+        check_vote(request, site.ports, (node.name,))
     return _finish(
         site, plan, [*more, *_without_race_delay(site)], (node.name,), is_enabled=is_enabled
     )

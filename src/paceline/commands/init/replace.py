@@ -10,6 +10,7 @@ from functools import partial
 
 from paceline.commands.cluster.refitting import refit_members
 from paceline.commands.config.backup_nodes import read_cluster_files
+from paceline.commands.corosync.witness_vote import check_vote
 from paceline.commands.init import network
 from paceline.commands.init.access import Access
 from paceline.commands.init.call import check_root
@@ -71,6 +72,7 @@ def replace_node(request: Request, ports: Ports) -> Outcome:
     steps.run("cluster", "start", node.name, f"--wait={START_S_MAX}")
     if steps.is_dry_run:
         return Outcome(text=DRY_RUN_NOTICE)
+    check_vote(request, ports, (node.name,))
     return Outcome(
         text=f"{node.name} has rejoined the cluster.\n"
         f"To check its fence device, which may have changed: pcs stonith test {node.name}\n"
@@ -169,7 +171,8 @@ def _send_files(request: Request, ports: Ports, name: str) -> None:
 
 
 def _has_settings(content: bytes) -> bool:
-    return any(line.strip()[:1] not in (b"", b"#") for line in content.splitlines())
+    lines = content.decode("utf-8-sig", errors="replace").splitlines()
+    return any(line.strip()[:1] not in ("", "#") for line in lines)
 
 
 COMMANDS = (

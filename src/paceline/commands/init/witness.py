@@ -16,6 +16,7 @@ from paceline.commands.peers.firewall import offer_to_open
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.contract import Request
 from paceline.commands.request.steps import Steps
+from paceline.model.corosync.quorum_device import QNETD_PORT
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.host.firewall import FIREWALLD, UFW, opening_commands
 from paceline.model.host.packages import install_advice, parse_os_release
@@ -34,7 +35,6 @@ from paceline.ports.node_calls import (
 from paceline.ports.peers import PORT, PeerProblem, Place
 from paceline.ports.setup_calls import MachineRead, OpenPorts
 
-QNETD_PORT = 5403
 _QNETD = Service.QNETD.value
 """Also the name of its program and of its package."""
 _START = ("systemctl", "enable", "--now", _QNETD)
@@ -109,7 +109,7 @@ def reach_witness(
 
 
 class PacelineWitness:
-    """A witness that has Paceline, and is authenticated like a node."""
+    """A witness that has Paceline. The nodes get tokens for it, and it gets none for them."""
 
     def __init__(self, request: Request, steps: Steps, access: Access, name: str) -> None:
         """`access` has connected to it."""
@@ -134,14 +134,15 @@ class PacelineWitness:
         if (state.active, state.enabled) != ("active", "enabled"):
             steps.do(f"{name}: {' '.join(_START)}", self._start)
         offer_ports(self._request, steps, access, (machine,))
-        access.authenticate((machine,))
+        if not machine.facts.is_in_cluster:  # A token for it would open that whole cluster.
+            access.authenticate((machine,), is_witness=True)
         return not steps.is_dry_run or (state.active == "active" and not machine.has.closed_ports)
 
     def offer_port(self) -> None:
         """Do nothing: its firewall's rules were read."""
 
     def read_clusters(self) -> Mapping[str, Sequence[str]]:
-        """Return the connected clusters."""
+        """Return the connected clusters, and those for which it has ever signed a certificate."""
         found = self._ask(DeviceStep.CLIENTS)
         if isinstance(found, PeerProblem):  # Releases up to 0.6.0 do not know the step.
             self._request.progress(

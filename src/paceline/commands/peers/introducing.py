@@ -1,13 +1,18 @@
-"""Let hosts know each other: every one but a remote node gets a token for every other."""
+"""Let hosts know each other: all but remote nodes and witnesses get a token for every other."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace
 
 from paceline.commands.peers.trouble import TROUBLE_TEXTS, report_problem
 from paceline.commands.request.contract import Request
+from paceline.model.outsiders import Outsider
+from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import (
+    DeviceKeysHandled,
+    DeviceStep,
     Done,
+    HandleDeviceKeys,
     IssueTokens,
     KnownHost,
     NodeRequest,
@@ -27,35 +32,34 @@ def remember_here(request: Request, peers: Peers, hosts: Sequence[KnownHost]) ->
 
 
 def introduce(
-    request: Request, peers: Peers, hosts: Sequence[KnownHost], remote: Sequence[str] = ()
+    request: Request, peers: Peers, hosts: Sequence[KnownHost], outsiders: Sequence[str] = ()
 ) -> None:
     """Let every host drive every other: each makes tokens for the others, and keeps its own.
 
     A token is for a host's key: under which name the host shows its certificate is no matter. Each
-    also keeps itself, so that it knows what it is called here. Remote nodes get no token: those
-    named in `remote`, and those for which a member of their cluster makes none.
+    also keeps itself, so that it knows what it is called here. Remote nodes and witnesses get no
+    token: those named in `outsiders`, and those for which a member of their cluster makes none.
     """
     remember_here(request, peers, hosts)  # First: what follows may fail half-way and be repeated.
     by_name = {host.name: host for host in hosts}
     issue: list[tuple[str, NodeRequest]] = []
     for name in by_name:
-        holders = [other for other in by_name if other != name and other not in remote]
+        holders = [other for other in by_name if other != name and other not in outsiders]
         keys = tuple(by_name[holder].fingerprint for holder in holders)
         issue.append((name, IssueTokens(holders=tuple(holders), keys=keys)))
     kept = {name: [replace(host, token="")] for name, host in by_name.items()}
-    without = set(remote)
+    without = set(outsiders)
     for name, answer in peers.ask(issue, TokensIssued, hosts=hosts):
         if isinstance(answer, PeerProblem):
-            request.findings.add(report_problem(name, answer))
+            _report(request, name, answer)
             continue
         without.update(by_name.keys() - {name, *dict(answer.tokens)})
         for holder, token in answer.tokens:
             kept[holder].append(replace(by_name[name], token=token))
     for name in sorted(without) if len(hosts) > 1 else ():
         del kept[name][1:]
-        request.findings.inform(
-            "remote-node", f"{name} is a remote node: it gets no token for the other hosts"
-        )
+        message = f"{name} is a remote node or a witness: it gets no token for the other hosts"
+        request.findings.inform("no-token", message)
     remember: list[tuple[str, NodeRequest]] = [
         (name, RememberHosts(hosts=tuple(known))) for name, known in kept.items()
     ]
@@ -72,14 +76,35 @@ def revoke_tokens_of_remote(
     others = [each for each in (*members, *remote) if each != name]
     wanted: dict[str, tuple[str, ...]] = dict.fromkeys(others, (name,))
     wanted[name] = tuple(each for each in remote if each != name)
+    _revoke(request, peers, wanted)
+
+
+def revoke_tokens_of_witnesses(
+    request: Request, peers: Peers, witness: str, *, members: Sequence[str]
+) -> None:
+    """Revoke the tokens of the witness, and of every known host that can be seen to be one.
+
+    Up to 0.7.0, `init` gave them tokens. A witness that was replaced is no longer in corosync.conf.
+    """
+    others = [x.name for x in peers.known_hosts() if not find_name(x.name, (*members, witness))]
+    asked = [(name, HandleDeviceKeys(step=DeviceStep.AUTHORITY)) for name in others]
+    answers = peers.ask(asked, DeviceKeysHandled, wait_ms_max=REVOKE_MS_MAX)
+    found = [name for name, answer in answers if not isinstance(answer, PeerProblem)]
+    own = {host.fingerprint for host in peers.known_hosts() if find_name(host.name, members)}
+    aliases = [host.name for host in peers.known_hosts() if host.fingerprint in own]
+    holders = tuple(x for x in (witness, *found) if x and not find_name(x, (*members, *aliases)))
+    _revoke(request, peers, dict.fromkeys(members, holders))
+
+
+def _revoke(request: Request, peers: Peers, wanted: Mapping[str, tuple[str, ...]]) -> None:
+    """Have each host revoke the tokens of its holders."""
     asked = [(host, RevokeTokens(holders=holders)) for host, holders in wanted.items() if holders]
     for host, done in peers.ask(asked, Done, wait_ms_max=REVOKE_MS_MAX):
         if isinstance(done, PeerProblem):
             request.findings.warn(
                 "token-not-revoked",
-                f"unable to revoke the tokens of remote nodes on {host} "
-                f"({TROUBLE_TEXTS[done.trouble]}); run there: pcs pcsd deauth "
-                f"{' '.join(wanted[host])}",
+                f"unable to revoke tokens on {host} ({TROUBLE_TEXTS[done.trouble]}); run there: "
+                f"pcs pcsd deauth {' '.join(wanted[host])}",
             )
 
 
@@ -91,4 +116,10 @@ def _remember(
 ) -> None:
     for name, done in peers.ask(asked, Done, hosts=hosts):
         if isinstance(done, PeerProblem):
-            request.findings.add(report_problem(name, done))
+            _report(request, name, done)
+
+
+def _report(request: Request, name: str, problem: PeerProblem) -> None:
+    """An arbitrator authenticates for `booth pull`. It has its token, and may tell nobody."""
+    if problem.code != Outsider.ARBITRATOR:
+        request.findings.add(report_problem(name, problem))

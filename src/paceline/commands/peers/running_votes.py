@@ -16,10 +16,6 @@ from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import NodeFacts, NodeRequest, ReadFacts, Service
 
 ANSWER_MS_MAX = 10_000
-DEVICE_ADVICE = (
-    "Run 'pcs quorum device status' on that node, and 'pcs qdevice status net' on the quorum "
-    "device host"
-)
 
 VotesT = TypeVar("VotesT", bound=Votes)
 

@@ -6,6 +6,7 @@ With `--corosync_conf FILE` only the file is changed; what a cluster needs besid
 
 import re
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 
 from paceline.cib.edit.option_messages import bad_value, check_option_names, check_required, quoted
 from paceline.commands.corosync.changing import write_conf
@@ -25,12 +26,12 @@ from paceline.commands.request.contract import (
 )
 from paceline.commands.request.output_format import JSON, as_json, wants_json
 from paceline.model.corosync.corosync_conf import Section, read_nodes, with_two_node
+from paceline.model.corosync.quorum_device import MODEL_NET
 from paceline.model.corosync.ring_timers import with_safe_step
-from paceline.model.errors import UnreachableError, refusal
+from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.rights import Right
 from paceline.model.text.tool_output import device_record
 
-MODEL_NET = "net"
 GENERIC: Mapping[str, Kind] = {
     "sync_timeout": POSITIVE,
     "timeout": POSITIVE,
@@ -161,9 +162,9 @@ def add(request: Request, ports: Ports) -> Outcome:
     if _is_on_file(request):
         write_conf(request, ports, conf)
     else:
-        from paceline.commands.quorum.device_on_nodes import bring_device
+        from paceline.commands.quorum.device_on_nodes import add_device
 
-        bring_device(request, ports, conf)
+        add_device(request, ports, conf)
     return Outcome()
 
 
@@ -236,12 +237,13 @@ def update(request: Request, ports: Ports) -> Outcome:
         _warn_of_no_commands(request, inner)
         device = device.with_sections("heuristics", (inner,) if inner.options else ())
     changed = quorum.with_sections("device", (device,))
-    write_conf(
-        request,
-        ports,
-        conf.with_sections("quorum", (changed,)),
-        needs_stopped=("quorum device options",),
-    )
+    conf, fixed = conf.with_sections("quorum", (changed,)), ("quorum device options",)
+    if _is_on_file(request):
+        write_conf(request, ports, conf, needs_stopped=fixed)
+    else:
+        from paceline.commands.quorum.witness_change import spread_to_witness
+
+        spread_to_witness(request, ports, conf, needs_stopped=fixed)
     return Outcome()
 
 
@@ -280,16 +282,28 @@ def heuristics_remove(request: Request, ports: Ports) -> Outcome:
 
 
 def status(request: Request, ports: Ports) -> Outcome:
-    """Show what corosync-qdevice on this node says."""
+    """Show what corosync-qdevice on this node says, and why a vote is missing."""
     if request.arguments:
         raise UsageError
     try:
         text = ports.open_node().quorum_device.device_text(is_full=request.has("full"))
     except UnreachableError as error:
-        raise refusal("device-status", f"Unable to get quorum status: {error}") from error
+        message = f"Unable to get quorum status: {error}"
+        raise refusal("device-status", message, advice=_missing_vote(request, ports)) from error
+    if missing := _missing_vote(request, ports):
+        request.findings.warn("device-not-voting", missing.lstrip())
     if wants_json(request):
         return as_json(device_record(text))
     return Outcome(text=text.rstrip("\n"))
+
+
+def _missing_vote(request: Request, ports: Ports) -> str:
+    from paceline.commands.corosync.witness_vote import find_missing_vote
+
+    with suppress(InvalidRequestError):  # The node may be in no cluster.
+        if missing := find_missing_vote(request, ports, (ports.open_peers().local_name(),), 0):
+            return f"  {missing.message}\n{missing.advice}"
+    return ""
 
 
 COMMANDS = (
@@ -302,6 +316,8 @@ COMMANDS = (
         "[<model options>] [heuristics <options>]",
         options=("force", "skip-offline", "request-timeout"),
         help="Add a quorum device. First run 'qdevice setup' on its host, and 'host auth' for it.",
+        details="It is refused if a node cannot connect to the device, and taken back if a running "
+        "node does not get its vote. --force adds it all the same.",
     ),
     Command(
         words="quorum device update",

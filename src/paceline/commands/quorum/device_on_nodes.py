@@ -3,19 +3,27 @@
 Each node makes a key of its own and has the arbiter (a host with `pcs qdevice setup`) sign for it.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
 from functools import partial
+from ipaddress import ip_interface
 
 import msgspec
 
 from paceline.commands.corosync.spreading import spread
 from paceline.commands.corosync.watchdogs import check_watchdogs
+from paceline.commands.corosync.witness_vote import check_port, find_missing_vote, keeping_vote
 from paceline.commands.peers.asking import check_all_present
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.contract import Ports, Request
 from paceline.model.corosync.corosync_conf import Section, read_cluster_name, read_nodes
+from paceline.model.corosync.quorum_device import arbiter_of
 from paceline.model.errors import InvalidRequestError
+from paceline.model.findings import Findings
+from paceline.model.reports import Report
+from paceline.model.text.tool_output import read_arbiter_clients
 from paceline.ports.node_calls import (
     ControlServices,
     DeviceKeysHandled,
@@ -33,7 +41,6 @@ from paceline.ports.peers import PeerProblem, Peers, Trouble
 
 AskArbiter = Callable[[HandleDeviceKeys], bytes]
 """Has the arbiter do a step, in place of its API service. Raises InvalidRequestError."""
-MODEL_NET = "net"
 KEYS_MS_MAX = 120_000
 SERVICE_MS_MAX = 120_000
 _DONE_WORDS = {
@@ -44,32 +51,80 @@ _DONE_WORDS = {
 }
 
 
-def device_of(conf: Section) -> Section | None:
-    """Return the quorum device of a corosync.conf."""
-    return next(conf.whole("quorum").all_named("device"), None)
+def add_device(
+    request: Request, ports: Ports, conf: Section, ask_arbiter: AskArbiter | None = None
+) -> None:
+    """Give the cluster its first device, and wait for the vote. Raises InvalidRequestError.
+
+    Without the vote a pair would be weaker than with `two_node`, so the device is then removed
+    again, unless the request is forced. With `ask_arbiter`, the caller has checked the witness.
+    """
+    peers, old = ports.open_peers(), read_cluster_conf(ports)
+    present = check_all_present(request, peers, [node.name for node in read_nodes(conf)])
+    if ask_arbiter is None:
+        if host := arbiter_of(conf):  # First what --force does not override.
+            ask_own_arbiter(peers, host, HandleDeviceKeys(step=DeviceStep.AUTHORITY))
+        check_witness(request, peers, conf, present, is_name_new=True)
+    bring_device(request, ports, conf, present, ask_arbiter)
+    # A forced request does not wait for a witness that is known to be out of reach.
+    is_closed = any(report.code == "port-closed" for report in request.findings.reports)
+    if is_closed or (missing := find_missing_vote(request, ports, _running(present))) is None:
+        return
+    if request.is_forced:
+        request.findings.warn(missing.code, f"{missing.message}\n{missing.advice}")
+        return
+    request.findings.keep(missing)
+    # Earlier errors would end the removal.
+    take_device_away(replace(request, findings=Findings(is_forced=False)), ports, old)
+    message = "the quorum device was removed again, so the cluster has the votes that it had before"
+    raise InvalidRequestError(Report(code="device-not-added", message=message))
 
 
-def arbiter_of(conf: Section) -> str:
-    """Return the host of the quorum device, "" where there is none (of the model net)."""
-    device = device_of(conf)
-    if device is None:
+def check_witness(
+    request: Request,
+    peers: Peers,
+    conf: Section,
+    present: Mapping[str, NodeFacts],
+    *,
+    is_name_new: bool,
+) -> None:
+    """Refuse a witness that a node does not reach, or that serves another cluster of this name.
+
+    `--force` overrides that. Raises ErrorsHaveOccurredError.
+    """
+    check_port(request, peers, tuple(present), conf)
+    host, name, listed = arbiter_of(conf), read_cluster_name(conf), b""
+    if host and is_name_new:
+        with suppress(InvalidRequestError):  # That is reported when it is asked for certificates.
+            listed = ask_own_arbiter(peers, host, HandleDeviceKeys(step=DeviceStep.CLIENTS))
+    clients = read_arbiter_clients(listed.decode(errors="replace")).get(name, ())
+    if taken := name_conflict(host, name, clients, present.values()):
+        advice = "  use another host, or another name:  pcs cluster rename NAME"
+        request.findings.error("name-in-use", taken, is_forceable=True, advice=advice)
+    request.findings.stop_if_errors()
+
+
+def name_conflict(host: str, name: str, clients: Iterable[str], nodes: Iterable[NodeFacts]) -> str:
+    """Return the conflict if other hosts than the nodes are connected under this name, or "".
+
+    qnetd tells clusters apart only by name, and nodes only by id. Of two nodes with the same name
+    and id it refuses the second, so each cluster would take the other's vote at every reboot.
+    """
+    interfaces = (each for facts in nodes for each in facts.interfaces)
+    own = {str(ip_interface(text).ip) for each in interfaces for text in each.addresses}
+    if not (others := [address for address in clients if address not in own]):
         return ""
-    return device.whole(MODEL_NET).find_option("host") or ""
-
-
-def with_arbiter(conf: Section, host: str) -> Section:
-    """Return corosync.conf with its quorum device on this host."""
-    quorum = conf.whole("quorum")
-    device = quorum.whole("device")
-    net = device.whole(MODEL_NET).with_options((("host", host),))
-    device = device.with_sections(MODEL_NET, (net,))
-    return conf.with_sections("quorum", (quorum.with_sections("device", (device,)),))
+    return (
+        f"{host} already serves another cluster named '{name}' ({', '.join(others)}), and cannot "
+        "tell the two apart"
+    )
 
 
 def bring_device(
     request: Request,
     ports: Ports,
     conf: Section,
+    present: Mapping[str, NodeFacts],
     ask_arbiter: AskArbiter | None = None,
     *,
     voted: Sequence[str] = (),
@@ -81,7 +136,6 @@ def bring_device(
     The nodes in `voted` have this device's vote already, and keep it.
     """
     peers = ports.open_peers()
-    present = check_all_present(request, peers, [node.name for node in read_nodes(conf)])
     check_watchdogs(request, read_cluster_conf(ports), conf, present)
     names = tuple(present)
     lacking = [name for name in names if name not in voted]
@@ -124,10 +178,10 @@ def bring_settings(request: Request, ports: Ports, conf: Section) -> None:
     """Bring changed settings of the device, which corosync-qdevice reads when it starts."""
     peers = ports.open_peers()
     present = check_all_present(request, peers, [node.name for node in read_nodes(conf)])
-    spread(request, ports, peers, conf, tuple(present))
-    running = _running(present)
-    for action in (ServiceAction.STOP, ServiceAction.START):
-        control_device(request, peers, running, action)
+    with keeping_vote(request, ports):
+        spread(request, ports, peers, conf, tuple(present))
+        for action in (ServiceAction.STOP, ServiceAction.START):
+            control_device(request, peers, _running(present), action)
 
 
 def give_certificates(
@@ -139,7 +193,7 @@ def give_certificates(
 ) -> None:
     """Let nodes have certificates of the arbiter. Raises InvalidRequestError."""
     cluster = read_cluster_name(conf)
-    ask = ask_arbiter or partial(_ask_arbiter, peers, arbiter_of(conf))
+    ask = ask_arbiter or partial(ask_own_arbiter, peers, arbiter_of(conf))
     authority = ask(HandleDeviceKeys(step=DeviceStep.AUTHORITY))
     first = HandleDeviceKeys(step=DeviceStep.REQUEST, cluster=cluster, content=authority)
     requests = _steps(request, peers, [(name, first) for name in names])
@@ -185,7 +239,8 @@ def add_to_node(
     control_device(request, peers, (name,), ServiceAction.ENABLE)
 
 
-def _ask_arbiter(peers: Peers, arbiter: str, step: HandleDeviceKeys) -> bytes:
+def ask_own_arbiter(peers: Peers, arbiter: str, step: HandleDeviceKeys) -> bytes:
+    """Have the arbiter's API service do a step. Raises InvalidRequestError."""
     ((_, answer),) = peers.ask([(arbiter, step)], DeviceKeysHandled, wait_ms_max=KEYS_MS_MAX)
     if not isinstance(answer, PeerProblem):
         return answer.content
@@ -213,7 +268,7 @@ def _steps(
     return done
 
 
-def _running(present: dict[str, NodeFacts]) -> tuple[str, ...]:
+def _running(present: Mapping[str, NodeFacts]) -> tuple[str, ...]:
     """Return the nodes that run Corosync."""
     return tuple(
         name

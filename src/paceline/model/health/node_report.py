@@ -88,11 +88,14 @@ class Disk(Struct, frozen=True, kw_only=True, omit_defaults=True):
 class QuorumDevice(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """A configured quorum device that gives this node no vote.
 
-    `is_running` says whether the local corosync-qdevice is registered with Corosync.
+    `is_running` says whether the local corosync-qdevice is registered with Corosync. `found` is
+    what came of trying the port, a `model.corosync.missing_vote.NoVote`. 0.7.0 tries none.
     """
 
     host: str = ""
+    port: int = 0
     is_running: bool = False
+    found: str = ""
     since_ms: int = 0
 
 

@@ -5,6 +5,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, cast
 
 from paceline.model.corosync.corosync_conf import ClusterConf, ConfNode, build_corosync_conf
+from paceline.model.corosync.missing_vote import NoVote
 from paceline.model.identifiers import RequestId
 from paceline.model.values.agent_name import AgentName
 from paceline.ports.checkpoints import Checkpoint
@@ -79,7 +80,7 @@ class Host:
             sbd=cast(Any, _NoSbd()),
             cluster_text=absent,
             booth=absent,
-            rights=absent,
+            rights=keys,
             past=absent,
             read_logs=absent,
             open_setup=absent,
@@ -295,6 +296,12 @@ class _Look:
             disk_free=DISK_FREE,
         )
 
+    def resolve(self, name: str) -> tuple[str, ...]:
+        return ()
+
+    def try_port(self, host: str, port: int) -> NoVote:
+        return NoVote.ANSWERS
+
 
 class _BareSystem:
     """The part of the port for the operating system that says that no server is installed."""
@@ -332,6 +339,12 @@ class _Keys:
         return {}
 
     def remember(self, hosts: Sequence[KnownHost]) -> None:
+        pass
+
+    def remote_hosts(self, hosts: Sequence[str]) -> tuple[str, ...]:
+        return ()
+
+    def revoke(self, holders: Sequence[str]) -> None:
         pass
 
     def bind_hosts(self, names: Sequence[str]) -> None:
