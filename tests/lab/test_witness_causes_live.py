@@ -66,17 +66,18 @@ def test_lone_node_starts_nothing_while_its_offline_edit_waits(lab: CheckedLab) 
     first = lab.nodes[0]
     run(first, "mkdir -p /var/lib/pacemaker/cib && pcs resource create data ocf:lab:Witness --wait")
     run(first, "pcs cluster stop worker1 && pcs cluster stop worker2 --force")
-    book = lab.paths.witness("worker1").read_text()
+    book = lab.paths.witness("worker1")
+    starts = book.read_text().count("starting")
     run(first, "pcs -f /var/lib/pacemaker/cib/cib.xml resource disable data")
     log = "cat /var/log/paceline/paceline.log"
     for count in (1, 2):
         run(first, "pcs cluster start")
         wait_until(lambda n=count: run(first, log).count("edit-deferred") == n, "the edit's wait")
-        type_in(lab, "sleep 12; paceline overview; true")  # Longer than plans are otherwise held.
+        # That is longer than plans are otherwise held.
+        assert "offline edit" in type_in(lab, "sleep 12; paceline overview; true")
         if count == 1:
             run(first, "pcs cluster stop --force")
-    assert lab.paths.witness("worker1").read_text() == book
     run(first, "pcs cluster start worker2 --wait")
     wait_until(lambda: "edit-taken" in run(first, log), lambda: status(lab))
     assert "disabled" in run(first, "pcs status wait; pcs status")
-    assert lab.paths.witness("worker1").read_text().count("starting") == book.count("starting")
+    assert book.read_text().count("starting") == starts

@@ -23,6 +23,7 @@ from paceline.adapters.host.systemctl import SystemctlServices
 from paceline.adapters.interfaces import InterfaceMemory, InterfaceWatch
 from paceline.adapters.node_paths import node_paths
 from paceline.adapters.storage.cib_mirror import find_superseded
+from paceline.adapters.storage.offline_cib import StoppedCib
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.foresight.design.software import Needs, needs_of
@@ -226,6 +227,9 @@ class SelfCheck:
             certificate_ends_ms=self._certificate_ends_ms(),
             superseded=find_superseded(self._paths.state, since_ms=wall_ms - SUPERSEDED_MS),
         )
+        with contextlib.suppress(OSError):
+            has_edit = StoppedCib(self._paths).find_edit() is not None
+            report = replace(report, has_offline_edit=has_edit)
         return self._with_software(report)
 
     def _with_corosync(self, report: NodeReport, corosync: Redundancy, now_ms: int) -> NodeReport:

@@ -62,12 +62,15 @@ def quorum_problems(known: Known) -> Iterator[Problem]:
     if not view.is_quorate:
         yield _no_quorum(known)
     if (names := ", ".join(view.awaited)) and view.is_quorate:
+        meanwhile = "Resources run by this node's copy, and changes are refused meanwhile."
+        if any(each.has_offline_edit for each in known.snapshot.status.reports):
+            meanwhile = "So this node cannot store its offline edit, and starts nothing meanwhile."
         yield Problem(
             code="configuration-unconfirmed",
             severity=Severity.WARNING,
             title=f"the configuration is read-only until {names_are(view.awaited)} back",
             cause=f"The cluster started without {names}, which may have a newer configuration."
-            " Resources run by this node's copy, and changes are refused meanwhile.",
+            f" {meanwhile}",
             remedies=_end_the_wait(view.awaited),
             # The confirmation ends this wait too.
             caused_by=tuple(problem_id("node-lost", each) for each in view.awaited),

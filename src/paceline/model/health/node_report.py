@@ -151,6 +151,8 @@ class NodeReport(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """When the first of the node's certificates expires."""
     superseded: tuple[str, ...] = ()
     """The files with recent changes of this node that another configuration has replaced."""
+    has_offline_edit: bool = False
+    """An edit from the time when the cluster was stopped is not stored yet."""
     clocks_ahead: tuple[tuple[str, int], ...] = ()
     """Members whose clocks are ahead of this node's, with by how many seconds at least."""
     device_faults: tuple[DeviceFault, ...] = ()
