@@ -73,7 +73,7 @@ def test_leader_that_alone_has_noticed_an_outage_gives_way():
 def test_node_that_is_only_cut_off_adds_one_call_and_what_the_other_adds():
     times = {"age_ms": 40_000, "asking_ms": 25_000, "call_ms": 25_000}
     facts = {"has_device_outage": False, "was_cut_off": True, "is_cut_off": True}
-    assert [x.after_answer_ms(**times, **facts) for x in (FIRST, SECOND)] == [51_000, 57_000]
+    assert [x.after_answer_ms(**times, **facts) for x in (FIRST, SECOND)] == [77_000, 83_000]
 
 
 def unanswered_ms(delays, *, failed_test_ms=None):

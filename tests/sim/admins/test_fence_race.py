@@ -48,7 +48,12 @@ def race(cluster, acts_ms, *, outage_s=0, agent="ipmitool"):
         cluster.wait(1)
     cluster.wait(acts_ms / 1000 + 2)
     cluster.world.engine.heal()
-    cluster.wait(45 + acts_ms / 1000)
+    cluster.wait(20)
+    for _ in range(30):  # The time of a boot varies.
+        if "Online: [ node1 node2 ]" in (end.out if (end := cluster.run("crm_mon -1")) else ""):
+            break
+        cluster.wait(10)
+    cluster.wait(15)
     return cluster.fenced()[before:]
 
 

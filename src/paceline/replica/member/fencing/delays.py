@@ -182,14 +182,17 @@ class Delays(Struct, frozen=True, gc=False, kw_only=True):
         network.
         """
         if not has_device_outage and not was_cut_off:
-            return self.after_query_ms(call_ms)
+            # With priorities the leader asks too, and may have got its answer while ours failed.
+            has_asking_leader = self.place >= PRIORITY_PLACES
+            behind_ms = self._next_gap_ms(asking_ms) if has_asking_leader else 0
+            return max(self.after_query_ms(call_ms), self.usual_ms + behind_ms)
         if self.race is None:
             return max(self.usual_ms, self.rejoin_ms)
         last_place = 1 + (PRIORITY_PLACES if self.race.priority_ms else 0)
         if is_cut_off and not has_device_outage:
             # This node gave way before its query. That did not allow for a slow device, or for
-            # what the other node adds after its own query.
-            return self.usual_ms + call_ms + last_place * self._next_gap_ms(call_ms)
+            # what the other node adds after its own query, which may take twice as long.
+            return self.usual_ms + call_ms + 2 * last_place * self._next_gap_ms(call_ms)
         # If an agent doubles the wait between retries, no gap exceeds half of its timeout.
         gap_ms = self.timeout_ms // 2 + OUTAGE_PAUSE_MS
         wait_ms = self.usual_ms + self.give_way_ms
