@@ -4,7 +4,6 @@ import { byId, loadStyle, make, show } from "../core/dom.js";
 import { announceEnd, onOverview } from "../core/live.js";
 import { ask, askPatiently, oneAtATime, pause } from "../core/node.js";
 import { command, fold, prose, sign } from "../core/parts.js";
-import { onNavigate } from "../core/router.js";
 import {
   conflictNotice,
   preview,
@@ -36,7 +35,8 @@ const cancel = byId("cancel");
 let use = new AbortController();
 
 await loadStyle("change");
-onNavigate(() => dialog.close());
+// A form that has succeeded opens another page behind the dialog, which sends no such event.
+window.addEventListener("popstate", () => dialog.close());
 
 /** @param {string} title */
 function open(title) {
