@@ -116,6 +116,12 @@ def test_change_waits_for_a_node_that_is_away_or_has_an_older_agent(cluster):
     assert due(cluster) == []
 
 
+def test_change_waits_for_reports_also_while_nothing_runs(cluster):
+    cluster.run("paceline service stop pg")
+    assert due(cluster) == ["pg"]
+    assert due(cluster, replace(read_status(cluster), databases=())) == []
+
+
 def test_change_waits_for_a_standby_that_lags(cluster):
     within_limit(cluster, NODES[:2])
     assert due(cluster) == []
