@@ -72,7 +72,7 @@ def test_favoured_node_survives_a_cut_link_with_a_device_of_up_to_10_s(setup, se
 
 RETRIES_S = {"ipmitool": (2, 5, 9, 14, 20), "tcp": (1, 7, 15, 31), "no-route": (3, 12)}
 """When the agents try again. Without a route, those are the new attempts of the fencing."""
-NOTICED_S = 2.8
+NOTICED_S = 2.75
 """By then both nodes have noticed an outage, and only node1's agent has made its first try."""
 MEASURED = (DEVICE.format("fence-node1", f"pcmk_delay_base=node1:{race_delay_ms(2000)}ms"),)
 
