@@ -211,6 +211,7 @@ def test_fencing_test_reboots_another_node(lab: CheckedLab, browser: Browser) ->
     browser.go("#fencing")
     browser.sees("tbody tr", "^worker1.*This node serves the web UI")
     browser.sees("tbody tr", "^worker3.*power3.*Never")
+    run(lab, "pcs status wait")
     browser.click("button[aria-label='Check and test worker3']")
     with lab.booting_at_once():
         assert "worker3: fencing works" in confirm(browser, "reboot it by fencing")
