@@ -136,12 +136,15 @@ def test_backup_in_a_cluster_without_records_promotes_no_stale_or_empty_node() -
         assert database.ask("select count(*) from commits") == rows
 
 
-def test_export_sets_up_a_new_database_on_empty_nodes() -> None:
+def test_export_sets_up_a_new_database_on_empty_nodes_only_with_permission() -> None:
     with service(2, "--mode=adaptive") as database:
         database.shell("worker1", "cibsecret unstash db replication_password; pcs status wait")
-        database.shell("worker1", "pcs cluster export /root/c.yaml && paceline service remove db")
+        database.shell("worker1", "pcs cluster export /root/c.yaml --with-secrets")
+        database.shell("worker1", "paceline service remove db")
         database.lab.shell_everywhere(f"rm -r {DATA}")
         database.shell("worker1", "pcs cluster apply /root/c.yaml")
+        wait_until_shown(database, "worker1", "pcs node attribute worker1 db-may-begin=yes")
+        database.shell("worker1", "pcs node attribute worker1 db-may-begin=yes")
         wait_until_shown(database, "worker1", "streaming;")
 
 

@@ -251,3 +251,20 @@ def test_property_that_names_a_replication_source_stays_in_the_agents_set(tmp_pa
     assert "redis_replication" not in cluster.run("pcs cluster export")
     cluster.run(f"pcs config checkpoint restore {checkpoint}")
     assert cluster.run(f"{source} --query --quiet").strip() == "node2"
+
+
+@pytest.mark.safety("0.8.0")
+@pytest.mark.parametrize(
+    "restore",
+    ["cluster apply then.pcs", "config restore then.tar.bz2", "cluster cib-push then.xml --config"],
+)
+def test_unfinished_add_does_not_let_a_restore_begin_a_database(tmp_path, restore):
+    cluster = Cluster(tmp_path)
+    cluster.run(ADD)
+    cluster.run("pcs constraint location add pg-first-start pg-clone node2 -INFINITY")
+    for line in ("cluster export then.pcs", "cluster cib then.xml", "config backup then"):
+        cluster.run(f"pcs {line}")
+    assert "nothing to do" in cluster.run("pcs cluster apply then.pcs")
+    cluster.run("paceline service remove pg")
+    cluster.run(f"pcs {restore}")
+    assert b'id="pg-clone"' in cib(cluster) and b"pg-first-start" not in cib(cluster)

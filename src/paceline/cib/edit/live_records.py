@@ -3,7 +3,7 @@
 They say, for example, which node has a database's latest commits. An earlier value is false today,
 and can get a node with old data promoted. So whatever exports or compares a configuration calls
 `without_live_records`, and whatever puts one back calls `keep_live_records`. Both treat the
-temporary changes of running commands in the same way.
+temporary changes of running commands in the same way, and leave out the `first_starts`.
 """
 
 import re
@@ -50,10 +50,22 @@ def database_record_names(pairs: Iterable[tuple[str, str]]) -> frozenset[str]:
     return frozenset(form.format(each) for each in found if each for form in _OF_A_DATABASE)
 
 
+def first_starts(root: Element) -> dict[str, Element]:
+    """Return the constraints with which an unfinished `service add` lets a database begin, by id.
+
+    In a configuration that is put back later, they would get an empty database elected.
+    """
+    ids = {f"{each}-{postgresql.FIRST_START}" for each in _databases(root)}
+    found = root.iterfind("configuration/constraints/rsc_location")
+    return {name: each for each in found if (name := each.get("id", "")) in ids}
+
+
 def without_live_records(root: Element) -> Element:
     """Return a copy of a configuration that has no live records."""
     root = deepcopy(root)
     end_changes(root, lambda _: True)
+    for each in first_starts(root).values():
+        remove(each)
     for pairs in _find_pairs(root, live_record_names(root)).values():
         _remove_pairs(pairs)
     return root
@@ -75,6 +87,9 @@ def keep_live_records(root: Element, running: Element) -> str:
     the records of another project's agent, which needs them after a migration from Pacemaker.
     """
     keep_temporary(root, running)
+    for name, each in first_starts(root).items():
+        if name not in first_starts(running):
+            remove(each)
     names = live_record_names(root, running)
     now, brought = _find_pairs(running, names), _find_pairs(root, names)
     protected = {*live_record_names(running), *_own_names(root), *(name for _, name in now)}
@@ -123,10 +138,14 @@ def _own_names(root: Element) -> Iterator[str]:
     yield from _database_names(root)
 
 
-def _database_names(root: Element) -> Iterator[str]:
+def _databases(root: Element) -> Iterator[str]:
     for each in root.iterfind("configuration/resources//primitive"):
         if ":".join(each.get(x, "") for x in ("class", "provider", "type")) in postgresql.AGENTS:
-            yield from (form.format(each.get("id")) for form in _OF_A_DATABASE)
+            yield each.get("id", "")
+
+
+def _database_names(root: Element) -> Iterator[str]:
+    yield from (form.format(each) for each in _databases(root) for form in _OF_A_DATABASE)
     # A database's records outlive its resource, which a later restore may bring back.
     yield from database_record_names((name, x.get("value", "")) for (_, name), x in _pairs(root))
 

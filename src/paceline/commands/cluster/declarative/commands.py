@@ -14,7 +14,7 @@ from typing import NamedTuple
 from paceline.cib.access.placeholders import restore_secrets
 from paceline.cib.diff.compare import Thing, things_of
 from paceline.cib.edit.constraints import BY_HAND, LOCATION, iterate_constraints
-from paceline.cib.edit.live_records import live_record_names
+from paceline.cib.edit.live_records import first_starts, live_record_names
 from paceline.cib.options.cluster_options import (
     ACKNOWLEDGED,
     CLUSTER_OPTIONS,
@@ -219,14 +219,16 @@ def _keep_pairs(nvset: Element, names: frozenset[str]) -> None:
 
 
 def _keep_what_is_by_hand(current: Element, wanted: Element, sections: Sequence[str]) -> None:
-    """Keep the constraints of move and ban, as long as there is what they are about."""
+    """Keep the constraints of move, ban and a first start, as long as their resource is there."""
     if "constraints" not in sections:
         return
     known = {thing.name for thing in things_of(wanted, ("resources",))}
     have = {one.get("id") for one in iterate_constraints(wanted)}
+    starts = first_starts(current)
     for one in iterate_constraints(current, (LOCATION,)):
         name = one.get("id", "")
-        if name.startswith(BY_HAND) and name not in have and one.get("rsc") in known:
+        is_kept = name.startswith(BY_HAND) or name in starts
+        if is_kept and name not in have and one.get("rsc") in known:
             get_section(wanted, "constraints").append(copy.deepcopy(one))
 
 
