@@ -3,7 +3,7 @@
 import pytest
 
 from paceline.model.secrecy.masking import Secrets
-from paceline.model.secrecy.secret_names import is_secret_name, secret_values
+from paceline.model.secrecy.secret_names import holds_secret, is_secret_name, secret_values
 
 
 @pytest.mark.parametrize(
@@ -60,3 +60,52 @@ def test_secret_is_found_in_a_parameter(name: str, value: str, secret: str) -> N
 def test_paths_and_settings_about_secrets_are_not_searched_for() -> None:
     pairs = [("passwd_method", "param"), ("ssh_key", "/root/.ssh/id"), ("password_script", "x.sh")]
     assert not list(secret_values(pairs))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "mysqladmin -u app -p{} ping",
+        "/usr/bin/mariadb -p'{}' shop",
+        "redis-cli -h cache -a {} ping",
+        "ipmitool -H bmc -U admin -P {} power status",
+        "ldapsearch -D cn=app -w {}",
+        "mongosh -u app -p {}",
+        "snmptrap -v3 -A Other12345 -X {} manager",
+        "keytool -list -storepass {}",
+        "redis-server --masterauth {}",
+        "vers=3,user=app%{},rw",
+        "app:{}@tcp(db:3306)/shop",
+        "smtp://app@example.org:{}@mail/",
+        "curl https://hooks.example.org/0123456789abcdef -u app:{}",
+        "-e REDISCLI_AUTH={}",
+        "-e API_KEY_PROD={}",
+        "-e DB_PASS2={}",
+        "curl https://example.org/ping/{}/fail",
+        "curl https://example.org/bot42:{}/sendMessage",
+        "https://example.org/share?version=1&sig={}",
+    ],
+)
+def test_secret_of_a_common_client_is_masked(text: str) -> None:
+    secret = "Sesame0123456789abc"
+    assert any(secret in each for each in secret_values([("hook", text.format(secret))]))
+    assert secret not in Secrets().mask_value("hook", text.format(secret))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "mysql -p -P3306 shop",
+        "mysql shop; mkdir -pv /run/app",
+        "ldapsearch -x && grep -w app /etc/group",
+        "ipmitool -p 623 power status",
+        "https://mirror01234567890abc.example.org/nginx-1.24.0-linux-amd64/internationalization",
+        "auth=md5,proxy_pass_header=Server,key_size=2048",
+    ],
+)
+def test_similar_command_has_no_secret(text: str) -> None:
+    assert list(secret_values([("hook", text)])) == []
+
+
+def test_name_that_0_7_0_did_not_know_is_masked_and_keeps_its_fingerprint() -> None:
+    assert is_secret_name("masterauth") and not holds_secret("masterauth")

@@ -283,3 +283,21 @@ def test_fractions_and_no_wait_are_stored_as_older_nodes_read_them(cluster):
     assert {"paceline-check-timeout=500ms", "paceline-failover-after=90s"} <= {
         *cluster.run("pcs resource config vip").split()
     }
+
+
+@pytest.mark.parametrize(
+    "given",
+    [
+        "--check-command 'note mysqladmin -pSesame0123 ping'",
+        "--check-command 'note --password \"Sesame 0123\" -v'",
+        "--on-active 'note https://example.org/ping/Sesame0123456789abc' --on-standby note",
+        "--on-active 'note -d \"token=Sesame,0123&a=b\"' --on-standby note",
+    ],
+)
+def test_secret_in_a_command_is_not_exported_and_apply_keeps_it(cluster, given):
+    assert "Sesame" not in cluster.run(f"paceline service update vip {given}")
+    before = options(cluster)
+    cluster.run("paceline cluster export edited.yaml")
+    assert not re.search("Sesame|0123", cluster.files.read("edited.yaml"))
+    assert "nothing to do" in cluster.run(APPLY)
+    assert options(cluster) == before

@@ -105,6 +105,7 @@ class Secrets:
                 *self._spans(value),
                 *Secrets(inside)._spans(value, escaped=False),
                 *secret_spans(value),
+                *directive_spans(value),
             )
             return _masked(value, spans)
         return self.mask(value)

@@ -15,6 +15,11 @@ _SHORT_NAMES = r"(?<!by)(?<!com)pass|pwd|pw|psk|community|key"
 """These count only at the end of a name: `db_pass` and `bindpw`, but not `passive`."""
 _LONG_NAMES = r"passw|passphrase|passcode|secret|credential|token|webhook[_-]?ur[il]|hexadecimal.kg"
 _SECRET_NAME = re.compile(rf"{_LONG_NAMES}|(?:{_SHORT_NAMES})$", re.IGNORECASE)
+_LATER_NAME = re.compile(
+    r"(?:master|cli_|basic[_-]?)auth$|^authorization$|api[_-]?key|(?:^|_)pass(?:_?\d+|_r[ow])$",
+    re.IGNORECASE,
+)
+"""These are masked too, but are no part of `holds_secret`, on which all releases must agree."""
 _PASSWORD_NAME = re.compile(r"passw|passphrase|passcode|(?:pass|pwd|pw)$", re.IGNORECASE)
 _ABOUT_SECRET = re.compile(r"(?:file|path|dir|script|method|type|timeout)$", re.IGNORECASE)
 _SYSTEM_PATH = re.compile(r"/(?:etc|home|opt|root|run|srv|usr|var)(?:/|$)")
@@ -29,17 +34,35 @@ _LABEL = re.compile(rf"""{_NAME}\\*["']?[ \t]*[=:][ \t]*\\*["']?\Z""", re.IGNORE
 _ARGUMENT = r"""("[^"\n]*"|'[^'\n]*'|[^\s"']+)"""
 _LOGIN = re.compile(r"://[^\s/:@]*:([^\s/]+)@|Authorization: *\w+ +([\w.~+/=-]+)")
 """The password in a URL, or the token in an HTTP header."""
-_DIRECTIVE = re.compile(
-    rf"""(?:sshpass\ +-p\ *|(?:insecure-password|BindPassword|binddn_passwd)[ \t]+){_ARGUMENT}
-    | (?:curl\ .{{0,200}}?(?<=\ )(?:-u\ *|--user[ =])|stats\ auth\ +)["']?[^\s:]+:([^\s"']+)
-    | Authorization\ +["']?(?:Basic|Bearer)\ +([\w.~+/=-]+)
-    | https?://([\w%.~-]{{16,}})@
-    | [?&](?:\w{{0,40}}_)?token=(\d+)\b
-    | https://(?:hooks\.[\w.-]+|[\w./-]{{1,200}}?/webhook(?:s|b2))/([^\s"']{{16,}})""",
-    re.VERBOSE,
+_CLIENT_OPTIONS = (
+    ("sshpass", "-p *"), (r"(?:mysql|mariadb)[\w-]{0,20}", "-p"), ("(?:redis|valkey)-cli", "-a +"),
+    ("ipmitool", "-P *"), (r"ldap\w{3,7}", "-w *"), (r"mongo\w{0,7}", "-p +"),
+    *(("snmp(?:get|set|walk|trap|inform)", f"-{each} *") for each in "cAX"),
+)  # fmt: skip
+"""Programs, and the option that their password follows."""
+_SAME_COMMAND = r"(?: [^\n;&|]{0,200}?)?? "
+_RANDOM = r"(?=[A-Za-z]{0,64}\d)(?=\d{0,64}[A-Za-z])[A-Za-z\d]{16}|\w{8}(?:-[\da-f]{4}){3}-"
+"""Many letters and digits in a row, or a UUID."""
+_DIRECTIVES = tuple(
+    re.compile(each)
+    for each in (
+        *(f"{name}{_SAME_COMMAND}{option}{_ARGUMENT}" for name, option in _CLIENT_OPTIONS),
+        rf"(?:insecure-password|BindPassword|binddn_passwd)[ \t]+{_ARGUMENT}",
+        f"-(?:storepass|masterauth) +{_ARGUMENT}",
+        r"""(?:curl .{0,200}?(?<= )(?:-u *|--user[ =])|stats auth +)["']?[^\s:]+:([^\s"']+)""",
+        r"""Authorization +["']?(?:Basic|Bearer) +([\w.~+/=-]+)""",
+        r"""(?:^|,)user(?:name)?=[^\s,%]{1,200}%([^\s,"']+)""",
+        r":([^\s:]{1,200})@tcp\(",
+        r"://[^\s/:@]{1,200}@[^\s/:@]{1,200}:([^\s/]{1,200})@",
+        r"https?://([\w%.~-]{16,})@",
+        r"[?&](?:\w{0,40}_)?token=(\d+)\b",
+        r"""https://(?:hooks\.[\w.-]+|[\w./-]{1,200}?/webhook(?:s|b2))/([^\s"']{16,})""",
+        rf"""https?://[^\s"'/?]{{1,200}}(?=[/?])[^\s"']{{0,200}}?[/=:](?=[\w%-]{{0,64}}?(?:{_RANDOM}))"""
+        r"""([^\s"']+)""",
+    )
 )
-"""A password as sshpass, curl, haproxy, Apache and nginx take it, a token in a URL, and the path of
-a chat service's webhook. Each form has one group."""
+"""A password as common clients, web servers, CIFS and Go's MySQL driver take it, and the part of a
+URL from its token on. Each form has one group."""
 _WORD = re.compile(r"""(?:"[^"]*"|'[^']*'|\\.|\S)+""")
 _QUOTING = re.compile(r""""([^"]*)"|'([^']*)'|\\(.)""")
 _URL_TOKEN = re.compile(r"[\w%.~-]{16,}")
@@ -49,12 +72,12 @@ _URL_PATH_LENGTH_MIN = 8
 
 def is_secret_name(name: str) -> bool:
     """Say whether a value of this name must be masked (`passwd`, `db_pass`, `api_key`)."""
-    return _SECRET_NAME.search(name) is not None
+    return bool(_SECRET_NAME.search(name) or _LATER_NAME.search(name))
 
 
 def holds_secret(name: str) -> bool:
     """Say whether a value of this name is the secret itself, unlike `password_script`."""
-    return is_secret_name(name) and not _ABOUT_SECRET.search(name)
+    return _SECRET_NAME.search(name) is not None and not _ABOUT_SECRET.search(name)
 
 
 def ends_with_label(text: str) -> bool:
@@ -84,8 +107,8 @@ def secret_spans(text: str) -> Iterator[Span]:
 
 def directive_spans(text: str) -> Iterator[Span]:
     """Yield the places of passwords in the syntax of particular programs, such as `sshpass -p`."""
-    for match in _DIRECTIVE.finditer(text):
-        yield match.span(match.lastindex or 0)
+    for pattern in _DIRECTIVES:
+        yield from (match.span(1) for match in pattern.finditer(text))
 
 
 def secret_values(pairs: Iterable[tuple[str, str]]) -> Iterator[str]:
@@ -104,14 +127,17 @@ def embedded_secrets(text: str) -> Iterator[str]:
     for name, value in _json_strings(text):
         for secret in secret_values([(name, value)]):
             yield from (secret, json.dumps(secret)[1:-1])
+    if not any(separator in text for separator in "=: \t"):
+        return
     for match in _LOGIN.finditer(text):
         yield from (match[1], unquote(match[1])) if match[1] else (match[2],)
     yield from (_unquoted(text[start:end]) for start, end in directive_spans(text))
-    if not any(separator in text for separator in "=: \t"):
-        return
     found = [(match["name"], _unquoted(match["value"])) for match in _named_values(text)]
     # As a shell reads it, a value may also hold commas, and spaces inside quotes.
-    words = (_unquoted(word).removeprefix("--env=") for word in _WORD.findall(text))
+    words = [_unquoted(word).removeprefix("--env=") for word in _WORD.findall(text)]
+    for word in words:
+        if " " in word and len(word) < len(text):  # A quoted command, as in a service's options.
+            yield from embedded_secrets(word)
     found += [(name, value) for name, _, value in (word.partition("=") for word in words)]
     for name, value in found:
         if is_secret_name(name) and _is_secret_itself(name, value):

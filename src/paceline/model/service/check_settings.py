@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 from urllib.parse import urlsplit
 
-from paceline.model.secrecy.secret_names import is_secret_name, masked_url
+from paceline.model.secrecy.secret_names import holds_secret, masked_url
 from paceline.model.service.user_commands import UserCommand
 
 DEFAULT_PORTS = {"http": 80, "https": 443, "postgresql": 5432, "tcp": None}
@@ -51,7 +51,7 @@ def parse_check_name(name: str) -> str:
     """Return the name of a further check. Raises ValueError."""
     if not re.fullmatch(r"\w[\w.-]{0,63}", name, re.ASCII):
         raise ValueError("a name has up to 64 letters, digits, dots, hyphens and underscores")
-    if is_secret_name(f"{name}.url"):
+    if holds_secret(f"{name}.url"):
         raise ValueError(f"with the name '{name}', its settings would be masked as secrets")
     return name
 
