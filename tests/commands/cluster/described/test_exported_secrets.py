@@ -17,6 +17,8 @@ WITH_SECRET = {
     "login in a URL": [f"{CREATE} fake=https://me:{SECRET}@example.org/"],
     "token as a login": [f"{CREATE} fake=https://{SECRET}@example.org/"],
     "webhook in a command": [f"{CREATE} 'fake=curl https://hooks.example.org/services/{SECRET}'"],
+    "client's option": [f"{CREATE} 'fake=mysql -u app -p{SECRET} -e \"select 1\"'"],
+    "token in a check's path": [f"{CREATE} meta paceline-check=http://192.0.2.1/up/{SECRET}"],
     "check": [f"{CREATE} meta paceline-check=http://192.0.2.1/health?token={SECRET}"],
     "in XML": [f"{CREATE} op monitor interval=5s description=ftp://me:{SECRET}@a"],
     "description": [f"{CREATE} password={SECRET}", f"alert create path=/x description={SECRET}"],
@@ -96,7 +98,15 @@ def test_stashed_secret_and_stars_are_exported_as_they_are() -> None:
     assert "password=lrm://" in text and "********" in text and PLACEHOLDER not in text
 
 
+@pytest.mark.parametrize(("form", "refused"), [("cmd", ": "), ("yaml", "format: 2")])
+def test_only_an_export_without_its_secrets_begins_with_what_0_7_0_refuses(form, refused) -> None:
+    pcs, export = cluster(WITH_SECRET["parameter"]), f"cluster export --output-format {form}"
+    assert pcs.ok(export).replace('"', "").startswith(refused)
+    assert not pcs.ok(f"{export} --with-secrets").replace('"', "").startswith(refused)
+
+
 def test_exported_command_cannot_store_the_placeholder() -> None:
-    line = cluster(WITH_SECRET["parameter"]).ok("cluster export").replace("\\\n", "")
+    text = cluster(WITH_SECRET["parameter"]).ok("cluster export")
+    line = text.replace("\\\n", "").splitlines()[1]
     status, _, err = CommandLine()(shlex.join(shlex.split(line)[1:]))
     assert status == 1 and "stands for a secret that an export has left out" in err

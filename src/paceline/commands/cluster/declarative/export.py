@@ -17,9 +17,12 @@ from paceline.cib.edit.resources import RESOURCE_TAGS, is_stonith, iterate_resou
 from paceline.cib.tree import Element, attributes_of, get_section, parse_cib, remove
 from paceline.cib.xml_text import EMPTY_CIB
 from paceline.commands.cluster.declarative.commands import MANAGED, NODE_STATES, run_on
-from paceline.commands.cluster.declarative.readable import commands_of_description
+from paceline.commands.cluster.declarative.readable import (
+    FORMAT_WITHOUT_SECRETS,
+    commands_of_description,
+)
 from paceline.commands.cluster.declarative.readable_export import describe_commands
-from paceline.commands.cluster.declarative.script import read_commands
+from paceline.commands.cluster.declarative.script import LACKS_SECRETS, read_commands
 from paceline.commands.cluster.declarative.shapes import Shape, shape_of
 from paceline.commands.cluster.declarative.xml_parts import xml_command
 from paceline.commands.cluster.declarative.yaml_text import write_yaml
@@ -28,6 +31,7 @@ from paceline.display.configuration import commands as texts
 from paceline.display.configuration.constraint_commands import constraint_commands
 from paceline.display.configuration.resources import command_texts
 from paceline.model.findings import Findings
+from paceline.model.secrecy.secret_word import PLACEHOLDER
 from paceline.ports.waits import Waits
 
 ORDER = (
@@ -43,8 +47,10 @@ def describe(root: Element, waits: Waits, ports: Ports, *, form: str) -> str:
     trial = _Trial(root, waits, ports, is_yaml=form != "cmd")
     text = "".join(f"{command}\n" for command in _all_commands(root, trial))
     if form == "cmd":
-        return text
+        return f"{LACKS_SECRETS}\n{text}" if PLACEHOLDER in text else text
     described = describe_commands(read_commands(text))
+    if PLACEHOLDER in text:
+        described["format"] = FORMAT_WITHOUT_SECRETS
     if form == "json":
         return json.dumps(described, indent=2, ensure_ascii=False) + "\n"
     return write_yaml(described)

@@ -13,7 +13,8 @@ from paceline.commands.cluster.declarative.yaml_text import Tree
 from paceline.model.text.command_line import split_command
 
 Words = list[str]
-FORMAT = "1"
+FORMAT, FORMAT_WITHOUT_SECRETS = "1", "2"
+"""They are read alike. 0.7.0 refuses the second, and would otherwise store the placeholders."""
 EARLY = (("resource", "create"), ("resource", "bundle"), ("stonith", "create"))
 """Beginnings of the commands that make what groups, clones and constraints then name."""
 FIRST_SETS = {
@@ -38,8 +39,8 @@ def commands_of_description(tree: Tree) -> list[Words]:
         raise DescriptionError(
             f"unknown key '{unknown[0]}', allowed keys are: {', '.join(sorted(known))}"
         )
-    if _text(whole.get("format", FORMAT), "format") != FORMAT:
-        raise DescriptionError(f"format must be {FORMAT}")
+    if _text(whole.get("format", FORMAT), "format") not in (FORMAT, FORMAT_WITHOUT_SECRETS):
+        raise DescriptionError(f"format must be {FORMAT} or {FORMAT_WITHOUT_SECRETS}")
     is_exact = _is_true(whole.get("exact", "no"), "exact")
     raw = READERS["commands"](whole.get("commands", []), is_exact)
     early = [

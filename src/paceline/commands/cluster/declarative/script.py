@@ -6,6 +6,8 @@ from paceline.commands.cluster.declarative.xml_parts import TOOL
 from paceline.model.text.command_line import split_command
 
 PROGRAMS = ("pcs", "paceline")
+LACKS_SECRETS = ": This file lacks its secrets, and needs Paceline 0.8.0 or later"
+"""A shell ignores this line. 0.7.0 refuses it, and would otherwise store the placeholders."""
 _PIECE = re.compile(
     r"""(?:[ \t]|\\\n|\#.*)+ | (?P<end>[;\n])
     | (?P<word>(?:[^\s;'"\\] | \\[\s\S] | '[^']*' | "(?:[^"\\]|\\[\s\S])*")+) | (?P<wrong>.)""",
@@ -33,7 +35,7 @@ def read_commands(text: str) -> list[list[str]]:
                 else "is not closed"
             )
             raise ValueError(f"line {line}: {wrong!a} {why}")
-    found = [words for words in commands if words]
+    found = [words for words in commands if words and words != LACKS_SECRETS.split()]
     for words in found:
         if words[0] not in (*PROGRAMS, TOOL) or len(words) < 2:
             raise ValueError(f"'{' '.join(words)}' is not a {PROGRAMS[0]} command")
@@ -48,6 +50,6 @@ def without_program(words: list[str]) -> list[str]:
 
 def begins_with_command(text: str) -> bool:
     """Return whether the first line that is no comment calls a program."""
-    lines = (line.split() for line in text.splitlines())
+    lines = (line.split() for line in text.splitlines() if line != LACKS_SECRETS)
     first = next((words[0] for words in lines if words and not words[0].startswith("#")), "")
     return first in (*PROGRAMS, TOOL)
