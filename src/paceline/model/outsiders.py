@@ -14,7 +14,7 @@ class Outsider(StrEnum):
 
 _PARTS = {
     Outsider.REMOTE_NODE: "a remote node, which may manage only its own resources and attributes",
-    Outsider.WITNESS: "the witness of this cluster, which may only vote",
+    Outsider.WITNESS: "the witness of this cluster, or shares its address. A witness may only vote",
     Outsider.ARBITRATOR: "a booth arbitrator, which may only fetch booth's files",
 }
 

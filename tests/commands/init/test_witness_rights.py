@@ -66,6 +66,8 @@ def test_repeated_init_revokes_the_tokens_of_a_witness_that_0_7_0_has_replaced(t
     bare.network.silent.add("arbiter")
     bare(f"{PAIR} --qdevice node4")
     bare.network.silent.clear()
+    ClusterLine(bare.network, "dr-node1").ok("qdevice setup model net --start")
+    ClusterLine(bare.network, "node1").ok(f"host auth dr-node1 {LOGIN}")
     for name in ("arbiter", "node4", "dr-node1"):
         give_tokens_as_0_7_0_did(bare.network, name, NODES)
     bare(PAIR)
@@ -131,3 +133,16 @@ def test_node_that_is_removed_while_it_is_down_loses_its_tokens():
 def test_renamed_node_keeps_its_tokens(pcs):
     pcs.ok("cluster node rename-corosync n2 second")
     assert "n1" in managed_by(pcs.network, "n2")
+
+
+def test_witness_that_is_added_as_a_node_manages_the_others(pcs):
+    pcs.ok(ADD.format("arbiter"))
+    pcs.ok("cluster node add arbiter")
+    assert managed_by(pcs.network, "arbiter") >= {"n1", "n2"}
+
+
+def test_host_behind_the_address_of_the_witness_is_told_that_and_not_to_authenticate(pcs):
+    pcs.ok(ADD.format("arbiter"))
+    pcs.network.nodes["desk"].addresses = pcs.network.nodes["arbiter"].addresses
+    said = ClusterLine(pcs.network, "desk").refused("cluster disable n1")
+    assert "or shares its address" in said and "host auth" not in said

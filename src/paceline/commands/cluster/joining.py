@@ -34,6 +34,7 @@ from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.peers.trouble import repeated, report_problem
 from paceline.commands.peers.web_certificate import share_web_certificate
 from paceline.commands.quorum.device_on_nodes import add_to_node
+from paceline.commands.quorum.witness_change import is_same_host
 from paceline.commands.request.contract import Ports, Request
 from paceline.commands.stonith import sbd as stonith_sbd
 from paceline.model.corosync.corosync_conf import (
@@ -43,7 +44,7 @@ from paceline.model.corosync.corosync_conf import (
     render_corosync_conf,
     with_nodes,
 )
-from paceline.model.corosync.quorum_device import device_of
+from paceline.model.corosync.quorum_device import arbiter_of, device_of
 from paceline.model.corosync.ring_timers import with_safe_timers
 from paceline.model.errors import InvalidRequestError, UnreachableError, refusal
 from paceline.model.findings import ErrorsHaveOccurredError, Findings
@@ -231,9 +232,16 @@ def join(
     Where a step fails the cluster's nodes keep the corosync.conf that they had, and the node is
     emptied; what cannot be taken back is named, with the command that does it.
     """
+    names = (*newcomer.present, newcomer.name)
+    hosts = [host for host in peers.known_hosts() if find_name(host.name, names)]
+    # The nodes give their witness tokens only once corosync.conf names it as a node.
+    is_witness = is_same_host(ports, newcomer.name, arbiter_of(newcomer.before))
     try:
+        ask_all(request, peers, [(newcomer.name, DestroyCluster())], wait_ms_max=DESTROY_MS_MAX)
+        if not is_witness:
+            introduce(request, peers, hosts)
+        request.findings.stop_if_errors()
         _equip(request, ports, peers, newcomer, files)
-        names = (*newcomer.present, newcomer.name)
         spread(request, ports, peers, newcomer.after, names, base=newcomer.before)
     except (InvalidRequestError, UnreachableError) as problem:
         reports = problem.reports if isinstance(problem, InvalidRequestError) else ()
@@ -243,6 +251,8 @@ def join(
             request.findings.keep(report)
         _take_back(request, peers, newcomer.name, has_sbd=bool(newcomer.sbd_settings))
         raise ErrorsHaveOccurredError from problem
+    if is_witness:
+        introduce(request, peers, hosts)
     share_web_certificate(request, ports, (newcomer.name,))
 
 
@@ -251,10 +261,6 @@ def _equip(
 ) -> None:
     """Give the new node all but corosync.conf: without that it starts nothing."""
     name = newcomer.name
-    ask_all(request, peers, [(name, DestroyCluster())], wait_ms_max=DESTROY_MS_MAX)
-    known = (*newcomer.present, name)
-    introduce(request, peers, [host for host in peers.known_hosts() if find_name(host.name, known)])
-    request.findings.stop_if_errors()
     request.progress(f"Sending keys and certificates to '{name}'")
     ask_all(request, peers, [(name, PutFiles(files=files))])
     send_secrets(request, ports, name)

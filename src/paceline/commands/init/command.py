@@ -100,8 +100,8 @@ def _create(site: Site, nodes: Sequence[NamedNode]) -> str:
         request.progress(f"The cluster '{machines[0].facts.cluster_name}' is already set up.")
         _mention_unused_addresses(site, nodes)
         if not steps.is_dry_run:
-            current, peers = arbiter_of(read_cluster_conf(site.ports)), site.ports.open_peers()
-            revoke_tokens_of_witnesses(request, peers, current, members=site.nodes)
+            conf = read_cluster_conf(site.ports)
+            revoke_tokens_of_witnesses(request, site.ports.open_peers(), conf)
         if _start_with_device(site, host) and steps.is_dry_run:
             return f"Fencing can be examined only while the cluster runs.\n{DRY_RUN_NOTICE}"
         site, is_enabled = _with_cluster(site)

@@ -6,7 +6,10 @@ from msgspec.structs import replace
 
 from paceline.commands.peers.trouble import TROUBLE_TEXTS, report_problem
 from paceline.commands.request.contract import Request
+from paceline.model.corosync.corosync_conf import Section, read_cluster_name, read_nodes
+from paceline.model.corosync.quorum_device import arbiter_of
 from paceline.model.outsiders import Outsider
+from paceline.model.text.tool_output import read_arbiter_clients
 from paceline.model.values.node_name import find_name
 from paceline.ports.node_calls import (
     DeviceKeysHandled,
@@ -79,17 +82,20 @@ def revoke_tokens_of_remote(
     _revoke(request, peers, wanted)
 
 
-def revoke_tokens_of_witnesses(
-    request: Request, peers: Peers, witness: str, *, members: Sequence[str]
-) -> None:
-    """Revoke the tokens of the witness, and of every known host that can be seen to be one.
+def revoke_tokens_of_witnesses(request: Request, peers: Peers, conf: Section) -> None:
+    """Revoke the tokens of the witness, and of every known host that has signed for this cluster.
 
     Up to 0.7.0, `init` gave them tokens. A witness that was replaced is no longer in corosync.conf.
     """
+    witness, members = arbiter_of(conf), [node.name for node in read_nodes(conf)]
     others = [x.name for x in peers.known_hosts() if not find_name(x.name, (*members, witness))]
-    asked = [(name, HandleDeviceKeys(step=DeviceStep.AUTHORITY)) for name in others]
-    answers = peers.ask(asked, DeviceKeysHandled, wait_ms_max=REVOKE_MS_MAX)
-    found = [name for name, answer in answers if not isinstance(answer, PeerProblem)]
+    asked = [(name, HandleDeviceKeys(step=DeviceStep.CLIENTS)) for name in others]
+    found = [
+        name
+        for name, answer in peers.ask(asked, DeviceKeysHandled, wait_ms_max=REVOKE_MS_MAX)
+        if isinstance(answer, DeviceKeysHandled)
+        and read_cluster_name(conf) in read_arbiter_clients(answer.content.decode(errors="replace"))
+    ]
     own = {host.fingerprint for host in peers.known_hosts() if find_name(host.name, members)}
     aliases = [host.name for host in peers.known_hosts() if host.fingerprint in own]
     holders = tuple(x for x in (witness, *found) if x and not find_name(x, (*members, *aliases)))

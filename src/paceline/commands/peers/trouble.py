@@ -5,6 +5,7 @@ import shlex
 from paceline.commands.request.contract import Request
 from paceline.commands.request.request_timeout import request_timeout_ms
 from paceline.model.health.node_report import CLOCK_APART_MS
+from paceline.model.outsiders import Outsider
 from paceline.model.reports import Report
 from paceline.ports.peers import NO_HOST, PORT, PeerProblem, Trouble
 
@@ -43,7 +44,8 @@ def repeated(request: Request, *, is_forced: bool = False) -> str:
 
 def report_problem(name: str, problem: PeerProblem, *, suspects_firewall: bool = False) -> Report:
     """Return the error for a node that gave no answer. For `suspects_firewall`, see `explain`."""
-    if problem.trouble is Trouble.REFUSED_CALL:
+    # Authenticating again would not give an outsider any rights.
+    if problem.trouble is Trouble.REFUSED_CALL or problem.code in tuple(Outsider):
         return Report(
             code=problem.code or "call-refused",
             message=f"{name}: {problem.detail}",
