@@ -128,7 +128,7 @@ def test_backup_in_a_cluster_without_records_promotes_no_stale_or_empty_node() -
         wait_until_shown(database, "worker1", "not promoted: the latest commits may be only on")
 
         run(f"pcs node standby worker1 --wait=120 && rm -r {DATA} && pcs node unstandby worker1")
-        wait_for("a refusal", lambda: "worker2 has the database" in run("pcs status"))
+        wait_until_shown(database, "worker1", "waiting for the service's database")
         run("pcs node unstandby worker2")
         wait_until_shown(database, "worker1", "worker2 is not promoted")
         run("paceline service switchover db worker2 --accept-data-loss")
