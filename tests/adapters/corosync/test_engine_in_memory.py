@@ -7,11 +7,12 @@ from collections.abc import Awaitable, Callable
 from typing import TypeVar
 
 import pytest
-from corosync_in_memory import CorosyncInMemory, node_list
+from corosync_in_memory import CorosyncInMemory, MemoryConnection, node_list
 
 from paceline.adapters.corosync import engine as engine_module
 from paceline.adapters.corosync.engine import CorosyncEngine
 from paceline.adapters.corosync.framing import pack
+from paceline.adapters.corosync.library import CorosyncError, Result
 from paceline.model.errors import UnreachableError
 from paceline.ports.engine import ENTRY_BYTES_MAX
 from paceline.replica.events import (
@@ -328,6 +329,22 @@ def test_corosync_that_forms_a_membership_is_not_asked_for_another(play):
         corosync.is_busy = True
         assert not member.engine.hurry()
 
+    play(story)
+
+
+def test_pulse_that_meets_a_full_send_queue_keeps_the_connection(play, monkeypatch):
+    asked = []
+
+    def refuse(_connection, key):
+        asked.append(key)
+        raise CorosyncError("cmap_get", Result.TRY_AGAIN)
+
+    async def story(_corosync: CorosyncInMemory, member: Member) -> None:
+        await until(lambda: len(asked) > 1)
+        assert not member.told(EngineLost)
+
+    monkeypatch.setattr(MemoryConnection, "number", refuse)
+    monkeypatch.setattr("paceline.adapters.corosync.pulse.BEAT_MS", 1)
     play(story)
 
 

@@ -251,7 +251,7 @@ class CorosyncEngine:
         )
         self._pulse = Pulse(
             self._loop,
-            ask=functools.partial(self._request, lambda each: each.cmap.number(PULSE_KEY)),
+            ask=functools.partial(self._request, _feel_pulse),
             is_paused=connection.cmap.is_paused,
             limit_ms=lambda paused: self.ring_ms() + PAUSE_MS_MAX if paused else self.notice_ms(),
             on_hung=self._on_hung,
@@ -470,6 +470,12 @@ def _device_votes(votes: Votes | None, node_list: NodeList) -> int:
 
 def _find_votes(connection: Connection) -> Votes | None:
     return connection.votequorum.find_votes(connection.node_id)
+
+
+def _feel_pulse(connection: Connection) -> None:
+    """A send queue that has just filled up refuses the question. The dispatch notices a death."""
+    with contextlib.suppress(CorosyncError):
+        connection.cmap.number(PULSE_KEY)
 
 
 def _force_gather(connection: Connection) -> None:

@@ -89,8 +89,8 @@ class StatusView(Struct, frozen=True, kw_only=True):
     left_running: Mapping[str, Set[NodeName]] = {}
     """The stopped members on which a resource may still be running, by its name."""
     is_engine_blocked: bool = False
-    is_engine_hung: bool = False
     """Corosync takes no messages here."""
+    is_engine_hung: bool = False
     blocking_records: tuple[BlockingRecord, ...] = ()
     refusals: tuple[Refusal, ...] = ()
     repetitions: tuple[Repetition, ...] = ()
