@@ -73,6 +73,15 @@ def test_failed_stop_for_a_changed_parameter_gets_the_node_fenced(make, earlier)
     assert site.fenced[:1] == ["worker2"]
 
 
+@pytest.mark.parametrize("way", WAYS)
+def test_change_in_maintenance_is_not_applied_by_a_stop_that_leaves_the_old_copy(make, way):
+    site = running(make, way, key="disk", options="rw")
+    site.refusing["stop"] = 1
+    configure(site, way, key="disk", options="noexec")
+    configure(site, key="disk", options="noexec")
+    assert site.fenced[:1] == ["worker2"]
+
+
 def test_failed_stop_for_a_changed_parameter_is_a_failure_on_a_remote_node(make):
     site = running(make, "", "far", key="disk", options="rw")
     site.refusing["stop"] = 1

@@ -133,9 +133,11 @@ class Execution:
         self._launched: dict[OperationId, Launched] = {}
         """Added by `_launch`. Removed by its result, or for a recurring one when it is cancelled.
         """
-        self._second_probes: dict[OperationId, tuple[Operation, OperationResult]] = {}
-        """The running probes with a resource's new definition, each with the first result, which
-        waits for it (`OwnActivations.find_second_probe`). Removed by the probe's result."""
+        self._further_probes: dict[
+            OperationId, tuple[tuple[PlannedAction, ...], OperationResult]
+        ] = {}
+        """By running probe: it and those that follow, and the result that waits for them
+        (`OwnActivations.find_further_probes`). Removed by the probe's result."""
         self._recurring: dict[RecurringKey, OperationId] = {}
         """The recurring operations that are running. Added by `_launch`, and removed when
         cancelled."""
@@ -369,35 +371,41 @@ class Execution:
         self._take_result(event.result, None)
 
     def _take_result(self, result: OperationResult, change: HoldChange | None) -> None:
-        """Complete an operation with its result, unless that needs a second probe first.
+        """Complete an operation with its result, unless that needs further probes first.
 
         The result of an unknown operation is ignored: it is late, or the operation was cancelled.
         `change` is the step of a lease that the operation of a connection has made.
         """
-        if result.operation_id in self._second_probes:
-            self._take_second_probe(result)
+        if result.operation_id in self._further_probes:
+            self._take_further_probe(result)
         elif (launched := self._launched.get(result.operation_id)) is None:
             text = f"ignored a late result of {result.operation_id}"
             self._outlet.note("info", "result-late", text)
-        elif probe := self.activations.find_second_probe(
+        elif probes := self.activations.find_further_probes(
             launched.flight.action, launched.operation.action, result.entry
         ):
-            second_probe = self._new_operation(probe)
-            self._second_probes[second_probe.operation_id] = (second_probe, result)
-            self._run(second_probe)
+            self._run_further_probe(probes, result)
         else:
             self._complete(launched, launched.operation.action, result, change)
 
-    def _take_second_probe(self, result: OperationResult) -> None:
-        """Complete the first operation, now that the probe with the new definition has answered.
+    def _run_further_probe(self, probes: tuple[PlannedAction, ...], first: OperationResult) -> None:
+        operation = self._new_operation(probes[0])
+        self._further_probes[operation.operation_id] = (probes, first)
+        self._run(operation)
 
-        If the probe finds the resource running, its result and definition replace the first ones.
-        Otherwise the first result stands.
+    def _take_further_probe(self, result: OperationResult) -> None:
+        """Run the next probe, or complete the first operation.
+
+        If only the last probe finds the resource running, its result and definition replace the
+        first ones. Otherwise the first result stands.
         """
-        second_probe, first = self._second_probes.pop(result.operation_id)
+        (probe, *rest), first = self._further_probes.pop(result.operation_id)
         launched = self._launched[first.operation_id]
-        if is_found(result.entry.outcome, result.entry.rc):
-            self._complete(launched, second_probe.action, replace(first, entry=result.entry), None)
+        is_running = is_found(result.entry.outcome, result.entry.rc)
+        if rest and not is_running:
+            self._run_further_probe(tuple(rest), first)
+        elif is_running and not rest:
+            self._complete(launched, probe, replace(first, entry=result.entry), None)
         else:
             self._complete(launched, launched.operation.action, first, None)
 

@@ -127,10 +127,12 @@ class OwnActivations:
             )
         return (*((proof,) if has_changed_record else ()), *_ended_at_source(action, result))
 
-    def find_second_probe(
+    def find_further_probes(
         self, planned: PlannedAction, ran: PlannedAction, result: HistoryEntry
-    ) -> PlannedAction | None:
-        """Return a probe with the new definition, if the resource may be running with that one.
+    ) -> tuple[PlannedAction, ...]:
+        """Return the probes that show whether the resource runs with the new definition.
+
+        It does if the last of them finds it, and none before that.
 
         The question arises only if the operation ran with a recorded definition (`ran`) that is not
         the configured one (`planned`). An administrator may have restarted the resource by hand
@@ -138,17 +140,17 @@ class OwnActivations:
 
         - A probe fails as if the old parameters were wrong, as after the application was moved to
           another folder. So does a stop or demotion, and the resource has just been unmanaged.
-          Without that, finding it would only show that the stop has really failed.
+          It has really failed if a probe with the old definition still finds the resource.
         - A probe finds an unmanaged resource running, and the parameters that identify it are the
           same in both definitions.
         """
         if ran == planned:
-            return None
+            return ()
         known, wanted = self._find(planned), record_of(planned)
         if known is None or wanted is None:
-            return None
+            return ()
         if wanted.agent == known.agent and not wanted.parameters:
-            return None  # A deleted resource has no new definition.
+            return ()  # A deleted resource has no new definition.
         if _may_be_rejected(result):
             # A generic error may be a real failure to stop. Finding a different service
             # running must not hide that.
@@ -159,7 +161,12 @@ class OwnActivations:
         else:
             is_running = UNMANAGED in planned.facts and is_found(result.outcome, result.rc)
             needs_probe = is_running and not is_redefined(_service_of(known), _service_of(wanted))
-        return _probe_of(planned, wanted.parameters or ()) if needs_probe else None
+        if not needs_probe:
+            return ()
+        new = _probe_of(planned, wanted.parameters or ())
+        if is_probe(ran) or result.rc != RC_ERROR:
+            return (new,)
+        return _probe_of(ran, known.parameters or ran.parameters), new
 
     def adapt_for_older_members(self, action: PlannedAction, result: HistoryEntry) -> HistoryEntry:
         """Turn a probe's result into a failure, if older members must learn of an interruption.
