@@ -74,7 +74,8 @@ def _find_fault(evidence: Evidence, survey: Survey) -> FailbackState | None:
         return FailbackState.FAILED
     if standing.down_needs:
         return FailbackState.NEEDS_DOWN
-    if standing.marks.get(node) or node in standing.not_ready or evidence.lost_addresses(node):
+    is_not_ready = node in standing.not_ready or node in standing.lacking
+    if standing.marks.get(node) or is_not_ready or evidence.lost_addresses(node):
         return FailbackState.AVOIDED
     if watched.server and survey.find_own_call(watched.server) is None:
         return FailbackState.NO_SERVER

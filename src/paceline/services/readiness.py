@@ -25,7 +25,7 @@ from paceline.model.service.readiness import (
     Readiness,
     Setup,
 )
-from paceline.services.files.unsynced_parts import UNCOMPARED, compare_parts, parts_of
+from paceline.services.files.unsynced_parts import DIFFERS, UNCOMPARED, compare_parts, parts_of
 from paceline.services.reachability import find_closed_ports, find_reached_instead, is_reached
 
 CERTIFICATE_WARNING_MS = 14 * 86_400_000
@@ -75,10 +75,19 @@ def find_hints(results: Iterable[Readiness], resource: str) -> dict[str, tuple[O
 
 def find_avoided(results: Iterable[Readiness], resource: str) -> set[str]:
     """Return the nodes that are not ready. Replication is left to the promotion scores."""
+    return _having_obstacles(results, resource, NOT_STREAMING)
+
+
+def find_unfit(results: Iterable[Readiness], resource: str) -> set[str]:
+    """Return those of them that lack more than some files, which may be only a cache."""
+    return _having_obstacles(results, resource, NOT_STREAMING, FILES_WRITTEN, DIFFERS)
+
+
+def _having_obstacles(results: Iterable[Readiness], resource: str, *ignored: str) -> set[str]:
     return {
         node
         for node, own in find_obstacles(results, resource).items()
-        if any(each.code != NOT_STREAMING and not each.is_shared for each in own)
+        if any(each.code not in ignored and not each.is_shared for each in own)
     }
 
 

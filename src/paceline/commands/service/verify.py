@@ -50,6 +50,7 @@ from paceline.services.readiness import (
     find_file_caveat,
     find_hints,
     find_obstacles,
+    find_unfit,
     has_other_version,
     judge_ports,
 )
@@ -137,9 +138,11 @@ def _wait_for_marks(ports: Ports, results: Sequence[Readiness]) -> ClusterStatus
 
 
 def _is_mark_behind(status: ClusterStatus, result: Readiness) -> bool:
-    mark = marks_of(status.nodes, result.resource).get(result.node)
-    is_avoided = result.node in find_avoided(status.readiness, result.resource)
-    return mark in (("",) if is_avoided else (Mark.NOT_READY, Mark.CHECK_FAILS))
+    marks = marks_of(status.nodes, result.resource)
+    if result.node not in find_avoided(status.readiness, result.resource):
+        return marks.get(result.node) in (Mark.NOT_READY, Mark.CHECK_FAILS)
+    may_be_best = result.node not in find_unfit(status.readiness, result.resource)
+    return marks.get(result.node) == "" and not (may_be_best and any(marks.values()))
 
 
 def _withdraw_others(ports: Ports, status: ClusterStatus, results: Sequence[Readiness]) -> None:

@@ -1,5 +1,6 @@
 """Say which standbys a service should avoid, and when a failed one is eligible again."""
 
+from collections.abc import Mapping
 from dataclasses import replace
 
 from paceline.model.service.decision import Condition
@@ -28,12 +29,21 @@ DRAINED_MS = 10_000
 def standby_marks(memory: Memory, evidence: Evidence, now_ms: int) -> dict[str, str]:
     """Return each member's mark while the service is to stay. The active node has none."""
     marks = {node: _mark_of(memory, evidence, node, now_ms) for node in evidence.standbys}
+    marks |= dict.fromkeys(_avoided_for_files(evidence, marks), Mark.NOT_READY)
     holder = evidence.holder
     if evidence.is_older_release(holder) and evidence.standing.marks[holder]:
         # It has decided by itself to give the service away.
         usable = [node for node, mark in marks.items() if mark not in NETWORK_MARKS]
         marks |= dict.fromkeys(usable if all(marks.values()) else (), "")
     return dict.fromkeys(evidence.standing.marks, "") | marks
+
+
+def _avoided_for_files(evidence: Evidence, marks: Mapping[str, str]) -> set[str]:
+    """All marks weigh the same, so the best standbys get none if a worse one has one."""
+    allowed = evidence.watched.nodes or marks
+    lacking = {node for node in evidence.standing.lacking if marks.get(node) == ""}
+    others = [mark for node, mark in marks.items() if node in allowed and node not in lacking]
+    return set() if others and all(others) else lacking
 
 
 def command_marks(evidence: Evidence) -> dict[str, str]:

@@ -266,7 +266,12 @@ def _find_targets(
     # While some clients are served, a node that is not ready is not worth the risk.
     usable = _USABLE if finding.is_partial else (*_USABLE, Prospect.DOUBTFUL)
     ranks = {
-        node: (prospect is not Prospect.ANSWERS, _turn_of(node, tried), usable.index(prospect))
+        node: (
+            prospect is not Prospect.ANSWERS,
+            _turn_of(node, tried),
+            usable.index(prospect),
+            node in evidence.standing.lacking,
+        )
         for node, prospect in prospects.items()
         if prospect in usable
     }
