@@ -45,6 +45,25 @@ def test_sync_copies_the_rest_and_fails_until_the_file_is_excluded(tmp_path, cau
         cluster.run(SYNC)
 
 
+@pytest.mark.parametrize("root", ["/usr/share/", "/tmp", "/run/acme", "/var/log"])
+def test_root_that_is_never_a_part_of_the_site_fails_no_sync(tmp_path, root):
+    site = f"DocumentRoot /srv/www\nDocumentRoot {root}\n"
+    cluster = cluster_with(tmp_path, site, f"srv/www/index {root.strip('/')}/tool/index")
+    cluster.run(WEB)
+    assert "is current" in cluster.run(SYNC)
+
+
+@pytest.mark.parametrize("root", ["/", "/opt"])
+def test_root_that_is_too_wide_fails_the_sync_until_a_part_of_it_is_added(tmp_path, root):
+    cluster = cluster_with(tmp_path, f"DocumentRoot {root}\n", "opt/media/a")
+    cluster.run(WEB)
+    assert "paceline service files add web PATH" in cluster.run(SYNC, 1)
+    cluster.run("paceline service files add web /opt/media")
+    lay_out(tmp_path / "node1/root", "opt/media/b")
+    cluster.run(SYNC)
+    assert (tmp_path / "node2/root/opt/media/b").exists()
+
+
 def test_sync_fails_while_a_node_is_offline(tmp_path):
     cluster = cluster_with(tmp_path, "DocumentRoot /srv/www\n", "srv/www/index")
     cluster.run(WEB)

@@ -19,7 +19,7 @@ from msgspec.structs import replace
 from paceline.adapters.service_files.earlier_syncs import EarlierSyncs
 from paceline.adapters.service_files.scanner import resolve_roots
 from paceline.adapters.service_files.tree import Tree, name_of, read_chunks
-from paceline.model.service.file_paths import why_forbidden
+from paceline.model.service.file_paths import holds_own_files, is_of_the_node, why_forbidden
 from paceline.model.service.file_state import LEFT_OUT_MAX, LeftOut
 from paceline.model.service.file_tree import (
     Listing,
@@ -90,7 +90,7 @@ def choose_roots(tree: Tree, declared: Declared, earlier: EarlierSyncs) -> Roots
         if x and (path in excluded or not _is_synced(tree, path, x, earlier))
     }
     plain, notes = resolve_roots(tree, (path for path in declared.paths if path not in doubts))
-    accepted = [x for x in declared.paths if x == os.devnull or is_excluded(x.encode())]
+    accepted = [x for x in declared.paths if is_excluded(x.encode()) or _is_settled(x, declared)]
     notes = [x for x in notes if not x.startswith(tuple(f"{path} is " for path in accepted))]
     covered = Coverage(Scope(roots=plain, excludes=excludes))
     roots, links, left_out = {*plain}, set[bytes](), list[LeftOut]()
@@ -114,6 +114,19 @@ def choose_roots(tree: Tree, declared: Declared, earlier: EarlierSyncs) -> Roots
     )
     scope = Scope(roots=tuple(sorted(roots)), excludes=excludes, withheld=withheld)
     return Roots(scope, notes, left_out)
+
+
+def _is_settled(path: str, declared: Declared) -> bool:
+    """Say whether a path that no sync may copy has nothing that another node could miss.
+
+    In a folder as wide as `/opt`, the user says which parts the site needs.
+    """
+    if not why_forbidden(plain := normpath(path.encode())):
+        return False
+    top = plain.rstrip(b"/")
+    added = (x for x in declared.paths if x not in declared.guessed and not x.startswith("/etc/"))
+    is_wide = holds_own_files(top) and not is_of_the_node(top)
+    return not is_wide or any(is_within(each.encode(), top) for each in added)
 
 
 def _is_synced(tree: Tree, path: str, doubt: _Doubt, earlier: EarlierSyncs) -> bool:

@@ -34,6 +34,11 @@ def why_forbidden(path: bytes) -> str:
     return ""
 
 
+def is_of_the_node(path: bytes) -> bool:
+    """Say whether a path belongs to each node itself."""
+    return any(is_within(path, own) for own in _OF_THE_NODE)
+
+
 def holds_own_files(folder: bytes) -> bool:
     """Say whether a folder contains what belongs to each node, so that nodes cannot share it."""
     return any(is_within(own, folder) for own in _OF_THE_NODE)

@@ -7,6 +7,7 @@ from glob import escape
 from paceline.commands.service.sync.site import FileNodes, Site
 from paceline.commands.service.sync.syncing import Prepared
 from paceline.display.service_files import left_out_text, other_notes
+from paceline.model.service.file_paths import why_forbidden
 from paceline.model.service.file_state import LeftOut
 from paceline.model.service.readiness import Obstacle
 from paceline.ports.file_calls import Fingerprint
@@ -42,5 +43,11 @@ def report_left_out(site: Site, prepared: Prepared, choice: Choice) -> None:
     for note in other_notes(prepared.notes, prepared.left_out):
         path = note.partition(" is left out: ")[0]
         if choice.selects(path.encode()):
-            words = ("paceline", "service", "files", "exclude", service, escape(path))
-            site.omit("file-left-out", f"{note}\n  If it may differ: {shlex.join(words)}")
+            site.omit("file-left-out", f"{note}\n  {_cure_of(service, path)}")
+
+
+def _cure_of(service: str, path: str) -> str:
+    files = ("paceline", "service", "files")
+    if why_forbidden(path.encode()):
+        return f"Add the parts that the site needs: {shlex.join((*files, 'add', service, 'PATH'))}"
+    return f"If it may differ: {shlex.join((*files, 'exclude', service, escape(path)))}"
