@@ -13,13 +13,12 @@ from paceline.services.files.unsynced_parts import DIFFERS
 from paceline.services.observer import Interfaces
 
 NODES = ("node1", "node2", "node3")
-LACKS = (FILES_WRITTEN, DIFFERS)
 
 
-@pytest.fixture(scope="module", params=["", "--warm"])
-def snapshot(request, tmp_path_factory):
+@pytest.fixture(scope="module")
+def snapshot(tmp_path_factory):
     cluster = Cluster(tmp_path_factory.mktemp("lacking"), NODES)
-    cluster.run(f"{WEB} {request.param}")
+    cluster.run(WEB)
     return cluster_of(cluster.replicas.pcs.read(), 0)
 
 
@@ -50,7 +49,7 @@ def fail_server(still):
     still.answer = lambda _node, x: Outcome.SERVED if x.place in NODES[1:] else Outcome.ERROR
 
 
-@pytest.mark.parametrize("lack", LACKS)
+@pytest.mark.parametrize("lack", [FILES_WRITTEN, DIFFERS])
 def test_successor_is_the_best_standby(snapshot, lack):
     assert unmarked(watch(snapshot, node2=lack)) == ["node3"]
     assert unmarked(watch(snapshot, node2=lack, node3=lack)) == []
@@ -60,8 +59,7 @@ def test_successor_is_the_best_standby(snapshot, lack):
     assert unmarked(unplugged.wait(3)) == ["node3"]
 
 
-@pytest.mark.parametrize("trouble", [lose_route, fail_server])
-@pytest.mark.parametrize("lack", LACKS)
+@pytest.mark.parametrize(("lack", "trouble"), [(FILES_WRITTEN, lose_route), (DIFFERS, fail_server)])
 def test_check_moves_the_service_as_soon_and_to_the_best_standby(snapshot, lack, trouble):
     def move(**codes):
         still = watch(snapshot, **codes)

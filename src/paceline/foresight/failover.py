@@ -12,7 +12,7 @@ from paceline.display.services import serving_nodes
 from paceline.display.status.view import StatusView, view_of
 from paceline.foresight.course import Course
 from paceline.foresight.events import Events, apply_events
-from paceline.foresight.standbys import failing_starts, find_standbys
+from paceline.foresight.standbys import Standbys, failing_starts, find_standbys
 from paceline.model.corosync.votes import Votes
 from paceline.model.history import Timings
 from paceline.model.resource_tree import primitives_in, with_inner
@@ -21,9 +21,9 @@ from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.replica.log.interlock import Limits
 from paceline.services.databases import read_databases
-from paceline.services.failover.marks import FAILED_MARKS, marks_of
+from paceline.services.failover.marks import FAILED_MARKS, Mark, marks_of
 from paceline.services.left_behind import left_behind_by, places_text
-from paceline.services.readiness import find_file_caveat, find_result
+from paceline.services.readiness import find_file_caveat, find_file_lacks, find_result
 
 YES, NO, UNKNOWN = "yes", "no", "unknown"
 NO_OTHER_NODE = "no other node may run it"
@@ -67,6 +67,30 @@ def foresee_failovers(
 ) -> dict[str, Failover]:
     """Return the outlook of each service that runs on exactly one node, by its name."""
     standbys = find_standbys(now, view, services)
+    found = _foresee(now, view, standbys, votes, limits)
+    # A node that only lacks files is the last resort, but the service does run there.
+    lenient = [_without_lacking(now, x) for x in standbys]
+    again = {
+        x.service.name for x in lenient if x not in standbys and not found[x.service.name].node
+    }
+    outlooks = _foresee(now, view, lenient, votes, limits) if again else {}
+    return found | {name: outlooks[name] for name in again}
+
+
+def _without_lacking(now: Snapshot, standbys: Standbys) -> Standbys:
+    main = standbys.service.resources[0]
+    lacks, marks = find_file_lacks(now.status.readiness, main), marks_of(now.status.nodes, main)
+    unfit = {
+        node: why
+        for node, why in standbys.unfit.items()
+        if why != lacks.get(node) or marks.get(node) == Mark.CHECK_FAILS
+    }
+    return standbys._replace(unfit=unfit)
+
+
+def _foresee(
+    now: Snapshot, view: StatusView, standbys: Sequence[Standbys], votes: Votes, limits: Limits
+) -> dict[str, Failover]:
     failing = failing_starts(standbys)
     cut_off = {x.top: x.takeover_warning for x in read_databases(now.configuration, now.status)}
     found = {}
@@ -150,6 +174,8 @@ def _arrival(now: Snapshot, service: Service, holder: str, node: str) -> Failove
         return Failover(UNKNOWN, node, f"{node} is examined only for services of 'service add'")
     if left := left_behind_by(service, now.status.readiness):
         return Failover(NO, node, places_text(left))
+    if lack := find_file_lacks(now.status.readiness, main).get(node):
+        return Failover(NO, node, lack)
     if result is None or result.unchecked:
         return Failover(UNKNOWN, node, f"{node} has not been examined")
     results = (each for each in now.status.readiness if each.resource == main)

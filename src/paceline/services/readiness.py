@@ -75,19 +75,22 @@ def find_hints(results: Iterable[Readiness], resource: str) -> dict[str, tuple[O
 
 def find_avoided(results: Iterable[Readiness], resource: str) -> set[str]:
     """Return the nodes that are not ready. Replication is left to the promotion scores."""
-    return _having_obstacles(results, resource, NOT_STREAMING)
+    return {node for node, own in _own_obstacles(results, resource).items() if own}
 
 
-def find_unfit(results: Iterable[Readiness], resource: str) -> set[str]:
-    """Return those of them that lack more than some files, which may be only a cache."""
-    return _having_obstacles(results, resource, NOT_STREAMING, FILES_WRITTEN, DIFFERS)
-
-
-def _having_obstacles(results: Iterable[Readiness], resource: str, *ignored: str) -> set[str]:
+def find_file_lacks(results: Iterable[Readiness], resource: str) -> dict[str, str]:
+    """Return those of them that only lack some files, which may be a cache, each with the text."""
     return {
-        node
+        node: own[0].text
+        for node, own in _own_obstacles(results, resource).items()
+        if own and all(each.code in (FILES_WRITTEN, DIFFERS) for each in own)
+    }
+
+
+def _own_obstacles(results: Iterable[Readiness], resource: str) -> dict[str, list[Obstacle]]:
+    return {
+        node: [each for each in own if each.code != NOT_STREAMING and not each.is_shared]
         for node, own in find_obstacles(results, resource).items()
-        if any(each.code not in ignored and not each.is_shared for each in own)
     }
 
 

@@ -28,7 +28,7 @@ from paceline.services.failover.rule import find_failover_rules
 from paceline.services.maintenance import find_resuming
 from paceline.services.needs import Need, read_needs
 from paceline.services.preference import read_preferences
-from paceline.services.readiness import find_avoided, find_obstacles, find_unfit
+from paceline.services.readiness import find_avoided, find_file_lacks, find_obstacles
 from paceline.services.records import is_timer, read_services
 
 FOLLOWS_MS_MAX = 60_000
@@ -183,7 +183,7 @@ class Survey:
         places = [self._serving.get((each, watched.is_promotable), set()) for each in needed]
         pending = [each for part in watched.parts for each in self._pending.get(part, ())]
         examined = [each for each in status.readiness if each.resource == name]
-        unfit = find_unfit(examined, name)
+        lacking = frozenset(find_file_lacks(examined, name))
         standing = Standing(
             marks={node: own.get(AVOID_PREFIX + name, "") for node, own in self.attributes.items()},
             published={
@@ -197,9 +197,9 @@ class Survey:
             stopping=frozenset(node for node, task in pending if task in ("stop", "demote")),
             not_ready={
                 node: frozenset(each.code for each in find_obstacles(examined, name)[node])
-                for node in unfit
+                for node in find_avoided(examined, name) - lacking
             },
-            lacking=frozenset(find_avoided(examined, name) - unfit),
+            lacking=lacking,
             routes={each.node: each.has_default_route for each in examined},
             results=tuple(results_of(status, watched.checks[0])) if watched.checks else (),
             decision=find_decision(status.decisions, name),

@@ -50,7 +50,8 @@ def test_uploads_are_reported_until_they_are_synced_or_excluded(cluster):
         "files-written": f"2 files {WRITTEN} would be missing after a failover"
     }
     lack = "node2 lacks 2 files that the server has written"
-    assert f"web cannot fail over: {lack}" in cluster.run("paceline service list")
+    listed = cluster.run("paceline service list")
+    assert f"web would fail over to node2 without its data: {lack}" in listed
     assert lack in cluster.refused("paceline service move web")
     cluster.run("paceline resource move web node2")
     assert found(cluster)["files-written"].endswith("are missing on node2, the active node")

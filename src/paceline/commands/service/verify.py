@@ -48,9 +48,9 @@ from paceline.services.readiness import (
     find_differences,
     find_expiring,
     find_file_caveat,
+    find_file_lacks,
     find_hints,
     find_obstacles,
-    find_unfit,
     has_other_version,
     judge_ports,
 )
@@ -141,7 +141,7 @@ def _is_mark_behind(status: ClusterStatus, result: Readiness) -> bool:
     marks = marks_of(status.nodes, result.resource)
     if result.node not in find_avoided(status.readiness, result.resource):
         return marks.get(result.node) in (Mark.NOT_READY, Mark.CHECK_FAILS)
-    may_be_best = result.node not in find_unfit(status.readiness, result.resource)
+    may_be_best = result.node in find_file_lacks(status.readiness, result.resource)
     return marks.get(result.node) == "" and not (may_be_best and any(marks.values()))
 
 
