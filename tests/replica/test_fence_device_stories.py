@@ -76,7 +76,14 @@ def test_delays_of_device_and_plan_add_up_and_do_not_apply_to_switching_on(
         (NAMES[:2], ["worker1"], Departure.NODE_DOWN, "reboot", {}, []),
         (NAMES[:2], ["worker2"], Departure.PROCESS_DOWN, "reboot", {}, []),
         (NAMES[:2], ["worker2"], Departure.NODE_DOWN, "on", {}, []),
-        (NAMES[:2], ["worker2"], Departure.NODE_DOWN, "reboot", {"pcmk_delay_max": "4s"}, [4000]),
+        (
+            NAMES[:2],
+            ["worker2"],
+            Departure.NODE_DOWN,
+            "reboot",
+            {"pcmk_delay_max": "4s"},
+            [LEAD_MS],
+        ),
         (NAMES, ["worker2", "worker3"], Departure.NODE_DOWN, "reboot", {}, []),
         (
             NAMES,

@@ -511,13 +511,13 @@ def is_the_fencing_of_a_busy_node_delayed(setting):
     return not cluster.fenced
 
 
-@shows("fencing", "pcmk_delay_max", "8s", False, True)
+@shows("fencing", "pcmk_delay_max", "18s", False, True)
 def does_either_half_of_a_split_cluster_wait_long(setting):
     cluster = running(setting, names=NODES[:2], hanging=["reboot"])
     cluster.bus.quorum_votes = 1
     cluster.bus.regroup(["worker1"], ["worker2"])
     cluster.wait(2)
-    return 8000 in [sum(x.delay_ms for x in cluster.bus[name].fence_waits) for name in NODES[:2]]
+    return 18_000 in [sum(x.delay_ms for x in cluster.bus[each].fence_waits) for each in NODES[:2]]
 
 
 @shows("fencing", "pcmk_monitor_action", "status", "monitor", "status")

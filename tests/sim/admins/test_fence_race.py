@@ -19,6 +19,7 @@ SETUPS = {
     "init": (DEVICE.format("fence-node1", "pcmk_delay_base=node1:12s"),),
     "init of 0.7.0": (DEVICE.format("fence-node1", "pcmk_delay_base=node1:5s"),),
     "same delay for both": (DEVICE.format("bmc", "pcmk_delay_base=5s"),),
+    "random delay": (DEVICE.format("bmc", "pcmk_delay_max=5s"),),
     "priority": (DEVICE.format("bmc", ""), *PRIORITY),
     "init and priority": (DEVICE.format("fence-node1", "pcmk_delay_base=node1:12s"), *PRIORITY),
     "first level is silent": (DEVICE.format("bmc", ""), DEVICE.format("pdu", ""), *LEVELS),

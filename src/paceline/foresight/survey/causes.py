@@ -171,7 +171,8 @@ def find_close_race(played: Played) -> Reason | None:
                     " device is slower than that, both sides are switched off.",
                     advice="Add a quorum device (`pcs quorum device add`), or give one node a head"
                     " start: set pcmk_delay_base on its fence device to"
-                    f" {winner.side[0]}:{-(-max(needed_ms, LEAD_MS) // 1000)}s.",
+                    f" {winner.side[0]}:{-(-max(needed_ms, LEAD_MS) // 1000)}s, and remove the"
+                    " other delays, including pcmk_delay_max.",
                     is_mistake=False,
                 )
     return None

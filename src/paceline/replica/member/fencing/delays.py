@@ -258,7 +258,8 @@ def default_delay_ms(own: Levels, theirs: Levels, me: NodeName, other: NodeName,
 
     `own` and `theirs` are the levels with which each node fences the other, and `rank` is 1 for the
     higher id. That node waits if the configured delays give neither a lead. A lead that somebody
-    has chosen or measured is kept, but one that `init` has guessed is lengthened.
+    has chosen or measured is kept. One that `init` has guessed is lengthened, and so is that of
+    `pcmk_delay_max` alone, which only asks for some random delay.
     """
 
     def behind_ms(ours: Levels, others: Levels) -> int:
@@ -266,7 +267,7 @@ def default_delay_ms(own: Levels, theirs: Levels, me: NodeName, other: NodeName,
 
     first = _up_to_first_acting(own)
     first_ms = behind_ms((first,), (_up_to_first_acting(theirs),))
-    is_guessed = first_ms > 0 and any(map(has_guessed_delay, first))
+    is_guessed = first_ms > 0 and any(has_guessed_delay(x) or _has_random_delay(x) for x in first)
     if not is_guessed and (first_ms or not rank):
         return 0
     return max(0, LEAD_MS - min(first_ms, behind_ms(own, theirs)))
@@ -276,6 +277,12 @@ def has_guessed_delay(device: FenceDevice) -> bool:
     """Return whether the device has the name and the delay that an earlier `init` gave it."""
     delay = device.find_special("pcmk_delay_base") or ""
     return device.id.startswith("fence-") and _GUESS_OF_INIT.fullmatch(delay) is not None
+
+
+def _has_random_delay(device: FenceDevice) -> bool:
+    return bool(device.find_special("pcmk_delay_max")) and not device.find_special(
+        "pcmk_delay_base"
+    )
 
 
 def priority_delay_ms(configured_ms: int, lead_ms: int) -> int:
