@@ -1,13 +1,12 @@
 """Check before a `Filesystem` starts that its device holds the recorded file system."""
 
+import os
 import shutil
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
 from paceline.adapters.process.spawn import Command
 from paceline.model.host.file_system import ACTION_META, FILE_SYSTEM, recorded_uuid
 from paceline.model.plan import PlannedAction
-
-PROBE_MS_MAX = 20_000
 
 
 def wanted_uuid(action: PlannedAction) -> str:
@@ -16,16 +15,22 @@ def wanted_uuid(action: PlannedAction) -> str:
     return recorded_uuid(record, _device(action)) if record else ""
 
 
-def probe_command(action: PlannedAction, environment: Mapping[str, str]) -> Command:
-    """Return the command that prints the UUID, which it reads from the device itself."""
-    program = shutil.which("blkid", path=environment.get("PATH")) or "/sbin/blkid"
-    return Command(
-        argv=(program, "--probe", "--match-tag=UUID", "--output=value", "--", _device(action)),
-        environment=environment,
-        timeout_ms=min(action.timeout_ms, PROBE_MS_MAX),
-        name="blkid",
-        prints_data=True,
-    )
+def probe_commands(action: PlannedAction, environment: Mapping[str, str]) -> Iterator[Command]:
+    """Yield the commands to run. The last prints the UUID, which it reads from the device itself.
+
+    A device may be as late and as slow as the agent allows: that waits for udev too.
+    """
+    device = _device(action)
+    settle = ("udevadm", "settle", f"--exit-if-exists={device}")
+    probe = ("blkid", "--probe", "--match-tag=UUID", "--output=value", "--", device)
+    for name, *arguments in (probe,) if os.path.exists(device) else (settle, probe):
+        yield Command(
+            argv=(shutil.which(name, path=environment.get("PATH")) or f"/sbin/{name}", *arguments),
+            environment=environment,
+            timeout_ms=action.timeout_ms,
+            name=name,
+            prints_data=True,
+        )
 
 
 def why_not_mounted(action: PlannedAction, output: bytes) -> str:

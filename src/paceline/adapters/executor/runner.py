@@ -26,7 +26,7 @@ from paceline.adapters.executor.fence_actions import FenceActions, why_skipped, 
 from paceline.adapters.executor.fence_plugins import PluginCallError
 from paceline.adapters.executor.inspection import Inspector, find_script_fault
 from paceline.adapters.executor.lsb import lsb_command
-from paceline.adapters.executor.mounts import probe_command, wanted_uuid, why_not_mounted
+from paceline.adapters.executor.mounts import probe_commands, wanted_uuid, why_not_mounted
 from paceline.adapters.executor.ocf import agent_path, metadata_command, ocf_command
 from paceline.adapters.executor.operation_log import (
     OpenOperation,
@@ -435,8 +435,9 @@ class AgentRunner:
     async def _run_mount(
         self, operation: Operation, agent: Agent, secrets: Secrets, on_answer: AnswerHandler
     ) -> None:
-        command = probe_command(operation.action, self._base)
-        output = await self._output_of(f"{operation.operation_id} blkid", command)
+        output = b""
+        for command in probe_commands(operation.action, self._base):
+            output = await self._output_of(f"{operation.operation_id} {command.name}", command)
         if why := why_not_mounted(operation.action, output):
             on_answer(not_run(why))
         else:
