@@ -1,6 +1,7 @@
 """A service's disk needs fencing that covers it, has an identity, and loses no write."""
 
 import json
+from functools import partial
 
 import pytest
 from msgspec.structs import replace
@@ -245,6 +246,44 @@ def test_user_of_the_unit_needs_the_same_ids(fenced):
     assert why in said and "node1: ready" in said
 
 
+def test_unit_that_starts_as_root_needs_the_same_ids_for_the_owners_of_its_files(fenced):
+    def run(program, uid):
+        answers = {"find": "root\nmosquitto\n", "getent": f"mosquitto:x:{uid}:110::/:/bin/false"}
+        return HostChanged(out=answers.get(program.argv[0], ""))
+
+    fenced.run(UNIT)
+    fenced.system("node1").run = partial(run, uid=105)
+    fenced.system("node2").run = partial(run, uid=106)
+    assert "the user mosquitto has the id 106:110 on node2" in fenced.run(VERIFY, 1)
+    fenced.system("node2").run = partial(run, uid=105)
+    fenced.run(VERIFY)
+
+
+def test_service_can_be_moved_off_a_node_whose_disk_does_not_answer(fenced, monkeypatch):
+    """A read of such a disk may never end."""
+    fenced.run(UNIT)
+    active = fenced.system("node1")
+    asked, plain = [], type(active).inspect
+
+    def inspect(system, wanted):
+        asked.extend([wanted] * (system is active))
+        return plain(system, wanted)
+
+    monkeypatch.setattr(type(active), "inspect", inspect)
+    fenced.run("paceline service move cache node2 --dry-run")
+    assert asked
+    assert not [x for x in asked if x.disks or "/srv/data" in x.paths]
+
+
+def test_file_from_before_the_uuid_still_matches_the_cluster(fenced):
+    fenced.run(UNIT)
+    record = f"paceline-file-system={DISK}=1"
+    fenced.run("pcs resource meta cache-fs paceline-file-system=")
+    fenced.files.write("saved", fenced.run("paceline cluster export"))
+    fenced.run(f"pcs resource meta cache-fs {record}")
+    assert "nothing to do" in fenced.run("paceline cluster apply saved")
+
+
 DRBD_FAULTS = [
     ({"options": "--protocol=C"}, "without a fencing policy"),
     ({"options": "--fencing=resource-only"}, "'fencing resource-only' acknowledges"),
@@ -285,6 +324,12 @@ def test_drbd_that_can_lose_writes_is_refused_and_never_ready(fenced):
         said = fenced.run(VERIFY, 1)
         assert why in said and "node2: NOT READY" in said
     assert "can fail over" not in fenced.run("paceline service show cache")
+    fenced.run("paceline service restart cache")  # As it must while the other node is down.
+    assert "not connected" in fenced.refused("paceline service move cache")
+    fenced.files.write("saved", fenced.run("paceline cluster export"))
+    fenced.run("paceline service remove cache --yes")
+    mirror(fenced, handler="")
+    assert "no fence-peer handler" in fenced.refused("paceline cluster apply saved")
 
 
 @pytest.mark.parametrize(

@@ -134,6 +134,43 @@ def test_network_file_system_counts_only_if_all_nodes_have_it(tmp_path):
     assert "can fail over" in cluster.run(ADD)
 
 
+@safety
+def test_disk_of_another_service_counts_only_if_the_two_are_colocated(tmp_path):
+    cluster = Units(tmp_path, "Environment=DATA_DIR=/srv/other/app")
+    mount = "Filesystem device=/dev/sdx directory=/srv/other fstype=xfs --force"
+    cluster.run(f"pcs resource create other {mount}")
+    cluster.hosts[0].write("/srv/other/app/rows")
+    said = cluster.refused(ADD)
+    assert "/srv/other/app on node1" in said
+    assert "constraint colocation add app with other" in said
+    cluster.run(f"{ADD} --nodes node1")
+    cluster.run("pcs constraint colocation add app with other")
+    cluster.run("paceline service update app --nodes node1,node2")
+    cluster.run("paceline service verify")
+
+
+@safety
+def test_applied_file_cannot_begin_to_leave_data_behind(tmp_path):
+    cluster = Units(tmp_path, STATE)
+    cluster.hosts[0].write(ROWS)
+    cluster.run(f"{ADD} --local-data")
+    text = cluster.run("paceline cluster export")
+    cluster.files.write("accepted", text)
+    cluster.files.write("plain", text.replace(" local-data=yes", ""))
+    assert "/var/lib/app on node1" in cluster.refused("paceline cluster apply plain")
+    cluster.run("paceline service remove app --yes")
+    assert "local-data=yes" in cluster.refused("paceline cluster apply plain")
+    cluster.run("paceline cluster apply accepted")
+
+
+def test_file_is_applied_although_a_service_already_leaves_data_behind(tmp_path):
+    cluster = Units(tmp_path, STATE)
+    cluster.run(ADD)
+    cluster.hosts[0].write(ROWS)
+    cluster.files.write("moved", cluster.run("paceline cluster export").replace(".40", ".41"))
+    cluster.run("paceline cluster apply moved")
+
+
 def test_option_can_be_set_in_an_exported_file(tmp_path):
     cluster = Units(tmp_path, STATE)
     cluster.run(ADD)
@@ -197,6 +234,21 @@ def test_other_files_are_no_data(job, host, settings, files):
     for path in files.split():
         host.write(path)
     assert search(job, host) == ()
+
+
+@pytest.mark.parametrize(
+    ("unit", "user", "file"),
+    [
+        ("pgbouncer", "postgres", "/var/lib/postgresql/15/main/PG_VERSION"),
+        ("prometheus-node-exporter", "prometheus", "/var/lib/prometheus/metrics2/wal/0"),
+        ("node_exporter", "root", "/var/lib/node_exporter/textfile_collector/apt.prom"),
+        ("caddy", "root", "/var/lib/caddy/.config/caddy/autosave.json"),
+    ],
+)
+def test_usual_proxies_and_exporters_have_no_data(job, host, unit, user, file):
+    host.add_unit(unit, f"User={user}")
+    host.write(file, owner=user)
+    assert search(job, host, unit) == ()
 
 
 def test_files_of_packages_are_no_data(job, host):
@@ -297,3 +349,16 @@ def test_volume_that_a_quadlet_will_create_on_nfs_is_shared(job, host):
     create = "/usr/bin/podman volume create --ignore --opt device=nas:/a --opt type=nfs rows"
     host.add_unit("rows-volume.service", command(create))
     assert search(job, host) == ()
+
+
+@safety
+def test_data_in_the_own_layer_of_a_lasting_container_is_found(job, host):
+    layer = "/var/lib/docker/overlay2/1/diff"
+    host.add_unit("app", command(f"{DOCKER} start -a wiki"))
+    host.engine = {"container inspect": [{"GraphDriver": {"Data": {"UpperDir": layer}}}]}
+    for path in ("/etc/nginx/mime.types", "/run/a", "/var/cache/nginx/a", "/var/log/a"):
+        host.write(layer + path)
+    assert search(job, host) == ()
+    host.write(f"{layer}/var/lib/wiki/pages")
+    host.write(f"{layer}/app/wiki.db")
+    assert search(job, host) == (layer,)

@@ -10,7 +10,13 @@ from tests.commands.system_in_memory import MemorySystem
 
 from paceline.ports.host_calls import HostChanged, PathKind, PathState, RunProgram
 
-ACCOUNTS = {"app": "/home/app", "mysql": "/nonexistent", "gitea": "/var/lib/gitea"}
+ACCOUNTS = {
+    "app": "/home/app",
+    "mysql": "/nonexistent",
+    "gitea": "/var/lib/gitea",
+    "postgres": "/var/lib/postgresql",
+    "prometheus": "/var/lib/prometheus",
+}
 """Their homes. All of them have the id of `nobody`."""
 
 

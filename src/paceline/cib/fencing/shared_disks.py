@@ -109,14 +109,18 @@ def _mounts_shared_disk(top: ConfiguredResource | None, parameters: Mapping[str,
 
 def _follows_drbd(configuration: Configuration, top: ConfiguredResource) -> bool:
     """Say whether mandatory colocations keep a resource with DRBD, as for LVM on top of DRBD."""
+    joined = primitives_in(colocated_with(configuration, top.id))
+    return any(each.agent.agent_type == "drbd" for each in joined)
+
+
+def colocated_with(configuration: Configuration, top_id: str) -> list[ConfiguredResource]:
+    """Return a top-level resource, and those that mandatory colocations keep on the same node."""
     tops = {str(x.id): one for one in configuration.resources for x in with_inner((one,))}
-    joined = [
-        {tops[name].id for name in names if name in tops} for names in _colocated(configuration)
-    ]
-    reached = {top.id}
+    joined = [{str(tops[x].id) for x in names if x in tops} for names in _colocated(configuration)]
+    reached = {top_id}
     while more := {name for each in joined if each & reached for name in each} - reached:
         reached |= more
-    return any(x.agent.agent_type == "drbd" for x in primitives_in(tops[name] for name in reached))
+    return [each for each in configuration.resources if each.id in reached]
 
 
 def _colocated(configuration: Configuration) -> Iterator[tuple[str, ...]]:

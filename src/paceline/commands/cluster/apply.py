@@ -50,6 +50,7 @@ from paceline.commands.request.waiting import (
 from paceline.commands.resource.meta import disable_wholly
 from paceline.model.errors import refusal
 from paceline.model.findings import Findings
+from paceline.model.host.file_system import FILE_SYSTEM
 from paceline.model.rights import Right
 from paceline.model.secrecy.secret_word import PLACEHOLDER
 from paceline.model.text.file_text import unpacked_name
@@ -134,7 +135,19 @@ def _wanted(
     request.findings.stop_if_errors()
     keep_records(request, wanted, current)
     _keep_maintenance(request, wanted, current)
+    _keep_file_systems(wanted, current)
     return wanted
+
+
+def _keep_file_systems(wanted: Element, current: Element) -> None:
+    """The cluster records a file system's UUID by itself, so a file need not have it."""
+    for old in current.iterfind("configuration/resources//primitive[@type='Filesystem']"):
+        new, record = (
+            find_resource(wanted, old.get("id", "")),
+            set_values(old, META).get(FILE_SYSTEM),
+        )
+        if record and new is not None and FILE_SYSTEM not in set_values(new, META):
+            update_first_set(wanted, new, META, {FILE_SYSTEM: record})
 
 
 def _keep_maintenance(request: Request, wanted: Element, current: Element) -> None:
@@ -226,7 +239,7 @@ def apply(request: Request, ports: Ports) -> Outcome:
     removals = _removal_lines(ports, snapshot, going)
     request.progress("\n".join((*difference_lines(found), *removals)))
     if ports.cib.is_live and SERVICE.encode() in (document := serialize(wanted)):
-        from paceline.commands.service.disk_fencing import check_applied  # loads slowly
+        from paceline.commands.service.applied import check_applied  # loads slowly
 
         check_applied(request, ports, document)
     stops_first = going and not request.has("dry-run")

@@ -12,14 +12,12 @@ from msgspec import structs
 from paceline.cib.fencing.data_cover import Bases, Data, Gap, Uncovered, find_data, find_uncovered
 from paceline.cib.fencing.devices import read_devices
 from paceline.cib.fencing.paused_guests import listed_disks
-from paceline.cib.options.service_meta import OPTIONS
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.rule_evaluation import Moment
 from paceline.commands.peers.members import cluster_names
-from paceline.commands.request.contract import Ports, Request
 from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.service.answers import WITHOUT_FENCING, all_options
-from paceline.commands.service.lookup import make_job, read_configured
+from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.mounts import find_mounts
 from paceline.commands.service.parts import resources_in
 from paceline.commands.service.recipe import Job, Plan, Recipe
@@ -33,7 +31,6 @@ from paceline.model.service.readiness import DATA_UNFENCED
 from paceline.model.service.services import Service
 from paceline.model.snapshot import Snapshot
 from paceline.ports.host_calls import InspectHost
-from paceline.services.records import read_services
 
 _IF_BARE_METAL = (
     "A node counts as virtual until it has joined with release 0.8.0 or later, and has reported "
@@ -77,27 +74,9 @@ def check_fencing(recipe: Recipe, job: Job, plan: Plan, result: bytes) -> None:
     )
 
 
-def check_applied(request: Request, ports: Ports, document: bytes) -> None:
-    """Refuse a file for `cluster apply` with which a service's data would newly get two writers."""
-    before = cluster_of(ports.cib.read(), ports.now_ms())
-    after = structs.replace(before, configuration=read_configuration(document))
-    for name in read_services(after.configuration):
-        if (why := _find_danger(request, ports, after, name)) and not _find_danger(
-            request, ports, before, name
-        ):
-            advice = (
-                f"  Set up fencing in the file. For a trial, add {WITHOUT_FENCING.name}=yes to "
-                f"the service's {OPTIONS}."
-            )
-            raise refusal(DATA_UNFENCED, f"service '{name}': {why}", advice=advice)
-
-
-def _find_danger(request: Request, ports: Ports, now: Snapshot, name: str) -> str:
-    service = read_services(now.configuration).get(name)
-    resources = primitives_of(now.configuration, service.resources if service else ())
-    if service is None or not (data := find_data(now.configuration, resources)).exists:
-        return ""
-    job = make_job(request, ports, name, service.answers, is_configured=True)
+def find_two_writers(job: Job, now: Snapshot, service: Service) -> str:
+    """Return why two nodes could write to a service's data without the user's consent, or ""."""
+    data = find_data(now.configuration, primitives_of(now.configuration, service.resources))
     lack = None if _is_accepted(job) else _find_lack(job, now, data, job.members)
     return _danger_text(data, lack) if lack and lack.gap.allows_two_writers else ""
 

@@ -42,14 +42,18 @@ def ask_drbd(job: Job, node: str, *words: str) -> str:
     return "" if done.status else done.out.strip()
 
 
-def check_in_sync(job: Job, node: str, name: str) -> bool:
-    """Say whether a node's copy is up to date and connected. If not, record why."""
+def check_in_sync(job: Job, node: str, name: str, *, is_active: bool = False) -> bool:
+    """Say whether a node's copy is up to date and connected. If not, record why.
+
+    The active node can run the service without its peer, so there that is only a risk.
+    """
+    code = DRBD_UNSAFE if is_active else "drbd-not-ready"
     disk = ask_drbd(job, node, "dstate", name)
     link = drbd.find_disconnection(ask_drbd(job, node, "cstate", name).split())
     subject, look = f"DRBD resource '{name}'", f"Run on {node}: drbdadm status {name}"
     if drbd.has_given_up(link):
         job.error(
-            "drbd-not-ready",
+            code,
             f"{subject} is {link} on {node}, so nothing is replicated: DRBD has found a split "
             "brain, or was disconnected",
             f"Look for 'Split-Brain' in 'journalctl -k' on {node}. If there is none, run there: "
@@ -59,10 +63,16 @@ def check_in_sync(job: Job, node: str, name: str) -> bool:
         job.error("drbd-not-ready", f"{subject} is down on {node}", look)
     elif link:
         message = f"{subject} on {node} is not connected to its peer ({link})"
-        job.error("drbd-not-ready", f"{message}, so nothing is replicated", look)
+        job.error(code, f"{message}, so nothing is replicated", look)
     elif not disk.startswith("UpToDate"):
         job.error("drbd-not-ready", f"{subject} is {disk} on {node}, not UpToDate", look)
     return not link and disk.startswith("UpToDate")
+
+
+def check_new_mirror(job: Job, mirror: Mirror) -> None:
+    """Check the nodes that know the resource. DRBD's files may still have to be written."""
+    for node in (each for each in job.nodes if ask_drbd(job, each, "sh-dev", mirror.name)):
+        check_settings(job, node, mirror)
 
 
 def check_settings(job: Job, node: str, mirror: Mirror) -> None:

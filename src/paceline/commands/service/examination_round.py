@@ -47,7 +47,7 @@ def examine_services(services: Sequence[tuple[Service, Job]]) -> list[Readiness]
     before, view = _evaluate(read, ports.now_ms())
     by_main = {service.resources[0]: service for service, _ in services}
     hosts = _RememberedHosts(first, _units_of(before, [service for service, _ in services]))
-    fixed = replace(ports, cib=_FixedCib(read))
+    fixed = replace(ports, cib=FixedCib(read))
     answers = _read_record(first)
     online = {each.name for each in before.status.nodes if each.has_joined}
     results = [
@@ -179,16 +179,18 @@ def _try(hosts: Hosts, node: str, places: tuple[tuple[str, int], ...]) -> Iterat
 
 
 @dataclass(frozen=True, slots=True)
-class _FixedCib:
-    """The cluster as it was when the round began."""
+class FixedCib:
+    """The cluster as it was when an examination began."""
 
     snapshot: CibSnapshot
     is_live: bool = True
 
     def read(self) -> CibSnapshot:
+        """Return the same snapshot each time."""
         return self.snapshot
 
     def push(self, document: bytes, *, based_on: str, is_forced: bool = False) -> PushOutcome:
+        """Raise InvariantError."""
         raise InvariantError("an examination changes nothing")
 
 

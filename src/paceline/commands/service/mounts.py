@@ -149,6 +149,11 @@ def examine_mount(job: Job, node: str, mount: Mount, *, is_standby: bool) -> Hos
     return host
 
 
+def examine_mounted(job: Job, node: str, mount: Mount) -> None:
+    """Examine the active node. Its disk is not read: if that hangs, the service must still move."""
+    check_fstab(job, node, mount, job.hosts.inspect((node,), InspectHost(files=(_FSTAB,)))[node])
+
+
 def with_uuid(job: Job, mount: Mount, view: StatusView) -> Mount:
     """Return the mount with the UUID that the active node has mounted, if none is recorded."""
     for node in () if mount.uuid else serving_nodes(view, (mount.resource,))[:1]:

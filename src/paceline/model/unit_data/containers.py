@@ -89,10 +89,20 @@ class _Mounted(Struct, frozen=True, kw_only=True, rename="pascal"):
     r_w: bool = True
 
 
+class _Layers(Struct, frozen=True, kw_only=True, rename="pascal"):
+    data: dict[str, str] | None = None
+
+
 class Container(Struct, frozen=True, kw_only=True, rename="pascal"):
     """A part of what `container inspect` prints."""
 
     mounts: tuple[_Mounted, ...] | None = None
+    graph_driver: _Layers | None = None
+
+    @property
+    def own_layer(self) -> str:
+        """The folder of the host with what it has written outside its mounts; "" if unknown."""
+        return ((self.graph_driver and self.graph_driver.data) or {}).get("UpperDir", "")
 
     def read_mounts(self) -> Iterator[Mount]:
         """Yield its volumes and bind mounts."""

@@ -17,7 +17,7 @@ _SCRATCH_FOLDERS = (
 _NEVER_DATA = (
     "*.log", "*.log.*", "*_log", "*.pid", "*.lock", "*.lck", "*.tmp", "*.cache", "*.conf", "*.cnf",
     "*.cfg", "*.ini", ".bash*", ".profile", ".*_history", ".lesshst", ".viminfo", "root.key",
-    "root.hints", "*.drift",
+    "root.hints", "*.drift", "*.prom", "autosave.json", "instance.uuid", "last_clean.json",
 )  # fmt: skip
 _PROGRAM_FOLDERS = (
     ".git", ".npm", ".venv", "venv", "node_modules", "site-packages", "vendor", "bin", "lib",

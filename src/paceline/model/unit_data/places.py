@@ -40,6 +40,8 @@ _OTHER_NAMES = {
     "smb": "samba", "isc-dhcp": "dhcp", "dovecot": "mail", "influxd": "influxdb",
 }  # fmt: skip
 """Servers that start as root, and whose folders are not named after their unit."""
+_BORROWS_USER = re.compile("exporter|proxy|pgbouncer|pgpool")
+"""Units that often run as the user of the server which they stand beside."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -75,7 +77,8 @@ def names_of(unit: str, user: str) -> list[str]:
     """Return what the folders of a unit's package may be called."""
     name = unit.removesuffix(".service").partition("@")[0]
     short = re.sub(r"-(server|daemon)$", "", name)
-    names = (name, short, _OTHER_NAMES.get(short, ""), "" if user == "root" else user)
+    has_own_user = user != "root" and not _BORROWS_USER.search(unit)
+    names = (name, short, _OTHER_NAMES.get(short, ""), user if has_own_user else "")
     return [each for each in dict.fromkeys(names) if each]
 
 
@@ -103,7 +106,7 @@ def default_places(unit: str, user: str, home: str) -> Iterator[Place]:
     tops = ("/var/lib", "/var/spool", "/var", "/var/opt", "/srv", "/opt")
     instances = (x for each in instance_folders(unit, user).values() for x in each)
     named = (f"{top}/{name}" for name in names_of(unit, user) for top in tops)
-    for path in (*instances, *named, home):
+    for path in (*instances, *named, *(() if _BORROWS_USER.search(unit) else (home,))):
         yield from _place(path, is_default=True)
 
 

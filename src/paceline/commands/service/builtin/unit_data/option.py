@@ -3,11 +3,12 @@
 from collections.abc import Mapping
 
 from paceline.commands.service import stateless
-from paceline.commands.service.builtin.unit_data.search import find_unit_data
+from paceline.commands.service.builtin.unit_data.search import find_foreign_mounts, find_unit_data
 from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.recipe import Job, Option, OptionType
 from paceline.model.service.readiness import UnitData
 from paceline.model.service.services import LOCAL_DATA, WARM
+from paceline.model.unit_data.places import is_below
 from paceline.services.left_behind import find_left_behind, is_data_decided, places_text
 from paceline.services.records import read_services
 
@@ -38,6 +39,14 @@ def check_data(job: Job, unit: str) -> None:
         disk = "remove the service, and add it again with --device or --drbd"
     advice = (
         f"To take it along, put it on a disk that moves with the service: {disk}.",
+        *(
+            f"{folder} moves with {top}. To share that disk, limit the service to its present node "
+            f"with --nodes, run 'pcs constraint colocation add {job.name} with {top}' and 'pcs "
+            f"constraint order {top} then {job.name}', and add the other nodes with "
+            "'service update'."
+            for folder, top in find_foreign_mounts(job).items()
+            if any(is_below(each, (folder,)) for each in left)
+        ),
         f"If each node may have its own data, add --{LOCAL_DATA}.",
         f"If {unit} no longer uses these files, move them away.",
     )

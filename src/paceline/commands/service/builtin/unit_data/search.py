@@ -7,13 +7,16 @@ from fnmatch import fnmatchcase
 from glob import escape
 from posixpath import join
 
+from paceline.cib.fencing.shared_disks import colocated_with
 from paceline.commands.service.builtin.unit_data.volumes import ASK_MS_MAX, Engine, Stored
-from paceline.commands.service.lookup import configured_primitives
+from paceline.commands.service.lookup import configured_primitives, parameter_of, read_configured
 from paceline.commands.service.recipe import Job
 from paceline.commands.service.setups import PATHS_MAX, mount_points
 from paceline.commands.service.unit_settings import read_settings, read_variables
+from paceline.model.configuration import Clone
 from paceline.model.host.mounts import SHARED_TYPES, mounts_of
 from paceline.model.host.unit_settings import NEEDS, UnitSettings
+from paceline.model.resource_tree import primitives_in
 from paceline.model.service.readiness import UnitData
 from paceline.model.unit_data import places as rules
 from paceline.model.unit_data.containers import find_call
@@ -34,11 +37,13 @@ def find_unit_data(job: Job, node: str, unit: str) -> UnitData:
     """Return where a unit, and those that belong to it, keep data on a node."""
     tables = job.hosts.inspect((node,), InspectHost(files=(_MOUNTED, _FSTAB)))[node]
     mounted, fstab = (tables.paths[x].text if x in tables.paths else "" for x in (_MOUNTED, _FSTAB))
+    foreign = find_foreign_mounts(job)
     search = _Search(
         job=job,
         node=node,
         family=tables.family,
-        disks=mount_points(job),
+        disks=[each for each in mount_points(job) if each not in foreign],
+        foreign=tuple(foreign),
         shared=mounts_of(mounted, SHARED_TYPES),
     )
     units = _with_parts(job, node, unit if "." in unit else f"{unit}.service", unit)
@@ -53,6 +58,19 @@ def find_unit_data(job: Job, node: str, unit: str) -> UnitData:
         shared=tuple(sorted(search.used)),
         mounts=tuple(x for x in sorted({*search.shared, *on_demand}) if rules.may_hold_data(x)),
     )
+
+
+def find_foreign_mounts(job: Job) -> dict[str, str]:
+    """Return the mount points that need not be on the service's node, each with its resource."""
+    configuration = read_configured(job)
+    together = colocated_with(configuration, job.name)
+    return {
+        parameter_of(each, "directory").rstrip("/"): top.id
+        for top in configuration.resources
+        if not isinstance(top, Clone) and top not in together
+        for each in primitives_in((top,))
+        if each.agent.agent_type == "Filesystem"
+    }
 
 
 def _with_parts(job: Job, node: str, name: str, asked: str) -> dict[str, UnitSettings]:
@@ -81,12 +99,16 @@ def _with_parts(job: Job, node: str, name: str, asked: str) -> dict[str, UnitSet
 
 @dataclass(slots=True, kw_only=True)
 class _Search:
-    """`disks` are the cluster's mount points, and `shared` those of network file systems."""
+    """The mount points: `disks` move with the service, `foreign` ones with other resources.
+
+    `shared` are those of network file systems.
+    """
 
     job: Job
     node: str
     family: str
     disks: Sequence[str]
+    foreign: Sequence[str]
     shared: Sequence[str]
     used: set[str] = field(default_factory=set)
     """Those of `shared` on which a unit has a place."""
@@ -219,6 +241,7 @@ class _Search:
         """Yield a place if it has data, or cannot be searched. Its first file usually decides."""
         inner = [x for x in (*self.disks, *self.shared) if is_below(x, (place.path,))]
         self.used |= {*inner} & {*self.shared}
+        inner += (x for x in self.foreign if x != place.path and is_below(x, (place.path,)))
         is_folder = state.kind is PathKind.DIRECTORY
         words = search_words(
             place, is_folder=is_folder, skipped=inner, writer=writer, newer_than=newer_than

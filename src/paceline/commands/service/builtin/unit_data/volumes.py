@@ -61,13 +61,20 @@ class Engine:
     planned: dict[str, Volume] = field(default_factory=dict)
 
     def find_storage(self, call: Call) -> Iterator[Place | Stored]:
-        """Yield the writable bind mounts and the local volumes of a command's containers."""
+        """Yield the writable bind mounts, local volumes and layers of a command's containers."""
         mounts = self._compose(call) if call.verb is Verb.COMPOSE else self._mounts(call)
         if mounts is None:
             yield Stored(name=f"the volumes that '{' '.join(call.words)} config' fails to list")
         for mount in mounts or ():
             if mount.is_writable and not is_scratch(mount.target):
                 yield from self._storage(call.engine, mount)
+        if call.verb is Verb.START:  # A container that is created at each start keeps nothing.
+            found = self._inspect(
+                call.engine, "container", operands_of(call.words), list[Container]
+            )
+            for layer in filter(None, (each.own_layer for each in found)):
+                yield Place(path=layer, is_declared=True)
+                yield Place(path=f"{layer}/var/lib", is_for_data=True, is_declared=True)
 
     def _mounts(self, call: Call) -> list[Mount]:
         engine, words = call.engine, call.words
