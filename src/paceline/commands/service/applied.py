@@ -47,8 +47,8 @@ class _Cluster:
         for node in self._online_nodes(job):
             with suppress(InvalidRequestError):
                 examine = plan_recorded(get_recipe_of(service), for_one_node(job, node)).examine
-                if examine and (unit_data := examine(node).unit_data):
-                    found[node] = unit_data
+                if examine and (setup := examine(node)) and setup.unit_data:
+                    found[node] = setup.unit_data
         return places_text(find_left_behind(found))
 
     def find_mirrors(self, name: str) -> set[Mirror]:
