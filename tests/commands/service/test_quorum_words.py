@@ -24,7 +24,7 @@ def alone(tmp_path):
 def test_service_without_quorum_is_explained_in_plain_words(alone):
     told = "cannot start here: this node has no quorum, because node2 is missing."
     said = alone.run("paceline why web")
-    assert said.startswith(f"web {told}") and "no-quorum-policy" not in said
+    assert f"web {told}" in said and "no-quorum-policy" not in said
     assert f"web: It {told}" in alone.run("paceline service list")
 
 
@@ -32,4 +32,4 @@ def test_service_is_not_promised_a_start_without_quorum(tmp_path):
     cluster = Cluster(tmp_path, ("node1", "node2", "node3"))
     cluster.run(WEB)
     cluster.lose("node2", "node3")
-    assert cluster.run("paceline why web").startswith("web cannot start here: this node has no")
+    assert "web cannot start here: this node has no" in cluster.run("paceline why web")

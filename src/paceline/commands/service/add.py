@@ -324,7 +324,7 @@ def _command(recipe: Recipe, *hidden: Recipe) -> Command:
         arguments="[<name>]",
         options=(*declared, *(each for each, _ in common)),
         unlisted_options=tuple(x.name for x in others if not has_options(recipe, (x.name,))),
-        later_options=tuple(each for each in (UPDATE, "force") if each not in own),
+        later_options=(*(x for x in (UPDATE, "force") if x not in own), "timer", "without-fencing"),
         help=recipe.help,
         details="All nodes are checked before anything is changed. The command waits until the "
         "service runs, and can be repeated after an interruption. With --update, an option that "

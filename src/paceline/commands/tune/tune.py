@@ -9,6 +9,7 @@ from paceline.commands.peers.asking import START_THEM, check_all_present
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.output_format import JSON, as_json, wants_json
+from paceline.commands.request.questions import is_granted
 from paceline.commands.tune.tables import (
     has_same_totals,
     link_timers_text,
@@ -191,7 +192,7 @@ def _floor(
             now_ms,
             f"there are less than {WATCHED_MS_MIN // MINUTE_MS} minutes of measurements from {new}",
         )
-    if not has_fencing and not request.has("without-fencing"):
+    if not has_fencing and not is_granted(request, "without-fencing"):
         return default_ms, (
             "without fencing, a false alarm would start resources twice (use --without-fencing to "
             "accept this risk)"
@@ -238,7 +239,7 @@ COMMANDS = (
             "apply",
             "days=<n>",
             "watch=<seconds>",
-            "without-fencing",
+            "without-fencing[=yes|no]",
             "stop-time=<seconds>",
             "force",
             "dry-run",
