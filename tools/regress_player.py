@@ -36,8 +36,12 @@ HOOKS_MODULE = "paceline.services.hooks"
 """It came with 0.6.0, as did check commands, `--prefer` and `--sync-files`."""
 STALE_MODULE = "paceline.replica.log.stale_nodes"
 """It came with 0.8.0."""
-FEEDER_PATHS = ("model/host/watchdog_drivers", "model/host/watchdog_feeding")
-"""The world's watchdog is fed by these modules of 0.8.0."""
+WORLD_PATHS = (
+    "model/corosync/missing_vote",
+    "model/host/watchdog_drivers",
+    "model/host/watchdog_feeding",
+)
+"""The world's witness and watchdog use these modules of 0.8.0."""
 ADDED_NAMES = (
     ("paceline.replica.effects", "HoldDeviceChecks"),
     ("paceline.replica.effects", "LimitLifetimes"),
@@ -118,7 +122,7 @@ def _import_with_todays_world(release: Path) -> None:
         if find_spec(module) is None:
             sys.modules[module] = import_module(earlier)
     is_before_0_8 = find_spec(STALE_MODULE) is None
-    for path in FEEDER_PATHS if is_before_0_8 else ():
+    for path in WORLD_PATHS if is_before_0_8 else ():
         _add_module(f"paceline.{path.replace('/', '.')}", f"{path}.py")
     _add_module("paceline.sim", "sim/__init__.py")
     if find_spec(HOOKS_MODULE) is None:
