@@ -142,12 +142,13 @@ def test_password_of_a_running_resource_can_be_changed():
 
 
 @pytest.mark.parametrize("command", ["delete", "unstash"])
-def test_value_stays_on_the_nodes_for_the_stop_of_a_running_copy(command):
-    place = running("state")
-    said = place.run(command, "A", "state")
+@pytest.mark.parametrize("name", ["state", "passwd"])
+def test_value_stays_on_the_nodes_for_the_stop_of_a_running_copy(command, name):
+    place = running(name)
+    said = place.run(command, "A", name)
     assert (said.status, MARK in place.document) == (0, False)
-    assert "cibsecret -C --force delete A state" in said.err
-    assert place.kept("n2") == {"A:state": b"one"}
+    assert f"cibsecret -C --force delete A {name}" in said.err
+    assert place.kept("n2") == {f"A:{name}": b"one"}
 
 
 @pytest.mark.parametrize("line", ["sync", "set A state two"])

@@ -100,8 +100,11 @@ class _Secrets:
         self._ports = ports
         self._is_forced = is_forced
 
-    def find_use(self, instance: str, new: bytes | None = None) -> str:
-        """Return why the present value must stay, or "": an agent may need it to find its copy."""
+    def find_use(self, instance: str, new: bytes | None = None, *, restarts: bool = False) -> str:
+        """Return why the present value must stay, or "": an agent may need it to find its copy.
+
+        A resource that `restarts` is stopped with its old parameters, and that may need a password.
+        """
         resource, _, parameter = instance.partition(":")
         nodes = () if self._is_forced else Facts(self._ports, with_history=True).nodes
         users = [
@@ -115,7 +118,7 @@ class _Secrets:
         members = self._members()
         # A remote node gets the value from the member that holds its connection.
         holders = users if set(users) <= set(members) else members
-        if not may_lose_copy(self._ports.open_peers(), holders, instance, new):
+        if not (restarts or may_lose_copy(self._ports.open_peers(), holders, instance, new)):
             return ""
         return (
             f"{resource} is running on {', '.join(users)}, and its agent may not find it without "
@@ -241,7 +244,7 @@ class _Secret:
 
     def _forget(self, unconfigure: Callable[[], Said]) -> Said:
         """Take the mark out of the configuration, then the value off the nodes."""
-        use, done = self._nodes.find_use(self._instance), unconfigure()
+        use, done = self._nodes.find_use(self._instance, restarts=self._has_cib), unconfigure()
         if done.status:
             return done
         if use:
