@@ -143,7 +143,7 @@ def test_export_sets_up_a_new_database_on_empty_nodes_only_with_permission() -> 
         database.shell("worker1", "paceline service remove db")
         database.lab.shell_everywhere(f"rm -r {DATA}")
         database.shell("worker1", "pcs cluster apply /root/c.yaml")
-        wait_until_shown(database, "worker1", "pcs node attribute worker1 db-may-begin=yes")
+        wait_until_shown(database, "worker1", "node attribute worker1 db-may-begin=yes")
         database.shell("worker1", "pcs node attribute worker1 db-may-begin=yes")
         wait_until_shown(database, "worker1", "streaming;")
 
