@@ -263,6 +263,7 @@ CASES = {
     "node is lost while its fence device is disabled": Case(
         "node-lost",
         [*X_ON_NODE2, "pcs stonith disable power --force", unplug("node2"), waits(60)],
+        fix=[lambda x: x.world.devices.unplugged.discard("node2")],
         then="node-fenced",
     ),
     "partner cannot be fenced": Case(

@@ -4,6 +4,8 @@ The replicas and the commands are real, and the nodes' operating systems are in 
 database's agents there never report that they could take over, so `no-successor` is always left.
 """
 
+import os
+import shutil
 from pathlib import Path
 
 import pytest
@@ -52,6 +54,15 @@ class Shell:
 
 def writes(node: str, path: str) -> Step:
     return lambda x: (x.system(node).folder / f"root{path}").write_text("changed")
+
+
+def uploads(shell: Shell) -> None:
+    if os.geteuid() != 0:
+        pytest.skip("only root can give a file away")
+    (folder := shell.system("node1").folder / "root/srv/www/uploads").mkdir()
+    (folder / "a.png").write_text("picture")
+    for each in (folder, folder / "a.png"):
+        shutil.chown(each, "nobody")
 
 
 def patch_fails(shell: Shell) -> None:
@@ -144,6 +155,12 @@ CASES = {
     ),
     "page edited": Case(
         "files-differ", [WEB, SYNC, writes("node2", "/srv/www/index")], options=SITE
+    ),
+    "server has written a file": Case(
+        "files-written",
+        [WEB, SYNC, uploads],
+        steps=(1,),
+        options={**SITE, "site": "User nobody\nDocumentRoot /srv/www\n"},
     ),
     "sync missed": Case(
         "files-behind",
