@@ -92,20 +92,17 @@ def test_rename_gets_certificates_for_the_new_name(stopped):
     assert stopped.nodes["n2"].device_keys.endswith("arbiter signs n2 of store")
 
 
-def test_rename_that_cannot_get_certificates_needs_force_and_names_the_repair(stopped):
+def test_rename_that_cannot_get_certificates_names_the_repair(stopped):
     stopped.nodes["n1"].forget(["arbiter"])
-    assert REPAIR in stopped.refused("cluster rename store")
-    assert "cluster_name: shop" in stopped.conf()
-    status, _, err = stopped("cluster rename store --force")
+    status, _, err = stopped("cluster rename store")
     assert (status, REPAIR in err, "cluster_name: store" in stopped.conf()) == (0, True, True)
 
 
 def test_update_tries_the_new_host_and_gets_its_certificates(stopped):
     update = "quorum device update model host=other"
     stopped.nodes["other"].active[Service.QNETD] = False
-    assert "port 5403/tcp on other is closed" in stopped.refused(update)
-    stopped.nodes["other"].active[Service.QNETD] = True
-    stopped.ok(update)
+    status, _, err = stopped(update)
+    assert (status, "port 5403/tcp on other is closed" in err) == (0, True)
     assert stopped.nodes["n2"].device_keys == "authority of other; other signs n2 of shop"
 
 
@@ -114,10 +111,11 @@ def test_another_name_of_the_same_witness_needs_no_certificates(stopped):
     assert "certificates" not in stopped.ok("quorum device update model host=alias")
 
 
-def test_node_that_cannot_reach_the_witness_is_not_added(pcs):
+def test_node_that_cannot_reach_the_witness_is_added_with_a_warning(pcs):
     pcs.ok(ADD)
     pcs.nodes["arbiter"].blocks.add("other")
-    assert "other cannot connect to arbiter" in pcs.refused("cluster node add other")
+    status, _, err = pcs("cluster node add other")
+    assert (status, "other cannot connect to arbiter" in err) == (0, True)
 
 
 def test_sync_of_a_file_with_another_witness_fails_with_the_repair(pcs):

@@ -193,7 +193,7 @@ COMMANDS = (
         help="Rename the cluster on all nodes. The cluster must be stopped.",
         details="GFS2 and DLM store the cluster name on their volumes. Change it there with their "
         "own tools. With a quorum device, the nodes get certificates for the new name. If that is "
-        "not possible, the command needs --force, and 'paceline init --qdevice' afterwards.",
+        "not possible, start the cluster with 'paceline init --qdevice' afterwards.",
     ),
     Command(
         words="cluster node rename-corosync",

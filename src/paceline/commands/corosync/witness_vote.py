@@ -65,14 +65,20 @@ def find_unreached(peers: Peers, names: Sequence[str], witness: WitnessPlace) ->
     return find_closed_port(_probe(peers, names, witness), witness.host, witness.port)
 
 
-def check_port(request: Request, peers: Peers, names: Sequence[str], conf: Section) -> None:
-    """Refuse unless the nodes reach the witness of this corosync.conf; `--force` overrides that.
+def check_port(
+    request: Request, peers: Peers, names: Sequence[str], conf: Section, *, is_first: bool = False
+) -> None:
+    """Warn unless the nodes reach the witness of this corosync.conf; pcs accepts such a change.
 
+    A cluster's first witness is refused unless forced, because it takes the place of `two_node`.
     Raises ErrorsHaveOccurredError.
     """
     if (witness := find_witness(conf)) and (closed := find_unreached(peers, names, witness)):
         message = f"the quorum device could not vote: {closed.message}"
-        request.findings.error(closed.code, message, is_forceable=True, advice=closed.advice)
+        if is_first:
+            request.findings.error(closed.code, message, is_forceable=True, advice=closed.advice)
+        else:
+            request.findings.warn(closed.code, f"{message}\n{closed.advice}")
     request.findings.stop_if_errors()
 
 

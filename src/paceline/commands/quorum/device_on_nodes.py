@@ -64,6 +64,7 @@ def add_device(
     if ask_arbiter is None:
         if host := arbiter_of(conf):  # First what --force does not override.
             ask_own_arbiter(peers, host, HandleDeviceKeys(step=DeviceStep.AUTHORITY))
+        check_port(request, peers, tuple(present), conf, is_first=True)
         check_witness(request, peers, conf, present, is_name_new=True)
     bring_device(request, ports, conf, present, ask_arbiter)
     # A forced request does not wait for a witness that is known to be out of reach.
@@ -88,11 +89,10 @@ def check_witness(
     *,
     is_name_new: bool,
 ) -> None:
-    """Refuse a witness that a node does not reach, or that serves another cluster of this name.
+    """Refuse a witness that serves another cluster of this name; `--force` overrides that.
 
-    `--force` overrides that. Raises ErrorsHaveOccurredError.
+    Raises ErrorsHaveOccurredError.
     """
-    check_port(request, peers, tuple(present), conf)
     host, name, listed = arbiter_of(conf), read_cluster_name(conf), b""
     if host and is_name_new:
         with suppress(InvalidRequestError):  # That is reported when it is asked for certificates.

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 
 from paceline.commands.corosync.spreading import spread_conf
-from paceline.commands.corosync.witness_vote import find_unreached, repair_of
+from paceline.commands.corosync.witness_vote import check_port, find_unreached, repair_of
 from paceline.commands.peers.members import read_cluster_conf
 from paceline.commands.quorum.device_on_nodes import (
     ask_own_arbiter,
@@ -46,7 +46,7 @@ def spread_to_witness(
 ) -> None:
     """Change corosync.conf of a stopped cluster, so that the witness will vote at the next start.
 
-    If it would not, that is refused unless forced. Raises InvalidRequestError.
+    If it would not, a warning names the repair. Raises InvalidRequestError.
     """
     old, new = find_witness(read_cluster_conf(ports)), find_witness(conf)
     if new is None or new == old:
@@ -56,6 +56,7 @@ def spread_to_witness(
 
     def check(present: Mapping[str, NodeFacts]) -> None:
         nonlocal renews
+        check_port(request, peers, tuple(present), conf)
         check_witness(request, peers, conf, present, is_name_new=renews)
         renews = renews and _can_sign(request, ports, conf, new)
 
@@ -125,18 +126,15 @@ def _needs_certificates(ports: Ports, old: WitnessPlace | None, new: WitnessPlac
 
 
 def _can_sign(request: Request, ports: Ports, conf: Section, new: WitnessPlace) -> bool:
-    """Say whether the witness can be asked for certificates. If not, refuse unless forced."""
+    """Say whether the witness can be asked for certificates. If not, warn."""
     try:
         ask_own_arbiter(ports.open_peers(), new.host, HandleDeviceKeys(step=DeviceStep.AUTHORITY))
     except InvalidRequestError as problem:
-        request.findings.error(
+        request.findings.warn(
             "device-not-voting",
-            f"the quorum device needs certificates from {new.host} for the cluster "
-            f"'{new.cluster}', and this command cannot get them: {problem.reports[0].message}",
-            is_forceable=True,
-            advice=f"  if it has Paceline, first run:  pcs host auth {new.host}\n"
-            f"  after --force, start the cluster with this, which gets them:  {repair_of(conf)}",
+            f"{new.host} will not vote without certificates for the cluster '{new.cluster}', and "
+            f"this command cannot get them: {problem.reports[0].message}\n"
+            f"  to get them, and start the cluster:  {repair_of(conf)}",
         )
-        request.findings.stop_if_errors()
         return False
     return True
