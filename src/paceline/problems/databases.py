@@ -175,7 +175,7 @@ def _without_data(database: Database) -> list[Remedy]:
             command=f"pcs resource disable {database.top} --wait",
         ),
         Remedy(
-            text=f"Begin anew with what {first} has in that directory, or with a new database",
+            text=f"Start over with what {first} has in that directory, or with a new database",
             command=f"pcs node attribute {first} {name}-{MAY_BEGIN}=yes",
             warning="Clients get that database, even if it is empty.",
         ),

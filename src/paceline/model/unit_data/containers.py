@@ -238,4 +238,4 @@ def _parse_volume(text: str) -> Mount:
 
 
 def _in_memory(text: str) -> Mount:
-    return Mount(source="", target=text.partition(":")[0], is_writable=False)
+    return Mount(source="", target=text.split(":")[0], is_writable=False)

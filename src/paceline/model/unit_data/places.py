@@ -98,7 +98,7 @@ def declared_places(settings: UnitSettings) -> Iterator[Place]:
         for top in ("/var/lib", "/var/lib/private"):  # The second is for DynamicUser.
             yield Place(path=normpath(f"{top}/{name}"), is_for_data=True, is_declared=True)
     for word in (*settings.words("ReadWritePaths"), *settings.words("BindPaths")):
-        yield from _place(word.lstrip("-+").partition(":")[0], is_declared=True)
+        yield from _place(word.lstrip("-+").split(":")[0], is_declared=True)
 
 
 def default_places(unit: str, user: str, home: str) -> Iterator[Place]:

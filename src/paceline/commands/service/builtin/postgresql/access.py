@@ -44,7 +44,7 @@ def check_without_tls(job: Job, rules: Sequence[Rule]) -> None:
         job.error(
             "opens-database",
             f"replication needs TLS, and with it the {rule.kind} rule in {rule.place} on "
-            f"{job.answers['from']} would let in clients that cannot log in now",
+            f"{job.answers['from']} would admit clients that cannot log in now",
             "Remove that rule, or turn ssl on yourself first.",
         )
 

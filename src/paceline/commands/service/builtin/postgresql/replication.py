@@ -279,7 +279,7 @@ def _warnings(name: str, replication: Replication) -> list[str]:
         first = database.parameters.get("initial_primary")
         return [
             "No node has the database. Stop the service, restore its data directory from a backup",
-            f"  on one node, and start it. To begin anew with what {first} has, even an empty one:",
+            f"  on one node, and start it. To start over with what {first} has, even an empty one:",
             f"  pcs node attribute {first} {name}-{MAY_BEGIN}=yes",
         ]
     if database.do_commits_wait:

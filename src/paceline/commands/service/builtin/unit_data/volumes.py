@@ -87,7 +87,7 @@ class Engine:
             return self._of_containers(engine, listed.out.split())
         if call.verb is Verb.START:
             return self._of_containers(engine, operands_of(words))
-        others = [x.partition(":")[0] for x in values_of(words, "--volumes-from") if ":ro" not in x]
+        others = [x.split(":")[0] for x in values_of(words, "--volumes-from") if ":ro" not in x]
         given = [*run_mounts(words), *self._of_containers(engine, others)]
         return self._with_image(engine, operands_of(words), given)
 
