@@ -21,7 +21,7 @@ from regress_releases import CHECKOUT, CannotRunError, Release
 
 from paceline.lab.upgrade.history import RELEASES, HistoryError, unpack
 from paceline.sim.options import read_seeds
-from paceline.sim.pair.comparing import Regression, find_regression, find_worse_harms
+from paceline.sim.pair.comparing import MARGIN_S, Regression, find_regression, find_worse_harms
 from paceline.sim.pair.drawing import draw_history
 from paceline.sim.pair.history import History
 from paceline.sim.pair.judge import FORBIDDEN, Harm, Harms
@@ -151,7 +151,8 @@ def _print_totals(both: Comparison, harms: Sequence[tuple[Harms, Harms]]) -> Non
     print(f"\n{'':{width}}  {both.new.name:>14}  {both.old.name:>14}")
     for harm in Harm:
         new, old = (sum(each[side][harm] for each in harms) for side in (0, 1))
-        print(f"{harm:{width}}  {new:14,}  {old:14,}{'  worse' if new > old else ''}")
+        is_worse = new > old + MARGIN_S * harm.is_time  # Times are rounded.
+        print(f"{harm:{width}}  {new:14,}  {old:14,}{'  worse' if is_worse else ''}")
 
 
 def _print_regressions(both: Comparison, regressions: Mapping[int, Regression]) -> None:
