@@ -20,6 +20,7 @@ from paceline.model.resource_tree import own_meta, primitives_in
 from paceline.ports.host_calls import DiskState, HostInspected, InspectHost, PathKind
 
 MOUNTED = "disk-mounted"
+_LIST_DISKS = "To list the disks, run on {}: lsblk --fs"
 _FSTAB = "/etc/fstab"
 
 
@@ -132,9 +133,9 @@ def examine_mount(job: Job, node: str, mount: Mount, *, is_standby: bool) -> Hos
     check_fstab(job, node, mount, host)
     if not mount.is_always_there:
         return host
-    disk, advice = host.disks.get(device), f"To list the disks, run on {node}: lsblk --fs"
+    disk = host.disks.get(device)
     if device not in host.paths:
-        job.error("no-disk", f"the disk {device} is missing on {node}", advice)
+        _report_missing(job, node, device)
     elif disk and not disk.problem and mount.uuid not in ("", disk.uuid):
         what = f"the file system {disk.uuid}" if disk.uuid else disk.content or "nothing"
         job.error(
@@ -142,7 +143,7 @@ def examine_mount(job: Job, node: str, mount: Mount, *, is_standby: bool) -> Hos
             f"{device} on {node} is not the service's disk: it holds {what}, and not {mount.uuid}\n"
             f"  If you have replaced the file system on all nodes: "
             f"pcs resource meta {mount.resource} {FILE_SYSTEM}=",
-            advice,
+            _LIST_DISKS.format(node),
         )
     elif is_standby or disk is None or disk.problem:
         check_disk_is_free(job, node, device, disk)
@@ -151,7 +152,15 @@ def examine_mount(job: Job, node: str, mount: Mount, *, is_standby: bool) -> Hos
 
 def examine_mounted(job: Job, node: str, mount: Mount) -> None:
     """Examine the active node. Its disk is not read: if that hangs, the service must still move."""
-    check_fstab(job, node, mount, job.hosts.inspect((node,), InspectHost(files=(_FSTAB,)))[node])
+    paths = (mount.device,) if mount.is_always_there else ()
+    host = job.hosts.inspect((node,), InspectHost(files=(_FSTAB,), paths=paths))[node]
+    check_fstab(job, node, mount, host)
+    if paths and mount.device not in host.paths:
+        _report_missing(job, node, mount.device)
+
+
+def _report_missing(job: Job, node: str, device: str) -> None:
+    job.error("no-disk", f"the disk {device} is missing on {node}", _LIST_DISKS.format(node))
 
 
 def with_uuid(job: Job, mount: Mount, view: StatusView) -> Mount:
