@@ -139,7 +139,7 @@ def test_agents_defaults_are_added_unless_the_description_is_exact() -> None:
         ("constraints: [{location: A, node: n}]", "constraints: 1: 'score' is missing"),
         ("constraints: {location: A}", "constraints: expected a list"),
         ("commands: ['pcs \"x']", "commands: 1: No closing quotation"),
-        ("format: 2", "format must be 1"),
+        ("format: 3", "format must be 1 or 2"),
         ("exact: maybe", "exact must be yes or no"),
         ("groups: [", "line "),
         ("[" * 40, "nested more than 16 levels deep"),
