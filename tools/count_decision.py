@@ -18,7 +18,7 @@ PLACING = {
     "commands/service": "own_answers",
     "scheduler/state": "stateless warm_servers working_addresses",
     "scheduler/transition": "successors warm_moves",
-    "replica/member": "stateless/* announcer",
+    "replica/member": "stateless/* operations/announcer",
     "model": "stateless gateways",
     "adapters/host": "neighbors places known_hosts uplinks client_network address_probes replies"
     " connections segment",

@@ -25,7 +25,7 @@ from paceline.display.status.health import health_of
 from paceline.foresight.design.software import needs_of
 from paceline.ports.cib_store import CibSnapshot
 from paceline.problems.finder import find_problems, known_from
-from paceline.replica.member.copy_limits import read_limits
+from paceline.replica.member.planning.copy_limits import read_limits
 from paceline.replica.member.settings import read_settings
 from paceline.replica.packed_plans import pack_plan
 from paceline.scheduler import schedule

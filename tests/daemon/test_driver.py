@@ -29,7 +29,7 @@ from paceline.replica.events import (
     Submitted,
     TimerFired,
 )
-from paceline.replica.member.announcer import TEST_PREFIX
+from paceline.replica.member.operations.announcer import TEST_PREFIX
 from paceline.replica.requests import ForgetNode, Outcome, RequestAnswer
 
 

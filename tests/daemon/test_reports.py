@@ -24,7 +24,7 @@ from paceline.daemon import reports
 from paceline.daemon.reports import REPEAT_MS, Reporter, ReportExchange
 from paceline.model.health.node_report import MIB, REPORT_ATTRIBUTE, DeadInterface, NodeReport
 from paceline.replica.identity import Identity
-from paceline.replica.member.status import SharedReports
+from paceline.replica.member.reporting.status import SharedReports
 
 NODES = ("n1", "n2")
 

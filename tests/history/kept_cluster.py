@@ -28,7 +28,7 @@ from paceline.ports.cib_store import CibSnapshot, PushOutcome, VersionMovedError
 from paceline.ports.daemon import Daemon
 from paceline.replica import Replica
 from paceline.replica.events import Event
-from paceline.replica.member.history_feed import Sight
+from paceline.replica.member.reporting.history_feed import Sight
 from paceline.replica.requests import Configure, FenceNode
 from paceline.scheduler import schedule
 

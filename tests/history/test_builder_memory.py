@@ -10,7 +10,7 @@ from paceline.adapters.history.reader import HistoryFileReader
 from paceline.adapters.history.writer import HistoryFileWriter
 from paceline.history.builder import HistoryBuilder
 from paceline.model.status import ClusterStatus, FencingRecord
-from paceline.replica.member.history_feed import Glance, Outline
+from paceline.replica.member.reporting.history_feed import Glance, Outline
 
 RECORD = FencingRecord(
     target="node3", action="reboot", executor="node1", origin="node1", client="pcs", state="done"

@@ -6,7 +6,7 @@ from paceline.cib.parse.document import read_configuration
 from paceline.model.snapshot import Snapshot
 from paceline.model.stateless import find_needing_fencing
 from paceline.model.status import ClusterStatus
-from paceline.replica.member.copy_limits import read_limits
+from paceline.replica.member.planning.copy_limits import read_limits
 from paceline.scheduler.reading import read_state
 
 SERVER = '<primitive id="w" class="systemd" type="nginx"/>'

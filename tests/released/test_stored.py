@@ -23,7 +23,7 @@ from paceline.adapters.storage.checkpoints import KeptCheckpoints
 from paceline.adapters.storage.cib_mirror import check_cib_files, read_cib_copy
 from paceline.adapters.storage.journal import JournalFile
 from paceline.cib.xml_text import parse_text
-from paceline.replica.member.recovery import recover
+from paceline.replica.member.storage.recovery import recover
 
 HERE = Path(__file__).parent
 RELEASES = sorted(path.parent for path in HERE.glob("*/samples.jsonl"))

@@ -28,9 +28,9 @@ from paceline.replica.log.happenings import Garbled, Refused
 from paceline.replica.log.history_rows import entry_id_of
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import State
-from paceline.replica.member.results import report_result
+from paceline.replica.member.operations.results import report_result
+from paceline.replica.member.reporting.status import read_status
 from paceline.replica.member.settings import read_settings
-from paceline.replica.member.status import read_status
 from paceline.replica.packed_plans import pack_plan
 from paceline.replica.remote.messages import CONNECTION_AGENT, Hold
 

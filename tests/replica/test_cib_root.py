@@ -4,7 +4,7 @@ import pytest
 
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.model.status import ChangeOrigin
-from paceline.replica.member.cib_root import EMPTY_CIB, EpochError, bootstrap, stamp
+from paceline.replica.member.requests.cib_root import EMPTY_CIB, EpochError, bootstrap, stamp
 
 ORIGIN = ChangeOrigin(time_ms=1_627_343_776_000, user="root", client="cibadmin", node="worker1")
 

@@ -5,7 +5,7 @@ import re
 from replica_bus import Bus, Node
 from replica_stories import ORIGIN, started
 
-from paceline.replica.member.cib_root import EMPTY_CIB
+from paceline.replica.member.requests.cib_root import EMPTY_CIB
 from paceline.replica.requests import Configure, Outcome
 
 

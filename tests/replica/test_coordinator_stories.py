@@ -20,7 +20,7 @@ from paceline.replica.log.entries import (
     SeenDeadline,
     encode_entry,
 )
-from paceline.replica.member.coordination import CLOSING_MS_MAX, COMPUTE_AGAIN_MAX
+from paceline.replica.member.planning.coordination import CLOSING_MS_MAX, COMPUTE_AGAIN_MAX
 from paceline.replica.member.settings import read_settings
 from paceline.replica.packed_plans import pack_plan
 from paceline.replica.requests import Outcome, SetAttributes, Shutdown
@@ -110,7 +110,7 @@ def test_plan_that_the_log_refuses_is_computed_again():
 
 
 def test_planning_pauses_with_one_warning_when_plan_follows_plan(monkeypatch):
-    monkeypatch.setattr("paceline.replica.member.coordination.PLANS_MAX", 5)
+    monkeypatch.setattr("paceline.replica.member.planning.coordination.PLANS_MAX", 5)
     bus = Script()
     for _ in range(8):
         bus.replan()

@@ -13,8 +13,8 @@ from paceline.replica.log.journal_records import (
     encode_record,
 )
 from paceline.replica.log.tables import NodeRow, Presence
-from paceline.replica.member.journal import CHECKPOINT_RECORDS, JournalKeeper
-from paceline.replica.member.recovery import recover
+from paceline.replica.member.storage.journal import CHECKPOINT_RECORDS, JournalKeeper
+from paceline.replica.member.storage.recovery import recover
 
 VOTES = tuple((NodeId(number), 1) for number in (1, 2, 3))
 

@@ -14,8 +14,8 @@ from paceline.daemon.stored_attributes import with_stored
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.replica.events import Departure, JournalWritten, NodesConfigured
 from paceline.replica.identity import CibCopy
-from paceline.replica.member.journal import CHECKPOINT_RECORDS, RETRY_MS
-from paceline.replica.member.pending_requests import DISKS_WAIT_MS, REQUEST_WAIT_MS
+from paceline.replica.member.requests.pending_requests import DISKS_WAIT_MS, REQUEST_WAIT_MS
+from paceline.replica.member.storage.journal import CHECKPOINT_RECORDS, RETRY_MS
 from paceline.replica.requests import Configure, ConfirmOff, Outcome, Shutdown
 
 

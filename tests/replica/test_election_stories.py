@@ -6,7 +6,7 @@ from replica_stories import ORIGIN, configure, options, started
 
 from paceline.daemon.stored_attributes import with_stored
 from paceline.model.identifiers import NodeName
-from paceline.replica.member.cib_root import node_attributes
+from paceline.replica.member.requests.cib_root import node_attributes
 from paceline.replica.requests import Configure, ConfirmOff, Outcome
 
 pytestmark = pytest.mark.safety("0.8.0")

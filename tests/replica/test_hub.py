@@ -18,8 +18,8 @@ from paceline.replica.events import (
 )
 from paceline.replica.identity import Identity, Stored
 from paceline.replica.log.happenings import Happening
-from paceline.replica.member.membership import SETTLE_MS
 from paceline.replica.member.outlet import Turn
+from paceline.replica.member.views.membership import SETTLE_MS
 from paceline.replica.steps import Steps
 from paceline.scheduler import schedule
 from paceline.scheduler.explain.explanation import explain

@@ -8,7 +8,7 @@ from replica_ledger import history_row
 from paceline.model.status import Reach
 from paceline.replica.identity import Identity
 from paceline.replica.log.tables import RemoteRow, State
-from paceline.replica.member.inherited_failures import InheritedFailures
+from paceline.replica.member.storage.inherited_failures import InheritedFailures
 from paceline.replica.remote.messages import Hold
 
 FAILURE = history_row("monitor", interval_ms=9000, call_id=2, rc=7, entry_id="A_last_failure_0")

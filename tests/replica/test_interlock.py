@@ -16,7 +16,7 @@ from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
 from paceline.problems.finder import find_problems, known_from
 from paceline.replica.log.interlock import Allowance, Limits, allows_takeover, find_refusal
-from paceline.replica.member.copy_limits import read_limits
+from paceline.replica.member.planning.copy_limits import read_limits
 from paceline.replica.requests import ClearHistory
 
 SVC = Agent(agent_class="ocf", provider="heartbeat", agent_type="Svc")

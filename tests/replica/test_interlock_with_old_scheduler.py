@@ -96,5 +96,7 @@ def test_the_interlock_prevents_the_second_copy(story, old_scheduler):
 @pytest.mark.parametrize("story", [blocked_demotion, removed_lost_node, circle_of_sets])
 def test_without_limits_there_is_a_second_copy(story, old_scheduler, monkeypatch):
     unlimited = Limits(default=Allowance(copies=None, promoted=100))
-    monkeypatch.setattr("paceline.replica.member.copy_limits.read_limits", lambda _: unlimited)
+    monkeypatch.setattr(
+        "paceline.replica.member.planning.copy_limits.read_limits", lambda _: unlimited
+    )
     assert story(Cluster(), old_scheduler) == 2

@@ -7,7 +7,7 @@ from replica_stories import started
 
 from paceline.model.identifiers import NodeId
 from paceline.replica.events import MemberAddress
-from paceline.replica.member.liveness import DIGESTS_MAX, HEARTBEAT_MS, SILENT_MS, Liveness
+from paceline.replica.member.views.liveness import DIGESTS_MAX, HEARTBEAT_MS, SILENT_MS, Liveness
 from paceline.replica.requests import Shutdown
 
 A, B, C = (MemberAddress(NodeId(number), 10) for number in (1, 2, 3))

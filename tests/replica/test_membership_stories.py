@@ -29,11 +29,16 @@ from paceline.replica.log.entries import (
     Vouched,
     encode_entry,
 )
-from paceline.replica.member.answering import DURABLE_POLL_MS
-from paceline.replica.member.history_feed import ActionsSeen, FlightsSeen, Glance, RowsSeen
-from paceline.replica.member.liveness import HEARTBEAT_MS
-from paceline.replica.member.membership import STALL_MS_MIN
-from paceline.replica.member.pending_requests import DISKS_WAIT_MS, REQUEST_WAIT_MS
+from paceline.replica.member.reporting.history_feed import (
+    ActionsSeen,
+    FlightsSeen,
+    Glance,
+    RowsSeen,
+)
+from paceline.replica.member.requests.answering import DURABLE_POLL_MS
+from paceline.replica.member.requests.pending_requests import DISKS_WAIT_MS, REQUEST_WAIT_MS
+from paceline.replica.member.views.liveness import HEARTBEAT_MS
+from paceline.replica.member.views.membership import STALL_MS_MIN
 from paceline.replica.requests import (
     SURVIVORS_ONLY,
     ClearHistory,
@@ -241,7 +246,7 @@ def test_requests_without_a_view_are_refused_each_after_its_own_wait():
 
 
 def test_request_is_refused_at_once_when_too_many_wait(monkeypatch):
-    monkeypatch.setattr("paceline.replica.member.pending_requests.REQUESTS_MAX", 1)
+    monkeypatch.setattr("paceline.replica.member.requests.pending_requests.REQUESTS_MAX", 1)
     bus = without_view()
     assert bus.request(SET) is None
     assert bus.request(SET).code == "busy"

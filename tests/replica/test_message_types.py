@@ -7,7 +7,7 @@ import pytest
 
 from paceline.replica import effects, events, identity, requests
 from paceline.replica.log import entries, happenings, journal_records, tables
-from paceline.replica.member import history_feed as witness
+from paceline.replica.member.reporting import history_feed as witness
 from paceline.replica.remote import messages
 
 

@@ -11,7 +11,7 @@ from paceline.model.plan import PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.replica.log.entries import Flight, Reported
 from paceline.replica.log.history_rows import counted, pending_row
-from paceline.replica.member.results import report_result
+from paceline.replica.member.operations.results import report_result
 
 
 def flight_of(planned: PlannedAction) -> Flight:

@@ -1,7 +1,7 @@
 """Requests that wait."""
 
 from paceline.model.identifiers import NodeName, RequestId
-from paceline.replica.member.pending_requests import REQUEST_WAIT_MS, PendingRequests
+from paceline.replica.member.requests.pending_requests import REQUEST_WAIT_MS, PendingRequests
 from paceline.replica.requests import FenceNode
 
 

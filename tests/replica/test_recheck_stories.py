@@ -5,7 +5,7 @@ from replica_stories import started
 
 from paceline.model.plan import Plan
 from paceline.model.status import ClusterStatus
-from paceline.replica.member.liveness import HEARTBEAT_MS
+from paceline.replica.member.views.liveness import HEARTBEAT_MS
 
 LATER_MS = WALL_MS + 600_000
 

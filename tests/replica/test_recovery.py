@@ -19,9 +19,9 @@ from paceline.replica.log.journal_records import (
     restore,
 )
 from paceline.replica.log.tables import State
-from paceline.replica.member.cib_root import bootstrap, stamp
-from paceline.replica.member.journal import SUPERSEDED_MAX, JournalKeeper
-from paceline.replica.member.recovery import recover
+from paceline.replica.member.requests.cib_root import bootstrap, stamp
+from paceline.replica.member.storage.journal import SUPERSEDED_MAX, JournalKeeper
+from paceline.replica.member.storage.recovery import recover
 
 STATE = DurableState(
     lineage=Lineage(epoch=2), promised=2, version="2.0.view", configuration=b"<cib/>"
@@ -93,7 +93,7 @@ def test_checkpoints_come_by_the_number_or_the_size_of_the_records_since_the_las
 
     assert checkpoints(140) == [65, 130]
     monkeypatch.setattr(
-        "paceline.replica.member.journal.CHECKPOINT_BYTES", 2 * len(encode_record(STATE))
+        "paceline.replica.member.storage.journal.CHECKPOINT_BYTES", 2 * len(encode_record(STATE))
     )
     assert checkpoints(7) == [3, 6]
 

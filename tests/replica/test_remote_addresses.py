@@ -2,7 +2,7 @@
 
 from paceline.model.activation import Machine
 from paceline.replica.log.tables import RemoteRow, State
-from paceline.replica.member.remote_addresses import RemoteAddresses
+from paceline.replica.member.remotes.remote_addresses import RemoteAddresses
 
 REMOTE = '<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>'
 GUEST = """<primitive id="vm" class="ocf" provider="heartbeat" type="Dummy">

@@ -6,7 +6,7 @@ from paceline.model.identifiers import ActionId, NodeName, OperationId, Resource
 from paceline.model.operation import Operation
 from paceline.model.plan import ActionKind, Agent, PlannedAction
 from paceline.model.status import OperationOutcome
-from paceline.replica.member.remote_results import is_plausible
+from paceline.replica.member.remotes.remote_results import is_plausible
 from paceline.replica.remote.messages import Deed, plain_result
 
 

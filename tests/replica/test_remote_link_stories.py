@@ -12,8 +12,8 @@ from paceline.model.operation import Operation
 from paceline.model.status import OperationOutcome, Reach
 from paceline.replica.events import LineClosed, LineHeard
 from paceline.replica.log.entries import Hello, Results
-from paceline.replica.member.remote_links import TOO_OLD
-from paceline.replica.member.remote_results import NUMBER_MAX, is_plausible, sanitize_result
+from paceline.replica.member.remotes.remote_links import TOO_OLD
+from paceline.replica.member.remotes.remote_results import NUMBER_MAX, is_plausible, sanitize_result
 from paceline.replica.remote.messages import (
     CONNECTION_AGENT,
     Cancel,

@@ -18,9 +18,9 @@ from paceline.replica.log.descendants import find_descendant
 from paceline.replica.log.entries import Unedited
 from paceline.replica.log.interlock import Limits
 from paceline.replica.log.kept_failures import rows_to_keep
-from paceline.replica.member.needed_votes import find_need_for_vote
-from paceline.replica.member.presumed import with_presumed_rows
-from paceline.replica.member.side_by_side import find_new_neighbours
+from paceline.replica.member.planning.side_by_side import find_new_neighbours
+from paceline.replica.member.reporting.presumed import with_presumed_rows
+from paceline.replica.member.shutdown.needed_votes import find_need_for_vote
 from paceline.replica.requests import ConfirmOff
 
 FAILURE = history_row(

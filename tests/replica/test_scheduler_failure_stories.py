@@ -5,7 +5,7 @@ from replica_stories import started
 
 from paceline.model.plan import Plan
 from paceline.model.status import ClusterStatus
-from paceline.replica.member.coordination import RETRY_MS_MAX
+from paceline.replica.member.planning.coordination import RETRY_MS_MAX
 
 MINUTE_MS = 60_000
 

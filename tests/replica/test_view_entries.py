@@ -48,7 +48,7 @@ from paceline.replica.log.tables import (
     decode_photograph,
     encode_photograph,
 )
-from paceline.replica.member.local_word import CorosyncCallbacks
+from paceline.replica.member.views.local_word import CorosyncCallbacks
 
 ALL = tuple(IDS)
 MEMBERS = tuple(map(address, ALL))

@@ -13,7 +13,7 @@ from paceline.replica.events import (
 )
 from paceline.replica.log.entries import Hello, Lineage, Suspect, Vouched
 from paceline.replica.log.views import Hellos
-from paceline.replica.member.local_word import CorosyncCallbacks
+from paceline.replica.member.views.local_word import CorosyncCallbacks
 
 A, B, C = (MemberAddress(NodeId(number), 10) for number in (1, 2, 3))
 

@@ -33,7 +33,7 @@ def test_start_that_waits_for_its_probe_does_not_displace_the_holder_when_a_cut_
 def test_judge_notices_a_lone_node_that_waits_for_quorum(monkeypatch):
     seed = "1 --quorum-device none"
     assert violations(seed, LONE_BOOT) == set()
-    monkeypatch.setattr("paceline.replica.member.status.is_pair", lambda *_: False)
+    monkeypatch.setattr("paceline.replica.member.reporting.status.is_pair", lambda *_: False)
     assert violations(seed, LONE_BOOT) == {"A5"}
 
 

@@ -58,7 +58,7 @@ from paceline.model.values.json import JsonRecord
 from paceline.problems.finder import find_problems, known_from
 from paceline.problems.known import Known
 from paceline.problems.services import find_left_on
-from paceline.replica.member.presumed import with_presumed_rows
+from paceline.replica.member.reporting.presumed import with_presumed_rows
 from paceline.scheduler.explain.explanation import explain_all, score_tables
 from paceline.services.failover.rule import find_failover_rules
 from paceline.services.preference import read_preferences

@@ -81,7 +81,7 @@ from paceline.ports.daemon_protocol import (
 )
 from paceline.replica.driven import DrivenReplica
 from paceline.replica.identity import Identity
-from paceline.replica.member.pending_requests import wants_durable
+from paceline.replica.member.requests.pending_requests import wants_durable
 from paceline.replica.requests import (
     SURVIVORS_ONLY,
     ClearHistory,

@@ -73,7 +73,7 @@ from paceline.replica.events import (
     Submitted,
     TimerFired,
 )
-from paceline.replica.member.announcer import TEST_PREFIX
+from paceline.replica.member.operations.announcer import TEST_PREFIX
 from paceline.replica.requests import Outcome, Request, RequestAnswer
 
 INBOX_MAX = 200_000

@@ -74,7 +74,7 @@ class EngineRestarter:
                 self._is_lost.clear()
 
     def reconnect_device(self) -> None:
-        """Restart the quorum device's client in the background (`replica.member.unused_vote`)."""
+        """Restart the quorum device's client in the background (`member.views.unused_vote`)."""
         if self._reconnecting is None or self._reconnecting.done():
             self._reconnecting = asyncio.ensure_future(self._restart_device())
 

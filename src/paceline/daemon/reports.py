@@ -22,7 +22,7 @@ from paceline.model.identifiers import RequestId
 from paceline.model.values.stored_json import parse_stored
 from paceline.ports.clock import Clock
 from paceline.replica.identity import Identity
-from paceline.replica.member.status import SharedReports
+from paceline.replica.member.reporting.status import SharedReports
 from paceline.replica.requests import SetAttributes
 from paceline.services.failover.marks import find_unattended_marks
 

@@ -1,4 +1,4 @@
-"""Build the cluster's history from the changes that `replica.member.history_feed` reports.
+"""Build the cluster's history from the changes that `member.reporting.history_feed` reports.
 
 There is no I/O here; `adapters.history` runs it in a worker process and stores the result (ADR
 0018). Begin with `builder`, which takes the changes and returns what to store.

@@ -56,7 +56,13 @@ from paceline.model.status import (
 from paceline.replica.log.entries import Flight
 from paceline.replica.log.history_rows import entry_id_of
 from paceline.replica.member.fencing.summary import devices_ms
-from paceline.replica.member.history_feed import ActionsSeen, FlightsSeen, Glance, RowsSeen, Sight
+from paceline.replica.member.reporting.history_feed import (
+    ActionsSeen,
+    FlightsSeen,
+    Glance,
+    RowsSeen,
+    Sight,
+)
 
 RUNS_KEPT = 5
 """Measured times of one task: their median passes over two odd ones, and soon follows a change."""

@@ -10,7 +10,7 @@ from paceline.model.identifiers import NodeName
 from paceline.model.status import ClusterStatus, HistoryEntry, NodeStatus, Reach
 from paceline.replica.log.entries import Flight
 from paceline.replica.log.history_rows import pending_row
-from paceline.replica.member.history_feed import FlightsSeen, Outline, Records, RowsSeen
+from paceline.replica.member.reporting.history_feed import FlightsSeen, Outline, Records, RowsSeen
 
 RowKey = tuple[NodeName, str, str]
 """Node, resource, entry id."""

@@ -5,9 +5,9 @@ runs, and ends only with a proof that the copy has stopped. So a failed or kille
 ends one. docs/internals/protocol.md explains why this keeps a resource from running twice.
 
 Records are kept in three places, which all follow these rules: the replicated table
-(`log.apply_activations`), a member's own list (`member.own_activations`), and the node's files in
-/run (`adapters.executor.started`). Throughout, `known` is the existing record of the action's
-resource on its node, if there is one.
+(`log.apply_activations`), a member's own list (`member.operations.own_activations`), and the node's
+files in /run (`adapters.executor.started`). Throughout, `known` is the existing record of the
+action's resource on its node, if there is one.
 """
 
 from collections.abc import Container

@@ -55,9 +55,9 @@ class KeepCib(Struct, frozen=True, gc=False, kw_only=True):
 class KeepStanding(Struct, frozen=True, gc=False, kw_only=True):
     """Store until the next reboot whether this node's journal is current.
 
-    No acknowledged change can have bypassed a current journal (`member.disk`). `promised` is the
-    epoch that the journal had promised by then. Both must be stored before any later effect. The
-    next daemon of this boot gets them as `Stored.was_current` and `Stored.promised`, and
+    No acknowledged change can have bypassed a current journal (`member.storage.disk`). `promised`
+    is the epoch that the journal had promised by then. Both must be stored before any later effect.
+    The next daemon of this boot gets them as `Stored.was_current` and `Stored.promised`, and
     `connection` as `Stored.connection`.
     """
 
@@ -65,7 +65,7 @@ class KeepStanding(Struct, frozen=True, gc=False, kw_only=True):
     promised: int = 0
     connection: str = ""
     """The last connection to the quorum device that is known to have begun before this node last
-    heard from the others (`member.device_connection`)."""
+    heard from the others (`member.views.device_connection`)."""
 
 
 class KeepVolatile(Struct, frozen=True, gc=False, kw_only=True):

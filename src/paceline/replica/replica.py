@@ -62,35 +62,25 @@ from paceline.replica.log.log import Log
 from paceline.replica.log.tables import State
 from paceline.replica.log.views import holds_votes
 from paceline.replica.log.volatile_state import restore_volatile
-from paceline.replica.member.announcer import TEST_PREFIX, Announcer
-from paceline.replica.member.answering import Answering
-from paceline.replica.member.cib_root import EMPTY_CIB
-from paceline.replica.member.coordinator import Coordinator
-from paceline.replica.member.disk import Disk
-from paceline.replica.member.execution import Execution
 from paceline.replica.member.fencing.emptiness import Emptiness
 from paceline.replica.member.fencing.orders import FenceOrders
 from paceline.replica.member.fencing.self_fencing import SelfFencing
 from paceline.replica.member.fencing.timing import find_active_addresses
 from paceline.replica.member.fencing.watchdog import OwnWatchdog
 from paceline.replica.member.fencing.watchdog_fencing import find_watchdog
-from paceline.replica.member.history_feed import Witness
-from paceline.replica.member.inherited_failures import InheritedFailures
-from paceline.replica.member.leaving import Leaving
-from paceline.replica.member.liveness import Liveness
-from paceline.replica.member.membership import Membership
-from paceline.replica.member.needed_votes import is_losing_quorum
-from paceline.replica.member.node_waits import NodeWaits
-from paceline.replica.member.notes import Notes
+from paceline.replica.member.operations.announcer import TEST_PREFIX, Announcer
+from paceline.replica.member.operations.execution import Execution
 from paceline.replica.member.outlet import Outlet, Turn
-from paceline.replica.member.planned_restarts import PlannedRestarts, holds_votes_after_restarts
-from paceline.replica.member.presumed import as_connected, with_presumed_rows
-from paceline.replica.member.progress import ProgressWatch
-from paceline.replica.member.recovery import recover
-from paceline.replica.member.settings import SettingsReader
-from paceline.replica.member.stateless.lifetimes import Lifetimes
-from paceline.replica.member.stateless.successor import Successor
-from paceline.replica.member.status import (
+from paceline.replica.member.planning.coordinator import Coordinator
+from paceline.replica.member.reporting.history_feed import Witness
+from paceline.replica.member.reporting.notes import Notes
+from paceline.replica.member.reporting.planned_restarts import (
+    PlannedRestarts,
+    holds_votes_after_restarts,
+)
+from paceline.replica.member.reporting.presumed import as_connected, with_presumed_rows
+from paceline.replica.member.reporting.progress import ProgressWatch
+from paceline.replica.member.reporting.status import (
     RowsOf,
     SharedReports,
     read_internals,
@@ -98,8 +88,21 @@ from paceline.replica.member.status import (
     read_status,
     with_private_attributes,
 )
-from paceline.replica.member.unused_vote import UnusedVote
-from paceline.replica.member.volatile_keeper import VolatileKeeper
+from paceline.replica.member.requests.answering import Answering
+from paceline.replica.member.requests.cib_root import EMPTY_CIB
+from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.shutdown.leaving import Leaving
+from paceline.replica.member.shutdown.needed_votes import is_losing_quorum
+from paceline.replica.member.stateless.lifetimes import Lifetimes
+from paceline.replica.member.stateless.successor import Successor
+from paceline.replica.member.storage.disk import Disk
+from paceline.replica.member.storage.inherited_failures import InheritedFailures
+from paceline.replica.member.storage.recovery import recover
+from paceline.replica.member.storage.volatile_keeper import VolatileKeeper
+from paceline.replica.member.views.liveness import Liveness
+from paceline.replica.member.views.membership import Membership
+from paceline.replica.member.views.node_waits import NodeWaits
+from paceline.replica.member.views.unused_vote import UnusedVote
 from paceline.replica.requests import Shutdown
 from paceline.replica.steps import Steps
 

@@ -16,7 +16,7 @@ from paceline.foresight.failover import foresee_failovers
 from paceline.model.corosync.votes import Votes
 from paceline.model.service.check_result import RESULT_PREFIX, CheckResult
 from paceline.model.service.readiness import READINESS_PREFIX, Readiness
-from paceline.replica.member.copy_limits import read_limits
+from paceline.replica.member.planning.copy_limits import read_limits
 from paceline.services.records import read_services
 
 UNITS = ("dns", "files", "mail", "mqtt", "proxy", "redis-server", "timesheets")

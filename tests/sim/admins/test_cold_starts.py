@@ -4,7 +4,7 @@ import pytest
 from calm_cluster import calm_cluster
 
 from paceline.replica.log.journal_records import decode_record
-from paceline.replica.member.recovery import recover
+from paceline.replica.member.storage.recovery import recover
 from paceline.sim.admins.drawing import Line
 from paceline.sim.wiring import KEEPS_ALL, PLANTS
 

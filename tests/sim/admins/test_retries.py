@@ -8,7 +8,7 @@ from test_stateless import web
 from test_stateless_shown import Recorder, said
 
 from paceline.model.service.retries import STREAK_ENDS_S, Streak, read_streak
-from paceline.replica.member import execution
+from paceline.replica.member.operations import execution
 from paceline.sim.agents import Trouble
 from paceline.sim.client_network import GATEWAY
 

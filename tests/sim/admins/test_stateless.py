@@ -6,7 +6,7 @@ import pytest
 from calm_cluster import calm_cluster
 
 from paceline.replica.events import LinksChanged
-from paceline.replica.member.copy_limits import read_limits
+from paceline.replica.member.planning.copy_limits import read_limits
 from paceline.sim.agents import Trouble
 from paceline.sim.client_network import GATEWAY
 from paceline.sim.faults import Fault

@@ -30,7 +30,7 @@ from paceline.adapters.process.worker_process import WorkerProcess
 from paceline.adapters.storage.own_files import InstalledFiles
 from paceline.model.health.node_report import NodeReport
 from paceline.ports.clock import Clock
-from paceline.replica.member.history_feed import (
+from paceline.replica.member.reporting.history_feed import (
     ActionsSeen,
     FlightsSeen,
     Glance,

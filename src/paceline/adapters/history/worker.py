@@ -22,7 +22,7 @@ from paceline.adapters.process.frames import read_frames, write_frame
 from paceline.adapters.process.free_memory import return_free_pages, return_large_blocks
 from paceline.adapters.storage.own_files import InstalledFiles
 from paceline.history.builder import HistoryBuilder
-from paceline.replica.member.history_feed import Sight
+from paceline.replica.member.reporting.history_feed import Sight
 
 Message = Sight | NoticeTime | ResetHeard | Store | Rest | Resume
 State = tuple[HistoryFileWriter, HistoryBuilder]

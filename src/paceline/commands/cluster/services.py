@@ -2,8 +2,8 @@
 
 Without nodes a command works on this node alone, in place: no other node and no authentication is
 needed. Paceline is stopped on all nodes before Corosync is on any, and a daemon whose vote is
-needed stays until the others have stopped their resources (`replica.member.needed_votes`). So
-services move or stop while there still is a quorum.
+needed stays until the others have stopped their resources (`replica.member.shutdown.needed_votes`).
+So services move or stop while there still is a quorum.
 """
 
 from collections.abc import Callable, Iterable, Sequence

@@ -9,7 +9,7 @@ from paceline.display.status.view import view_of
 from paceline.foresight.failover import Failover, foresee_failovers
 from paceline.model.service.services import Service
 from paceline.ports.cib_store import CibSnapshot
-from paceline.replica.member.copy_limits import read_limits
+from paceline.replica.member.planning.copy_limits import read_limits
 
 
 def read_failovers(

@@ -1,6 +1,7 @@
 """For a tool, exit status 0 means that its change is durable.
 
-The daemon does the waiting (`replica.member.answering`); this turns its answer into a status.
+The daemon does the waiting (`replica.member.requests.answering`); this turns its answer into a
+status.
 """
 
 from paceline.commands.tools.contract import ToolPorts

@@ -184,7 +184,7 @@ def note_neighbours(state: State, limits: Limits) -> None:
     """Store which resources the coordinator has found running side by side.
 
     They are different services, so the record of one does not block the other once it is a leftover
-    (`member.side_by_side`).
+    (`member.planning.side_by_side`).
     """
     for found in limits.side_by_side if state.core.value.level >= WITH_NEIGHBOURS else ():
         known = find_activation(state, found.node, found.resource)

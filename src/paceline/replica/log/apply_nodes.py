@@ -38,11 +38,11 @@ WITH_ASKERS = 4
 which asks for that node to be fenced."""
 WITH_ANSWERED_LEAVES = 5
 """From this feature level on, members confirm the `Left` of a node that leaves resources running,
-and those that leave earlier are its custodians (`member.left_running`)."""
+and those that leave earlier are its custodians (`member.shutdown.left_running`)."""
 SHUTDOWN_ATTRIBUTE = "shutdown"
 """The node attribute by which a daemon asks to leave. It does not apply to the next incarnation."""
 EXECUTOR_RESTARTED = "the member that fenced began anew or was cut off"
-"""This text is replicated state, so it cannot change. `member.answering` rewords it for users."""
+"""This text is replicated, so it cannot change. `member.requests.answering` rewords it."""
 
 
 def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list[Happening]:

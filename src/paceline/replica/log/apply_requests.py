@@ -3,10 +3,10 @@
 The sender has already validated a request and checked the client's rights. Here it is accepted or
 refused by the replicated state and the view alone, so that all members decide alike. The answer is
 stored in the state, and the sender passes it to the client once the change is durable
-(`member.answering`).
+(`member.requests.answering`).
 
 Each handler returns the code of a refusal, or "" if it has applied the entry.
-`member.pending_requests.REFUSALS` has the messages for those codes.
+`member.requests.pending_requests.REFUSALS` has the messages for those codes.
 """
 
 from collections.abc import Iterable

@@ -1,7 +1,8 @@
 """Update a node's operation history and fail counts.
 
 `apply_plans` calls these functions for each result, and for each action that needs no agent. The
-sender of a result has already decided which rows and fail counts it changes (`member.results`).
+sender of a result has already decided which rows and fail counts it changes
+(`member.operations.results`).
 """
 
 from msgspec.structs import replace

@@ -1,8 +1,8 @@
 """Remember which copies were not serving when a cleanup or a refresh removed their history.
 
 Until a resource has been probed again, the status shows what its activation record says
-(`member.presumed`). But a failure ends no record, so a failed primary would be shown as working.
-This list prevents that. It is not replicated, and only affects what is displayed.
+(`member.reporting.presumed`). But a failure ends no record, so a failed primary would be shown as
+working. This list prevents that. It is not replicated, and only affects what is displayed.
 """
 
 from paceline.model.activation import ActiveRole

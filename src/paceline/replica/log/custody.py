@@ -1,8 +1,8 @@
 """Keep what any member knows of resources that an absent node has left running (ADR 14).
 
 A node disarms its watchdog and sbd if every partition that could gain quorum has a member that
-knows its activation records (`member.left_running`). That member need not be the base of the view,
-so it reports the records in its Hello, and they are merged here.
+knows its activation records (`member.shutdown.left_running`). That member need not be the base of
+the view, so it reports the records in its Hello, and they are merged here.
 
 A report may be outdated, and then holds up a recovery until an administrator confirms that the node
 is off. So it is ignored where that is known to be safe: in a majority with an elector, a member

@@ -7,7 +7,7 @@ When that node returns, its newer configuration would lose.
 So they remember the version that they began with (`Unedited`), until a client edits the
 configuration or all nodes are present. A member that joins with a configuration that descends from
 this version is a descendant. It sends its snapshot to the base, and the base adopts its
-configuration as one more change (`member.adoption`).
+configuration as one more change (`member.views.adoption`).
 
 This loses no acknowledged change. The base is chosen as always, so it has every change that was
 acknowledged without an administrator's confirmation. The descendant has all of the base's changes

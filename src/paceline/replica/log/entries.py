@@ -174,7 +174,7 @@ class Hello(Struct, frozen=True, gc=False, kw_only=True, tag="Hello"):
     is_current: bool = False
     """The sender was in an opened view during its present boot. Since then it has neither left
     cleanly nor fed its watchdog without quorum, nor can it have missed a view during a pause
-    (`member.device_connection`). So no other node can have counted it as off."""
+    (`member.views.device_connection`). So no other node can have counted it as off."""
     may_start_alone: bool = False
     """The sender has a quorum device's vote, and may run resources although a node is awaited."""
     may_waive_quorum: bool = False

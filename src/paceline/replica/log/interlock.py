@@ -29,7 +29,7 @@ class Allowance(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True)
 class Limits(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
     """What the interlock needs to know about the configuration.
 
-    The coordinator reads it (`member.copy_limits`), and sends it with each plan.
+    The coordinator reads it (`member.planning.copy_limits`), and sends it with each plan.
     """
 
     default: Allowance = Allowance()
@@ -41,7 +41,7 @@ class Limits(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True):
     """The records that the configuration no longer accounts for: their resource was deleted,
     renamed or redefined, or their machine was replaced."""
     side_by_side: tuple[Activation, ...] = ()
-    """The records whose `beside` the coordinator has extended (`member.side_by_side`)."""
+    """The records whose `beside` the coordinator has extended (`member.planning.side_by_side`)."""
     stateless: tuple[str, ...] = ()
     """The addresses that a successor may take over without fencing."""
 

@@ -1,7 +1,7 @@
 """Define the journal's records, and convert between them and the replicated state.
 
 The journal stores states, not entries. A record is either the whole durable state after a change,
-or only the new epoch if the content is unchanged. `member.disk` decides when to write one.
+or only the new epoch if the content is unchanged. `member.storage.disk` decides when to write one.
 
 Results and transient attributes are not durable, because the nodes report them again. Activation
 records are normally not either. The exception is those of a node that may never report them and

@@ -44,7 +44,8 @@ UNLIMITED = -(2**63)
 cluster actions. It sorts before every priority."""
 START_LIKE = ("start", "promote", "migrate_to", "migrate_from")
 """Tasks that can make a resource active or promoted somewhere. Their executor runs them only while
-no events are waiting, because one of those may be a loss of quorum (`member.execution`)."""
+no events are waiting, because one of those may be a loss of quorum
+(`member.operations.execution`)."""
 SHUTDOWN_TASK = "do_shutdown"
 """The cluster action that allows a node's daemon to shut down."""
 POST_NOTIFY = "post-"

@@ -5,17 +5,8 @@ knows: its clock, its journal, its agents and its clients. They read the replica
 change it. To change it they send an entry, and wait for its delivery like every other member. They
 do no I/O; they add effects to the `outlet`. docs/internals/protocol.md defines the terms.
 
-    views       membership, local_word, liveness, adoption, node_waits, device_connection
-    storage     disk, journal, recovery, volatile_keeper, inherited_failures
-    planning    coordinator, coordination, copy_limits, side_by_side
-    operations  execution, batches, results, own_activations, failure_streaks, announcer
-    remotes     remote_links, remote_results, remote_addresses
-    requests    answering, pending_requests, cib_root
-    shutdown    leaving, needed_votes, left_running
-    reporting   status, presumed, planned_restarts, progress, notes, history_feed
-    others      outlet, settings, engine_crashes, and the packages fencing and stateless
-
-Begin with `membership`, `coordinator` and `execution`.
+Each folder is one job, and its docstring says which. Begin with `views.membership`,
+`planning.coordinator` and `operations.execution`.
 
 Terms of this package:
 

@@ -18,7 +18,7 @@ from paceline.model.identifiers import NodeName
 from paceline.replica.effects import CancelTimer, Effect, Note, RaiseAlert, Send, SetTimer
 from paceline.replica.log.entries import Entry, encode_entry
 from paceline.replica.log.tables import State
-from paceline.replica.member.liveness import Liveness
+from paceline.replica.member.views.liveness import Liveness
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

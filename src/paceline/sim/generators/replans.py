@@ -17,7 +17,7 @@ from paceline.model.snapshot import Snapshot
 from paceline.model.status import UNFENCED_ATTRIBUTE, HistoryEntry, NodeKind, NodeStatus
 from paceline.replica.log.entries import Flight, Reported
 from paceline.replica.log.history_rows import pending_row
-from paceline.replica.member.results import report_cancelled, report_result
+from paceline.replica.member.operations.results import report_cancelled, report_result
 
 FAILURE_PERCENT = 4
 META_CHANGES = (

@@ -15,8 +15,8 @@ from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.replica.log.history_rows import MONITORS
 from paceline.replica.log.log import Log
 from paceline.replica.log.views import View
-from paceline.replica.member.execution import Execution
-from paceline.replica.member.results import RC_NOT_RUNNING, RC_OK
+from paceline.replica.member.operations.execution import Execution
+from paceline.replica.member.operations.results import RC_NOT_RUNNING, RC_OK
 from paceline.replica.member.settings import SettingsReader
 
 

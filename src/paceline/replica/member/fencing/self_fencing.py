@@ -18,8 +18,8 @@ from paceline.replica.identity import Identity
 from paceline.replica.log.apply_activations import activations_on
 from paceline.replica.log.happenings import FoundStale
 from paceline.replica.log.tables import State
-from paceline.replica.member.copy_limits import LimitsReader
 from paceline.replica.member.outlet import Outlet, Timer
+from paceline.replica.member.planning.copy_limits import LimitsReader
 from paceline.replica.member.settings import SettingsReader
 
 CONFIRM_MS = 1000

@@ -32,7 +32,6 @@ from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence, Watchdog
 from paceline.replica.log.views import View
 from paceline.replica.log.volatile_state import may_have_been_bound
-from paceline.replica.member.disk import Disk
 from paceline.replica.member.fencing.emptiness import Emptiness
 from paceline.replica.member.fencing.self_fencing import SelfFencing
 from paceline.replica.member.fencing.watchdog_fencing import (
@@ -42,6 +41,7 @@ from paceline.replica.member.fencing.watchdog_fencing import (
 )
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.storage.disk import Disk
 
 ONCE_MS = 400
 """How long a free watchdog may be fed after a tick. It is short, so that the feeding stops as soon

@@ -13,8 +13,8 @@ successor, because that change may begin a maintenance.
 from paceline.model.identifiers import NodeName
 from paceline.replica.effects import LimitLifetimes
 from paceline.replica.log.log import Log
+from paceline.replica.member.operations.own_activations import OwnActivations
 from paceline.replica.member.outlet import Outlet
-from paceline.replica.member.own_activations import OwnActivations
 from paceline.replica.member.settings import SettingsReader
 
 

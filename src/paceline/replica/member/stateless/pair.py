@@ -15,10 +15,10 @@ from paceline.model.stateless import STATELESS, find_stateless_parts
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import State
 from paceline.replica.log.views import View, votes_of
-from paceline.replica.member.copy_limits import without_lifetimes
-from paceline.replica.member.local_word import NO_RING, LocalReport
 from paceline.replica.member.outlet import Outlet, Timer
+from paceline.replica.member.planning.copy_limits import without_lifetimes
 from paceline.replica.member.settings import Settings, SettingsReader
+from paceline.replica.member.views.local_word import NO_RING, LocalReport
 
 PARTNER_WAIT_MS = 3000
 """How long a node that has just connected to Corosync starts nothing without quorum.

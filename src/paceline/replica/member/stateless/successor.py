@@ -21,7 +21,7 @@ from paceline.replica.identity import Identity
 from paceline.replica.log.interlock import allows_takeover
 from paceline.replica.log.log import Log
 from paceline.replica.log.views import View, holds_votes
-from paceline.replica.member.execution import Execution
+from paceline.replica.member.operations.execution import Execution
 from paceline.replica.member.outlet import Outlet
 
 

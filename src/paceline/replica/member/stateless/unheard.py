@@ -26,8 +26,8 @@ from paceline.replica.effects import ProbeAddress
 from paceline.replica.events import AddressProbed
 from paceline.replica.log.entries import AttributesSet
 from paceline.replica.log.log import Log
+from paceline.replica.member.operations.own_activations import OwnActivations
 from paceline.replica.member.outlet import Outlet, Timer
-from paceline.replica.member.own_activations import OwnActivations
 
 PAUSE_MS_MIN, PAUSE_MS_MAX = 100, 5_000
 """The pause between probes doubles between these limits. It starts short, because clients that can

@@ -48,23 +48,23 @@ from paceline.replica.log.happenings import (
 from paceline.replica.log.history_rows import MONITORS, is_probe
 from paceline.replica.log.log import Log
 from paceline.replica.log.plan_run import START_LIKE
-from paceline.replica.member.batches import Batches
-from paceline.replica.member.failure_streaks import send_streak
-from paceline.replica.member.inherited_failures import InheritedFailures
-from paceline.replica.member.outlet import Outlet, Timer, Turn
-from paceline.replica.member.own_activations import OwnActivations
-from paceline.replica.member.remote_links import RemoteLinks
-from paceline.replica.member.remote_results import is_plausible, report_deed
-from paceline.replica.member.results import (
+from paceline.replica.member.operations.batches import Batches
+from paceline.replica.member.operations.failure_streaks import send_streak
+from paceline.replica.member.operations.own_activations import OwnActivations
+from paceline.replica.member.operations.results import (
     failure_without_agent,
     report_cancelled,
     report_dropped,
     report_result,
     report_takeover,
 )
+from paceline.replica.member.outlet import Outlet, Timer, Turn
+from paceline.replica.member.remotes.remote_links import RemoteLinks
+from paceline.replica.member.remotes.remote_results import is_plausible, report_deed
 from paceline.replica.member.settings import SettingsReader
 from paceline.replica.member.stateless.guard import AddressGuard
 from paceline.replica.member.stateless.pair import LoneNode
+from paceline.replica.member.storage.inherited_failures import InheritedFailures
 from paceline.replica.remote.messages import CONNECTION_AGENT, Cancel, Run, Taken
 from paceline.replica.steps import Steps
 

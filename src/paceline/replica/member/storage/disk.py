@@ -38,12 +38,12 @@ from paceline.replica.log.journal_records import (
 from paceline.replica.log.log import Log
 from paceline.replica.log.stale_nodes import follow_counted_off
 from paceline.replica.log.views import View, configured_nodes
-from paceline.replica.member.journal import RETRY_MS, JournalKeeper
-from paceline.replica.member.left_running import uses_sbd
 from paceline.replica.member.outlet import Outlet, Timer
-from paceline.replica.member.recovery import Recovered
-from paceline.replica.member.remote_addresses import RemoteAddresses
+from paceline.replica.member.remotes.remote_addresses import RemoteAddresses
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.shutdown.left_running import uses_sbd
+from paceline.replica.member.storage.journal import RETRY_MS, JournalKeeper
+from paceline.replica.member.storage.recovery import Recovered
 
 
 class Disk:

@@ -35,7 +35,10 @@ from paceline.replica.log.happenings import (
 from paceline.replica.log.interlock import Limits
 from paceline.replica.log.log import Log
 from paceline.replica.log.views import View, configured_nodes
-from paceline.replica.member.cib_root import (
+from paceline.replica.member.outlet import Outlet, Timer, Turn
+from paceline.replica.member.planning.coordination import CLOSING_MS_MAX, Coordination
+from paceline.replica.member.planning.copy_limits import LimitsReader
+from paceline.replica.member.requests.cib_root import (
     BOOTSTRAP_CLIENT,
     BOOTSTRAP_USER,
     EpochError,
@@ -43,11 +46,8 @@ from paceline.replica.member.cib_root import (
     has_nodes,
     stamp,
 )
-from paceline.replica.member.coordination import CLOSING_MS_MAX, Coordination
-from paceline.replica.member.copy_limits import LimitsReader
-from paceline.replica.member.node_waits import NodeWaits
-from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.views.node_waits import NodeWaits
 
 THROTTLE_MS = 1000
 """The pause before planning is tried again, when plans follow each other too quickly."""

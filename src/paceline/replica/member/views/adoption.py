@@ -25,14 +25,14 @@ from paceline.model.errors import InvalidRequestError
 from paceline.model.status import ChangeOrigin
 from paceline.replica.log.ancestry import combine, descend, say_version
 from paceline.replica.log.tables import ANSWERS_MAX, Photograph
-from paceline.replica.member.cib_root import (
+from paceline.replica.member.requests.cib_root import (
     counted_from,
     node_attributes,
     stamp,
     with_node_attributes,
     with_nodes_of,
 )
-from paceline.replica.member.drbd_constraints import keep_drbd_primaries
+from paceline.replica.member.views.drbd_constraints import keep_drbd_primaries
 
 
 def changes_only_nodes(before: bytes, after: bytes) -> bool:

@@ -50,15 +50,15 @@ from paceline.replica.log.log import Log
 from paceline.replica.log.tables import decode_photograph, encode_photograph
 from paceline.replica.log.unheard_migrations import find_arrivals, without_arrivals
 from paceline.replica.log.views import View
-from paceline.replica.member.adoption import adopt_configuration, adopt_elections
-from paceline.replica.member.cib_root import BOOTSTRAP_CLIENT, BOOTSTRAP_USER
-from paceline.replica.member.device_connection import DeviceConnection
-from paceline.replica.member.disk import Disk
 from paceline.replica.member.fencing.self_fencing import SelfFencing
-from paceline.replica.member.liveness import HEARTBEAT_MS, Liveness
-from paceline.replica.member.local_word import CorosyncCallbacks, LocalReport
 from paceline.replica.member.outlet import Outlet, Timer, Turn
+from paceline.replica.member.requests.cib_root import BOOTSTRAP_CLIENT, BOOTSTRAP_USER
 from paceline.replica.member.stateless.pair import LoneNode
+from paceline.replica.member.storage.disk import Disk
+from paceline.replica.member.views.adoption import adopt_configuration, adopt_elections
+from paceline.replica.member.views.device_connection import DeviceConnection
+from paceline.replica.member.views.liveness import HEARTBEAT_MS, Liveness
+from paceline.replica.member.views.local_word import CorosyncCallbacks, LocalReport
 
 SETTLE_MS = 2000
 """How long to wait for Corosync's callbacks to agree, before the latest of each is used as it is.

@@ -40,17 +40,17 @@ from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence
 from paceline.replica.log.views import View
 from paceline.replica.log.volatile_state import encode_binding, encode_known_leave
-from paceline.replica.member.disk import Disk
-from paceline.replica.member.execution import Execution
 from paceline.replica.member.fencing.orders import FenceOrders
 from paceline.replica.member.fencing.self_fencing import SelfFencing
 from paceline.replica.member.fencing.watchdog import OwnWatchdog
-from paceline.replica.member.left_running import find_unanswered, find_unaware, uses_sbd
-from paceline.replica.member.needed_votes import find_need_for_vote
-from paceline.replica.member.node_waits import NodeWaits
+from paceline.replica.member.operations.execution import Execution
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.shutdown.left_running import find_unanswered, find_unaware, uses_sbd
+from paceline.replica.member.shutdown.needed_votes import find_need_for_vote
 from paceline.replica.member.stateless.pair import is_pair
+from paceline.replica.member.storage.disk import Disk
+from paceline.replica.member.views.node_waits import NodeWaits
 from paceline.replica.requests import Outcome, RequestAnswer
 from paceline.scheduler.state.nodes import remote_names
 

@@ -29,11 +29,14 @@ from paceline.replica.log.happenings import (
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence, RemoteRow
 from paceline.replica.log.views import View
-from paceline.replica.member.adoption import changes_only_nodes
-from paceline.replica.member.disk import Disk
 from paceline.replica.member.fencing.relay import FenceRelay
 from paceline.replica.member.outlet import Outlet, Timer, Turn
-from paceline.replica.member.pending_requests import (
+from paceline.replica.member.remotes.remote_addresses import (
+    configured_addresses,
+    why_address_must_wait,
+    why_probe_must_come_first,
+)
+from paceline.replica.member.requests.pending_requests import (
     REFUSALS,
     PendingRequests,
     make_entry,
@@ -42,13 +45,10 @@ from paceline.replica.member.pending_requests import (
     unknown,
     wants_durable,
 )
-from paceline.replica.member.remote_addresses import (
-    configured_addresses,
-    why_address_must_wait,
-    why_probe_must_come_first,
-)
 from paceline.replica.member.settings import SettingsReader
 from paceline.replica.member.stateless.withdrawal import Withdrawals
+from paceline.replica.member.storage.disk import Disk
+from paceline.replica.member.views.adoption import changes_only_nodes
 from paceline.replica.requests import (
     SURVIVORS_ONLY,
     Configure,

@@ -15,10 +15,10 @@ from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence
 from paceline.replica.member.fencing.emptiness import Emptiness
 from paceline.replica.member.fencing.orders import FenceOrders
-from paceline.replica.member.local_word import CorosyncCallbacks
-from paceline.replica.member.node_waits import NodeWaits
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.views.local_word import CorosyncCallbacks
+from paceline.replica.member.views.node_waits import NodeWaits
 
 FIRST_PAUSE_MS = 10_000
 """After a network outage, the other nodes have rejoined or reached the device within this time."""

@@ -34,7 +34,7 @@ from paceline.model.plan import Agent
 from paceline.model.service_identity import Service, fingerprint_of, is_redefined
 from paceline.model.stateless import STATELESS, find_stateless, find_stateless_parts
 from paceline.replica.log.interlock import Allowance, Limits
-from paceline.replica.member.side_by_side import find_new_neighbours
+from paceline.replica.member.planning.side_by_side import find_new_neighbours
 
 Layers = Sequence[tuple[AttributeSet, ...]]
 """Meta attributes in order of precedence: a resource's own, its parents', the defaults."""

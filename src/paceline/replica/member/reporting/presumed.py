@@ -20,7 +20,7 @@ from paceline.model.activation import Activation, ActiveRole
 from paceline.model.configuration import Configuration
 from paceline.model.identifiers import NodeName, ResourceId
 from paceline.model.status import UNFENCED_ATTRIBUTE, ClusterStatus, HistoryEntry, NodeStatus, Reach
-from paceline.replica.member.results import RC_OK, RC_PROMOTED
+from paceline.replica.member.operations.results import RC_OK, RC_PROMOTED
 from paceline.replica.remote.messages import CONNECTION_AGENT, Hold
 from paceline.scheduler.options import options_at
 

@@ -16,7 +16,7 @@ from paceline.model.text.plain_text import as_plain_text, is_plain_text, one_lin
 from paceline.model.values.agent_name import is_chosen_by_path
 from paceline.replica.activations import RELEASE_TASK
 from paceline.replica.log.entries import Flight, Recalled
-from paceline.replica.member.results import report_result
+from paceline.replica.member.operations.results import report_result
 from paceline.replica.remote.messages import CONNECTION_AGENT, Deed, plain_result
 
 TEXT_CHARACTERS_MAX = 4096

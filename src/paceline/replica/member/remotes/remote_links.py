@@ -36,9 +36,9 @@ from paceline.replica.log.apply_remotes import WITH_REMOTES, is_taking
 from paceline.replica.log.entries import Flight, HoldChange, HoldStep, Recalled, Reported
 from paceline.replica.log.plan_run import START_LIKE
 from paceline.replica.log.tables import State
+from paceline.replica.member.operations.results import RC_NOT_RUNNING, RC_OK
 from paceline.replica.member.outlet import Outlet, Timer
-from paceline.replica.member.remote_results import sanitize_result
-from paceline.replica.member.results import RC_NOT_RUNNING, RC_OK
+from paceline.replica.member.remotes.remote_results import sanitize_result
 from paceline.replica.remote.messages import (
     PORT,
     Beat,

@@ -27,8 +27,8 @@ from paceline.replica.effects import AnnounceAddress, ProbeNetwork
 from paceline.replica.events import NetworkProbed
 from paceline.replica.log.apply_activations import is_lost, is_reachable
 from paceline.replica.log.log import Log
+from paceline.replica.member.operations.own_activations import OwnActivations
 from paceline.replica.member.outlet import Outlet, Timer
-from paceline.replica.member.own_activations import OwnActivations
 from paceline.replica.member.settings import SettingsReader
 from paceline.replica.member.stateless.pair import is_pair
 

@@ -23,7 +23,7 @@ from paceline.model.plan import PlannedAction
 from paceline.model.status import ClusterStatus, HistoryEntry
 from paceline.replica.log.entries import Flight, HistoryCleared
 from paceline.replica.log.log import Log
-from paceline.replica.member.status import RowsOf
+from paceline.replica.member.reporting.status import RowsOf
 from paceline.replica.steps import in_portions
 
 PORTION = 200

@@ -40,8 +40,8 @@ from paceline.replica.log.plan_run import PlanRun
 from paceline.replica.log.tables import NodeRow, Presence, State
 from paceline.replica.log.views import View
 from paceline.replica.log.volatile_state import is_unheard as is_unheard_since_restart
-from paceline.replica.member.cib_root import FEATURE_SET
 from paceline.replica.member.fencing.watchdog_fencing import has_watchdog_fencing
+from paceline.replica.member.requests.cib_root import FEATURE_SET
 from paceline.replica.member.settings import Settings
 from paceline.replica.member.stateless.pair import is_pair
 

@@ -17,9 +17,9 @@ from paceline.replica.events import DeviceConnectionRead, NodesConfigured
 from paceline.replica.log.entries import Ping
 from paceline.replica.log.happenings import PongHeard, ViewEstablished
 from paceline.replica.log.log import Log
-from paceline.replica.member.disk import Disk
-from paceline.replica.member.local_word import LocalReport
 from paceline.replica.member.outlet import Outlet, Timer, Turn
+from paceline.replica.member.storage.disk import Disk
+from paceline.replica.member.views.local_word import LocalReport
 
 READ_EVERY_MS = 1000
 """Nothing announces a new connection. A node that loses its partner within this time after a

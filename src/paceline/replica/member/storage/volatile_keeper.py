@@ -11,9 +11,9 @@ from paceline.replica.identity import Identity
 from paceline.replica.log.log import Log
 from paceline.replica.log.volatile_state import encode_volatile
 from paceline.replica.member.fencing.watchdog import OwnWatchdog
-from paceline.replica.member.inherited_failures import InheritedFailures
 from paceline.replica.member.outlet import Outlet, Timer
-from paceline.replica.member.remote_addresses import RemoteAddresses
+from paceline.replica.member.remotes.remote_addresses import RemoteAddresses
+from paceline.replica.member.storage.inherited_failures import InheritedFailures
 
 RECORDS_DELAY_MS = 1000
 """The delay of a write if only activation records have changed, as thousands can in a row.

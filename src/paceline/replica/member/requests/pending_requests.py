@@ -30,7 +30,7 @@ from paceline.replica.log.entries import (
     RequestEntry,
     TicketSet,
 )
-from paceline.replica.member.cib_root import EpochError, stamp
+from paceline.replica.member.requests.cib_root import EpochError, stamp
 from paceline.replica.requests import (
     ClearHistory,
     Configure,

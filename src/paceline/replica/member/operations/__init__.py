@@ -1,0 +1,1 @@
+"""Running this node's actions, and reporting their results."""

@@ -1,0 +1,1 @@
+"""When the coordinator plans, and which plans it may send."""

@@ -1,0 +1,1 @@
+"""This member's connections to remote nodes."""

@@ -1,0 +1,1 @@
+"""What this member tells clients, the log and the history."""

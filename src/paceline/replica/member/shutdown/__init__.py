@@ -1,0 +1,1 @@
+"""How this member leaves the cluster, and when it must stay."""

@@ -1,0 +1,1 @@
+"""Who is in the view, and what this member may conclude about the others."""
