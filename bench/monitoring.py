@@ -22,7 +22,7 @@ ASKS_A_SECOND = 100
 WAYS = {"keep-alive": "on an open connection", "close": "with a full TLS handshake"}
 SETUP = """set -e
 pcs property set stonith-enabled=false
-for n in $(seq 20); do pcs resource create R$n ocf:lab:Witness op monitor interval=1h; done
+for n in $(seq 20); do pcs resource create R$n ocf:lab:Logged op monitor interval=1h; done
 pcs monitoring allow 192.168.222.1 --wait
 """
 ASKER = """

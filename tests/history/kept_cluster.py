@@ -42,13 +42,13 @@ class Keeper:
     """What the recorder and its worker do for one life of a daemon."""
 
     def __init__(self, replica: Replica, folder: Path, limits: Limits = LIMITS) -> None:
-        self.replica, self._witness = replica, replica.make_witness()
+        self.replica, self._feed = replica, replica.make_history_feed()
         self._writer = HistoryFileWriter(folder, limits)
         self._chronicler = HistoryBuilder(self._writer.recall())
         self._chronicler.notice_ms = NOTICE_MS
 
     def look(self, wall_ms: int) -> None:
-        for sight in self._witness.look(wall_ms):
+        for sight in self._feed.look(wall_ms):
             self._chronicler.see(_SIGHTS.decode(msgspec.msgpack.encode(sight)))
 
     def store(self) -> str:

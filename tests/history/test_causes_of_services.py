@@ -30,7 +30,7 @@ class WatchedPair(_World):
     def __init__(self, service=Service.DATA, **options):
         setup = Setup(fencing=Fencing.BMC, service=service, **options)
         super().__init__(History(setup=setup, faults=()), read_recorded(Fencing.BMC, False))
-        self._builder, self._witness = HistoryBuilder(Memory()), None
+        self._builder, self._feed = HistoryBuilder(Memory()), None
         self._builder.notice_ms = 2200
         self.alerts = []
         self._set_up()
@@ -38,8 +38,8 @@ class WatchedPair(_World):
     def _pass_event(self, machine, event, effects):
         super()._pass_event(machine, event, effects)
         if machine.name == "node2" and machine.daemon is not None:
-            self._witness = self._witness or machine.daemon.replica.make_witness()
-            for sight in self._witness.look(machine.wall_ms()):
+            self._feed = self._feed or machine.daemon.replica.make_history_feed()
+            for sight in self._feed.look(machine.wall_ms()):
                 self._builder.see(sight)
 
     def entries(self):

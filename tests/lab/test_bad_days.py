@@ -437,7 +437,7 @@ def test_nothing_of_a_lost_node_is_recovered_before_its_power_switch_answers(
 
 def fail_to_stop(lab: Lab) -> str:
     """Let a service fail to stop; return the node where it does."""
-    pcs(lab, "worker1", "resource create Stuck ocf:lab:Witness")
+    pcs(lab, "worker1", "resource create Stuck ocf:lab:Logged")
     wait_until(
         lambda: any(runs(node, "Stuck") for node in lab.nodes), lambda: status(lab, "worker1")
     )
@@ -450,7 +450,7 @@ def fail_to_stop(lab: Lab) -> str:
 
 
 def runs(node: Member, resource: str) -> bool:
-    return node.shell(f"test -e /run/witness/{resource}").is_ok
+    return node.shell(f"test -e /run/logged/{resource}").is_ok
 
 
 @pytest.mark.smoke

@@ -53,7 +53,7 @@ def why(lab: Lab, resource: str) -> str:
 
 def files(lab: Lab, node: str) -> list[str]:
     """Return which services run on the node: their agents' state files."""
-    return lab.node(node).shell("ls /run/witness /run/stateful 2>/dev/null | grep -v :").out.split()
+    return lab.node(node).shell("ls /run/logged /run/stateful 2>/dev/null | grep -v :").out.split()
 
 
 def roles(lab: Lab, resource: str) -> dict[str, str]:
@@ -115,7 +115,7 @@ def test_the_other_is_promoted_when_the_promoted_one_is_banned_or_lost(lab: Lab)
 
 def test_simulate_reads_the_running_cluster(lab: Lab) -> None:
     with resources(lab, "Agent"):
-        pcs(lab, "resource create Agent ocf:lab:Witness --wait")
+        pcs(lab, "resource create Agent ocf:lab:Logged --wait")
         node = lab.node("worker1")
         why_lost = node.shell("paceline simulate --why --node-down worker1").check().out
         assert "worker1 cannot run it: the node is offline." in why_lost

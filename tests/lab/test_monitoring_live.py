@@ -28,7 +28,7 @@ MISBEHAVE = "/run/paceline-lab/misbehave"
 ALLOW_CLIENT = "pcs monitoring allow 192.168.222.0/30"
 SETUP = """set -e
 pcs stonith create power fence_lab
-pcs resource create Web ocf:lab:Witness op monitor interval=1s stop on-fail=block --group Shop
+pcs resource create Web ocf:lab:Logged op monitor interval=1s stop on-fail=block --group Shop
 pcs constraint location Shop prefers worker1
 pcs resource create Db ocf:lab:Stateful promotable
 pcs alert webhook http://127.0.0.1:8099/hook --wait=60
@@ -143,7 +143,7 @@ def test_wait_speaks_in_one_line_and_ends_in_time(lab: Lab) -> None:
     one = lab.nodes[0]
     # The agent stands still while it reads from this.
     run(one, f"mkdir -p {MISBEHAVE}; mkfifo {MISBEHAVE}/Slow")
-    line = "pcs resource create Slow ocf:lab:Witness op monitor timeout=300s --disabled --wait"
+    line = "pcs resource create Slow ocf:lab:Logged op monitor timeout=300s --disabled --wait"
     with closing(Terminal(one, line, "xterm")) as terminal:
         terminal.sees(r"^Still waiting \(\d+ s\)\. [^\n]+\s*$")
         done = one.shell("pcs resource disable Slow --wait=1")
@@ -166,11 +166,11 @@ def test_reader_of_events_goes_on_where_he_stopped_until_his_token_ends(lab: Lab
     one, two = lab.nodes
     curl = f"curl -skN --oauth2-bearer {run(one, 'pcs monitoring token create log').strip()}"
     last = json.loads(run(one, f"curl -fsk {HERE}/events"))["last"]
-    run(one, "pcs resource create Early ocf:lab:Witness --wait=60")
+    run(one, "pcs resource create Early ocf:lab:Logged --wait=60")
     follow = f"{curl} -H Last-Event-ID:{last} {THERE}/events?follow=1; echo ended"
     in_background(two, follow, "/root/events")
     becomes(lambda: "Early" in run(two, "cat /root/events"), True)
-    run(one, "pcs resource create Late ocf:lab:Witness --wait=60")
+    run(one, "pcs resource create Late ocf:lab:Logged --wait=60")
     becomes(lambda: "Late" in run(two, "cat /root/events"), True)
     run(one, "pcs monitoring token delete log")
     becomes(lambda: run(two, "tail -n 1 /root/events"), "ended\n")
@@ -208,10 +208,10 @@ def test_every_series_is_that_of_the_real_exporter(lab: Lab) -> None:
     one.run(["tee", "/root/links"], text=OLD_LINKS).check()
     run(one, f"""set -e
         pcs node attribute worker1 rack=1
-        pcs resource create Off ocf:lab:Witness clone --disabled
-        pcs resource create Each ocf:lab:Witness clone meta globally-unique=true
+        pcs resource create Off ocf:lab:Logged clone --disabled
+        pcs resource create Each ocf:lab:Logged clone meta globally-unique=true
         echo fail start >{MISBEHAVE}/Bad
-        pcs resource create Bad ocf:lab:Witness meta migration-threshold=3 --disabled
+        pcs resource create Bad ocf:lab:Logged meta migration-threshold=3 --disabled
         pcs constraint location Bad avoids worker2
         pcs constraint location Db-clone rule role=Promoted score=5 defined rack
         pcs resource enable Bad

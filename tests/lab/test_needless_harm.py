@@ -111,7 +111,7 @@ def test_newer_configuration_outlasts_the_reboots_of_an_unblocked_node():
         set_up(lab, print)
         one, two = lab.nodes
         run(one, "pcs stonith create power fence_lab --wait && pcs cluster stop worker2")
-        run(one, "pcs resource create Later ocf:lab:Witness --wait")
+        run(one, "pcs resource create Later ocf:lab:Logged --wait")
         lab.crash("worker1")
         for _ in range(4):
             lab.crash("worker2")

@@ -19,7 +19,7 @@ SETUP = (
     "pcs host auth worker1 worker2 worker3 -u hacluster -p paceline",
     "pcs cluster setup shop worker1 worker2 totem token=5000 --start --wait=30",
     "pcs property set stonith-enabled=false",
-    "pcs resource create A ocf:lab:Witness op monitor interval=10s --wait",
+    "pcs resource create A ocf:lab:Logged op monitor interval=10s --wait",
 )
 
 

@@ -19,7 +19,7 @@ LOG = "/var/log/paceline/paceline.log"
 
 
 def create(name):
-    return f"pcs resource create {name} ocf:lab:Witness --wait"
+    return f"pcs resource create {name} ocf:lab:Logged --wait"
 
 
 def restart_daemons(lab, *names):

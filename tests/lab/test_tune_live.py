@@ -25,7 +25,7 @@ def lab() -> Iterator[Lab]:
     with CheckedLab("tune", token_ms=10_000) as lab:
         set_up(lab, print)
         run(lab.nodes[0], "pcs property set stonith-enabled=false")
-        run(lab.nodes[0], "pcs resource create A ocf:lab:Witness --wait")
+        run(lab.nodes[0], "pcs resource create A ocf:lab:Logged --wait")
         yield lab
 
 

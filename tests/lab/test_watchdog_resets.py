@@ -33,7 +33,7 @@ def lab() -> Iterator[Lab]:
         ask(
             lab, f"pcs property set stonith-watchdog-timeout={2 * RESET_S}s no-quorum-policy=freeze"
         )
-        ask(lab, "pcs resource create service ocf:lab:Witness")
+        ask(lab, "pcs resource create service ocf:lab:Logged")
         ask(lab, f"pcs constraint location service prefers {VICTIM}=INFINITY")
         yield lab
 

@@ -27,7 +27,7 @@ def lab() -> Iterator[Lab]:
         short = first.shell("pcs property set stonith-watchdog-timeout=15s")
         assert short.code == 1 and "must be at least 20s" in short.err
         first.shell("pcs property set stonith-watchdog-timeout=20s").check()
-        first.shell("pcs resource create service ocf:lab:Witness").check()
+        first.shell("pcs resource create service ocf:lab:Logged").check()
         wait_for(lab, lambda: bool(place(lab, "worker1")))
         wait_for(lab, lambda: "count: worker1, worker2, worker3" in internals(lab))
         yield lab

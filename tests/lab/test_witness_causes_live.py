@@ -64,9 +64,9 @@ def test_rights_and_votes(lab: CheckedLab) -> None:
 @pytest.mark.safety("0.8.0")
 def test_lone_node_starts_nothing_while_its_offline_edit_waits(lab: CheckedLab) -> None:
     first = lab.nodes[0]
-    run(first, "mkdir -p /var/lib/pacemaker/cib && pcs resource create data ocf:lab:Witness --wait")
+    run(first, "mkdir -p /var/lib/pacemaker/cib && pcs resource create data ocf:lab:Logged --wait")
     run(first, "pcs cluster stop worker1 && pcs cluster stop worker2 --force")
-    book = lab.paths.witness("worker1")
+    book = lab.paths.agent_log("worker1")
     starts = book.read_text().count("starting")
     run(first, "pcs -f /var/lib/pacemaker/cib/cib.xml resource disable data")
     log = "cat /var/log/paceline/paceline.log"

@@ -88,14 +88,14 @@ def test_running_pair_gets_both_without_a_stop_and_then_survives_a_pulled_plug(
     assert "--qdevice HOST --fencing watchdog" in type_in(
         lab, "paceline init worker1 worker2 --fencing none"
     )
-    run(first, "pcs resource create data ocf:lab:Witness --disabled")
+    run(first, "pcs resource create data ocf:lab:Logged --disabled")
     run(first, "pcs constraint location data prefers worker2=50; pcs resource enable data --wait")
-    book = lab.paths.witness("worker2").read_text()
+    book = lab.paths.agent_log("worker2").read_text()
     later = section("witness", "Add both to a running pair")
     assert "pcs cluster stop" not in follow(lab, later)
     assert has_three_votes(lab)
     assert "2Node" not in run(first, "pcs quorum status")
-    assert lab.paths.witness("worker2").read_text() == book
+    assert lab.paths.agent_log("worker2").read_text() == book
     assert "+ " not in follow(lab, later)
 
     lab.crash("worker2")
@@ -112,7 +112,7 @@ def test_running_pair_gets_both_without_a_stop_and_then_survives_a_pulled_plug(
 def test_node_that_is_out_of_date_gives_the_vote_back_and_starts_nothing(lab: CheckedLab) -> None:
     first, second = lab.nodes[:2]
     follow(lab, section("witness", "Two machines and a witness"))
-    run(first, "pcs resource create data ocf:lab:Witness --disabled")
+    run(first, "pcs resource create data ocf:lab:Logged --disabled")
     run(first, "pcs constraint location data prefers worker1=50; pcs resource enable data --wait")
 
     def is_served() -> bool:
@@ -133,5 +133,5 @@ def test_node_that_is_out_of_date_gives_the_vote_back_and_starts_nothing(lab: Ch
     assert offers
     run(first, "pcs resource unmanage data && pcs cluster stop worker1 --force")
     wait_until(lambda: count_offers() >= offers + 2, "a wait longer than that for a watchdog")
-    assert "starting" not in lab.paths.witness("worker2").read_text()
+    assert "starting" not in lab.paths.agent_log("worker2").read_text()
     assert lab.watchdog_resets() == []

@@ -22,8 +22,8 @@ pytestmark = pytest.mark.machines
 CONSTRAINT = "drbd-fence-by-handler-data-copy-clone"
 AS_POSTGRES = "runuser -u postgres --"
 NO_DRBD = "ip rule {0} dport 7789 blackhole; ip rule {0} sport 7789 blackhole"
-WITNESS = r"""#!/bin/sh
-state=/run/witness
+NOTIFIED = r"""#!/bin/sh
+state=/run/notified
 case $1 in
     meta-data) exec /usr/lib/ocf/resource.d/pacemaker/Stateful meta-data ;;
     monitor) exit "$(cat $state || echo 7)" ;;
@@ -33,7 +33,7 @@ case $1 in
     stop) echo 7 >$state ;;
 esac
 [ $1 != notify ] || set -- "$OCF_RESKEY_CRM_meta_notify_type-$OCF_RESKEY_CRM_meta_notify_operation"
-env | sed -n "s/^OCF_RESKEY_CRM_meta_notify_/$1 /p" >>/root/witnessed
+env | sed -n "s/^OCF_RESKEY_CRM_meta_notify_/$1 /p" >>/root/notifications
 """
 
 
@@ -192,14 +192,14 @@ def test_redis_is_promoted_and_then_its_replica(lab: Lab) -> None:
 
 
 def test_every_action_of_a_clone_that_notifies_is_told_who_does_what(lab: Lab) -> None:
-    one, agent = lab.nodes[0], "/usr/lib/ocf/resource.d/test/witness"
+    one, agent = lab.nodes[0], "/usr/lib/ocf/resource.d/test/notified"
     for node in lab.nodes:
         script = f"mkdir -p {Path(agent).parent}; cat >{agent}; chmod +x {agent}; sync"
-        node.run(["sh", "-ec", script], text=WITNESS).check()
-    done(one, "pcs resource create witness ocf:test:witness promotable notify=true")
-    holder_and_other(lab, "witness-clone", "Promoted")
-    done(one, "pcs resource disable witness-clone --wait")
-    seen = dict(line.split("=", 1) for line in done(one, "cat /root/witnessed").splitlines())
+        node.run(["sh", "-ec", script], text=NOTIFIED).check()
+    done(one, "pcs resource create notified ocf:test:notified promotable notify=true")
+    holder_and_other(lab, "notified-clone", "Promoted")
+    done(one, "pcs resource disable notified-clone --wait")
+    seen = dict(line.split("=", 1) for line in done(one, "cat /root/notifications").splitlines())
     for both in ("start start_uname", "promote active_uname", "stop stop_uname"):
         assert sorted(seen[both].split()) == ["worker1", "worker2"], both
     for first in ("pre-promote promote_uname", "promote promote_uname", "demote master_uname"):

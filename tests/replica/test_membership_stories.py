@@ -395,13 +395,13 @@ def test_member_that_missed_a_change_writes_it_to_its_disk_and_cib_when_it_retur
     assert bus["worker3"].begin().version == new
 
 
-def test_witness_is_told_each_change_once_and_nothing_while_nothing_happens():
+def test_history_feed_is_told_each_change_once_and_nothing_while_nothing_happens():
     bus = Script()
     bus.plan(replace(action(1, "start", "A", "worker2"), parameters=(("password", "secret"),)))
-    witness = bus.replica("worker1").make_witness()
+    feed = bus.replica("worker1").make_history_feed()
 
     def look(wall_ms=WALL_MS):
-        return {type(each): each for each in witness.look(wall_ms)}
+        return {type(each): each for each in feed.look(wall_ms)}
 
     first = look()
     assert [key for key, _ in first[RowsSeen].rows] == [("A", "A_last_0")]

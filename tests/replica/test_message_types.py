@@ -7,7 +7,7 @@ import pytest
 
 from paceline.replica import effects, events, identity, requests
 from paceline.replica.log import entries, happenings, journal_records, tables
-from paceline.replica.member.reporting import history_feed as witness
+from paceline.replica.member.reporting import history_feed
 from paceline.replica.remote import messages
 
 
@@ -27,7 +27,7 @@ def structs(module):
         (entries, entries.Entry),
         (requests, requests.Request),
         (journal_records, journal_records.JournalRecord),
-        (witness, witness.Sight),
+        (history_feed, history_feed.Sight),
     ],
     ids=["entries", "requests", "journal", "history"],
 )

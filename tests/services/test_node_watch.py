@@ -117,7 +117,7 @@ def test_queue_before_a_few_busy_workers_is_load_and_no_frozen_server(still, wor
     assert bool(still.seconds_until_marked(10)) is moves
 
 
-def test_witness_that_cannot_connect_does_not_hide_a_hang(still):
+def test_standby_that_cannot_connect_does_not_hide_a_hang(still):
     still.answer = lambda node, _: Outcome.NO_ANSWER if node == "node1" else Outcome.REFUSED
     still.traffic = Traffic(new_clients=(NewClient(address="192.0.2.10", port=80, age_ms=0),))
     assert verdict(still.wait(8)).is_outage

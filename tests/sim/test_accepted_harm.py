@@ -32,7 +32,7 @@ HARM = {
         9,
         0,
     ),
-    "the only witness has a firewall, and no client shows that": (
+    "the only standby has a firewall, and no client shows that": (
         "firewall node2 5 100",
         {"is_busy": False},
         "needless-move",

@@ -409,7 +409,7 @@ class Daemon:
         return Recorder(
             settings.state_dir / HISTORY_FOLDER,
             Limits.of(days=settings.history_days, mib=settings.history_mib),
-            make_witness=replica.make_witness,
+            make_feed=replica.make_history_feed,
             notice_ms=engine.notice_ms,
             clock=self._clock,
             on_problem=on_problem,

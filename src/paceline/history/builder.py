@@ -1,4 +1,4 @@
-"""Takes in what a witness saw, moment by moment, and has what is to be stored of it.
+"""Takes in what a history feed saw, moment by moment, and has what is to be stored of it.
 
     at rest --a cause, or a decision to do something--> in an episode --the cluster rests--> at rest
 
@@ -210,7 +210,7 @@ class HistoryBuilder:
         # What a new view brings has happened earlier, among the others.
         is_new_view, self._view = glance.view != self._view, glance.view
         before = [each for each in self._agreed.nodes if each.is_online] if self._agreed else []
-        witnessed = [each.name for each in before]
+        observed = [each.name for each in before]
         had_engine, self._has_engine = self._has_engine, glance.has_engine
         if had_engine and not glance.has_engine:
             self._tell_cause(causes.corosync_event(status.local_node, self._now_ms))
@@ -221,7 +221,7 @@ class HistoryBuilder:
         if not is_new_view:
             self._tell_failures(status)
         unseen = self._tell_interruptions(before) if is_new_view else []
-        taken = self._takeovers.find_new(self._tables, witnessed, self._now_ms, self.notice_ms)
+        taken = self._takeovers.find_new(self._tables, observed, self._now_ms, self.notice_ms)
         started = self._find_started()
         for each in taken:
             self._tell_cause(each.as_event()).take_over(each)

@@ -57,17 +57,17 @@ class Takeovers:
     def find_new(
         self,
         tables: Tables,
-        witnessed: Collection[str],
+        observed: Collection[str],
         now_ms: int,
         notice_ms: int,
     ) -> list[Takeover]:
-        """Return the new takeovers by the `witnessed` nodes. Those of others are old news."""
+        """Return the new takeovers by the `observed` nodes. Those of others are old news."""
         found = []
         for (node, resource, _), row in tables.results.items():
             if not row.taken_from or row.rc or row.outcome is not OperationOutcome.DONE:
                 continue
             seen, self._seen[resource] = self._seen.get(resource), (node, row.last_run_ms)
-            if seen != self._seen[resource] and node in witnessed:
+            if seen != self._seen[resource] and node in observed:
                 earliest_ms = now_ms - notice_ms - LATE_MS_MAX
                 end_ms = max(earliest_ms, min(row.last_run_ms + row.exec_ms, now_ms))
                 began_ms, holder = end_ms - row.exec_ms, row.taken_from

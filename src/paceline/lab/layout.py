@@ -336,12 +336,12 @@ class LabPaths:
         """Return where a node's own SYSTEM_FOLDERS are mounted, if it has them."""
         return self.disk(member) / "system"
 
-    def witness(self, member: str) -> Path:
-        """Return the book in which the witness agents of a node write (`witness_agent.sh`)."""
-        return self.run(member) / "witness.log"
+    def agent_log(self, member: str) -> Path:
+        """Return the book in which the lab's agents of a node write (`logged_agent.sh`)."""
+        return self.run(member) / "agents.log"
 
     def misbehaviour(self, member: str, resource: str) -> Path:
-        """Return the file that makes a witness agent of a node misbehave."""
+        """Return the file that makes a lab agent of a node misbehave."""
         return self.run(member) / "misbehave" / resource
 
     def logs(self, member: str) -> Path:

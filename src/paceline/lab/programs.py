@@ -13,7 +13,7 @@ USERS_AGENTS = "/srv/agents"
 LAUNCHERS_VARIABLE = "PACELINE_LAB_LAUNCHERS"
 """Names a folder of compiled launchers, which the nodes then use as the packages do."""
 _AGENTS = {
-    "Witness": "witness_agent.sh",
+    "Logged": "logged_agent.sh",
     "Stateful": "stateful_agent.sh",
     "Service": "service_agent.sh",
     "OtherService": "service_agent.sh",

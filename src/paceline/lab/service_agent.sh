@@ -4,7 +4,7 @@
 # Like an IP address or a mount, the service is identified by the agent and its parameter `key`, not
 # by the resource's id. A stop with another agent or another key leaves it running.
 #
-# Each action is logged outside the node, in /run/paceline-lab/witness.log. A line has: milliseconds,
+# Each action is logged outside the node, in /run/paceline-lab/agents.log. A line has: milliseconds,
 # boot id, resource, event, service. The file /run/paceline-lab/misbehave/RESOURCE changes one action:
 # `fail stop`, `hang stop`, `babble stop` (prints 100 MB), `missing monitor` (not installed),
 # `hold stop` (until the file is gone), or `linger stop` (the same, and monitors say "not running").
@@ -18,7 +18,7 @@ action=${1:-}
 
 log() {
     read -r boot <$lab/boot-id
-    echo "$(date +%s%3N) $boot $name $1 $service" >>$lab/witness.log
+    echo "$(date +%s%3N) $boot $name $1 $service" >>$lab/agents.log
 }
 
 misbehave() {

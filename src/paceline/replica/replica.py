@@ -72,7 +72,7 @@ from paceline.replica.member.operations.announcer import TEST_PREFIX, Announcer
 from paceline.replica.member.operations.execution import Execution
 from paceline.replica.member.outlet import Outlet, Turn
 from paceline.replica.member.planning.coordinator import Coordinator
-from paceline.replica.member.reporting.history_feed import Witness
+from paceline.replica.member.reporting.history_feed import HistoryFeed
 from paceline.replica.member.reporting.notes import Notes
 from paceline.replica.member.reporting.planned_restarts import (
     PlannedRestarts,
@@ -248,9 +248,9 @@ class Replica:
         shared = read_shared_reports(self._state, self._log.view)
         return shared._replace(is_reset_cleared=self._notes.is_reset_cleared)
 
-    def make_witness(self) -> Witness:
-        """Return an observer that reports changes of the state to the history, between events."""
-        return Witness(
+    def make_history_feed(self) -> HistoryFeed:
+        """Return a feed that reports changes of the state to the history, between events."""
+        return HistoryFeed(
             self._log,
             self._read_shown_status,
             self._has_quorum,

@@ -419,9 +419,9 @@ class Observer:
         if question.place == AT_SERVICE:
             self._follow_right_answers(question.check, outcome, streak)
         # A node's request to itself passes also if no client could ever connect.
-        is_witness = self._is_alone or self._holder not in ("", self._node)
+        asks_as_client = self._is_alone or self._holder not in ("", self._node)
         is_command = question.target.command is not None
-        if outcome.passes and (is_command or (question.place == AT_SERVICE and is_witness)):
+        if outcome.passes and (is_command or (question.place == AT_SERVICE and asks_as_client)):
             reached = question.check, _with_destination(question.check, answer)
             served = reached if outcome is Outcome.SERVED else ()
             self.learn(Passes(passed=(question.check,), served=served))

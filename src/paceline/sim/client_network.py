@@ -168,7 +168,7 @@ class ClientNetwork:
 
         def ask(number: int, *, is_heard: bool) -> None:
             obstacle = self._listen(name, probe.address)
-            is_heard |= number <= REQUESTS and self._has_witness(name, probe.address)
+            is_heard |= number <= REQUESTS and self._has_known_host(name, probe.address)
             is_awaited = needs_gateway and not is_heard
             if number < (REQUESTS_MAX if is_awaited else REQUESTS) and not obstacle:
                 if not probe.is_held:
@@ -187,7 +187,7 @@ class ClientNetwork:
         else:
             ask(0, is_heard=False)
 
-    def _has_witness(self, name: NodeName, address: str) -> bool:
+    def _has_known_host(self, name: NodeName, address: str) -> bool:
         """Any host will do. Without a gateway, a node knows the clients once they have come."""
         if not self.is_connected(name):
             return False

@@ -261,7 +261,7 @@ class Daemon:
 
     @property
     def life(self) -> str:
-        """Return boot and incarnation, for the witness."""
+        """Return boot and incarnation, for the log of services."""
         return f"{self.identity.boot_id}/{self.identity.incarnation}"
 
     def kill(self) -> None:

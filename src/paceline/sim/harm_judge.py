@@ -132,7 +132,7 @@ class _Node:
     """Since when Corosync has run without a daemon that has joined."""
     peers: set[NodeName] = field(default_factory=set)
     """The nodes whose daemons have had the time to meet this one's."""
-    witnesses: set[NodeName] = field(default_factory=set)
+    informed: set[NodeName] = field(default_factory=set)
     """After a clean stop: the nodes that know of it, and have been up ever since."""
 
 
@@ -274,7 +274,7 @@ class HarmJudge:
             self._follow(machine, self._nodes[machine.name])
             if machine.daemon is not None and not self._engine.is_up(machine.node_id):
                 self._cut_off_ms = self._clock.now_ms
-        self._look_at_witnesses()
+        self._forget_informed()
         self._look_at_remotes()
         for machine in self._machines:
             if self._may_be_fenced(machine, self._nodes[machine.name]):
@@ -301,10 +301,10 @@ class HarmJudge:
         self._note([machine.name] if State.LOST in (state, node.state) else ())
         node.state = state
         for other in self._nodes.values():
-            other.witnesses.discard(machine.name)
+            other.informed.discard(machine.name)
             other.peers.discard(machine.name)
         if state is State.LEFT:
-            node.witnesses = {m.name for m in self._machines if self._is_steady(m)} & node.peers
+            node.informed = {m.name for m in self._machines if self._is_steady(m)} & node.peers
 
     def _look_at_remotes(self) -> None:
         """A slow fence device can reboot a remote node long after its request has timed out."""
@@ -316,7 +316,7 @@ class HarmJudge:
     def _has_met(self, one: Machine, other: Machine) -> bool:
         return self._engine.together_us(one.node_id, other.node_id) >= JOINING_MS * MS
 
-    def _look_at_witnesses(self) -> None:
+    def _forget_informed(self) -> None:
         """A daemon that restarts around another node's loss cannot know whom that node saw join."""
         now_ms = self._clock.now_ms
         if any(node.state is State.LOST for node in self._nodes.values()):
@@ -324,7 +324,7 @@ class HarmJudge:
         if now_ms < self._lost_ms + NOTICED_MS:
             away = {name for name, node in self._nodes.items() if node.away_since_ms is not None}
             for node in self._nodes.values():
-                node.witnesses -= away
+                node.informed -= away
 
     def _state_of(self, machine: Machine) -> State:
         if not machine.is_on or machine.is_frozen:
@@ -342,7 +342,7 @@ class HarmJudge:
         if node.state is State.LOST or self._failed_stops.get(machine.name) == machine.boots:
             return True
         if node.state is State.LEFT:
-            return not node.witnesses or any(
+            return not node.informed or any(
                 copy.node == machine.name and not copy.resource.startswith(FENCE_DEVICE)
                 for copy in self._services.running()
             )
@@ -390,8 +390,8 @@ class HarmJudge:
         self._check_failures(rest)
         self._rests.append(rest)
         for node in self._nodes.values():
-            if node.witnesses:
-                node.witnesses.update(each.name for each in up)
+            if node.informed:
+                node.informed.update(each.name for each in up)
 
     def _has_unnoticed_reboot(self, daemon: Daemon) -> bool:
         """Say whether a remote node still counts as held, although it has lost power since."""

@@ -418,7 +418,7 @@ class Judge:
     def _ran_among(self, daemon: Daemon, resource: str) -> bool:
         """Say whether a resource last ran in this daemon's group: `freeze` lets it go on there."""
         here = {f"node{member.node_id}" for member in daemon.members}
-        last = next((w for w in reversed(self._services.witnessed) if w.resource == resource), None)
+        last = next((w for w in reversed(self._services.logged) if w.resource == resource), None)
         return last is not None and last.node in here
 
     def _saw_version(self, machine: Machine, version: str, configuration: bytes) -> None:

@@ -32,8 +32,8 @@ def name_service(agent: Agent | None, parameters: Iterable[tuple[str, str]]) -> 
 
 
 @dataclass(frozen=True, slots=True)
-class Witnessed:
-    """One change, as a witness outside the nodes saw it. `life` is boot and incarnation."""
+class LoggedChange:
+    """One change, as seen from outside the nodes. `life` is boot and incarnation."""
 
     at_us: int
     node: NodeName
@@ -73,7 +73,7 @@ class Services:
         """Begin with nothing running."""
         self._clock = clock
         self._running: dict[str, list[Copy]] = {}
-        self.witnessed: list[Witnessed] = []
+        self.logged: list[LoggedChange] = []
         self.on_start: Callable[[Copy], None] = lambda copy: None
         self.on_promote: Callable[[Copy], None] = lambda copy: None
         self.on_end: Callable[[Copy, str], None] = lambda copy, what: None
@@ -100,14 +100,14 @@ class Services:
         self.working: dict[tuple[str, NodeName], str] = {}
         """By resource and node: the operation whose agent is running now."""
         self.watchers: dict[str, Callable[[str], None]] = {}
-        """By resource: is told what became of a copy, as the witness writes it, or "lied about"."""
+        """By resource: is told what became of a copy, as it is logged, or "lied about"."""
 
     def start(self, resource: str, node: NodeName, life: str, identity: str = "") -> None:
         """Start a service, unless the same one runs there already."""
         if not self.find(resource, node, identity):
             copy = Copy(resource, node, identity, life)
             self._running.setdefault(resource, []).append(copy)
-            self._witness(copy, "start")
+            self._log(copy, "start")
             self.on_start(copy)
         for copy in self.find(resource, node, identity):
             copy.is_stopping = False
@@ -139,10 +139,10 @@ class Services:
     def stop(
         self, resource: str, node: NodeName, identity: str | None = None, *, what: str = "stop"
     ) -> None:
-        """End a service; `what` is the reason that the witness records."""
+        """End a service; `what` is the reason that is logged."""
         for copy in self.find(resource, node, identity):
             self._running[resource].remove(copy)
-            self._witness(copy, what)
+            self._log(copy, what)
             if what == "stop":
                 self.on_halt(copy, what)
             elif what == "died":
@@ -155,7 +155,7 @@ class Services:
         for copy in self.find(resource, node, identity):
             if not copy.is_promoted:
                 copy.is_promoted = True
-                self._witness(copy, "promote")
+                self._log(copy, "promote")
                 self.on_promote(copy)
 
     def demote(self, resource: str, node: NodeName, identity: str | None = None) -> None:
@@ -163,7 +163,7 @@ class Services:
         for copy in self.find(resource, node, identity):
             if copy.is_promoted:
                 copy.is_promoted = False
-                self._witness(copy, "demote")
+                self._log(copy, "demote")
                 self.on_halt(copy, "demotion")
 
     def move(
@@ -230,9 +230,9 @@ class Services:
         """Return everything that runs, sorted by resource."""
         return [copy for _, copies in sorted(self._running.items()) for copy in copies]
 
-    def _witness(self, copy: Copy, what: str) -> None:
+    def _log(self, copy: Copy, what: str) -> None:
         now_us = self._clock.now_us
-        self.witnessed.append(Witnessed(now_us, copy.node, copy.life, what, copy.resource))
+        self.logged.append(LoggedChange(now_us, copy.node, copy.life, what, copy.resource))
         self.on_change()
         if copy.resource in self.watchers:
             self.watchers[copy.resource](what)

@@ -550,7 +550,7 @@ class World:
             events=self.trace.events,
             changes=len(changes),
             acknowledged=sum(c.outcome is Outcome.ACKNOWLEDGED for c in changes),
-            starts=sum(w.what == "start" for w in self.services.witnessed),
+            starts=sum(w.what == "start" for w in self.services.logged),
             fencings=sum(each.task in OFF_TASKS for each in self.devices.ledger),
             one_sided=self.engine.one_sided,
             plans=self.planner.computed,

@@ -24,7 +24,7 @@ class RealKeeper:
         self.recorder = recorder.Recorder(
             cluster.folder / "a",
             LIMITS,
-            make_witness=self.replica.make_witness,
+            make_feed=self.replica.make_history_feed,
             notice_ms=lambda: NOTICE_MS,
             clock=self,
             on_problem=self.problems.append,

@@ -71,7 +71,7 @@ def test_claims_of_an_address_are_told_from_other_frames() -> None:
 
 
 def test_books_are_read_up_to_the_line_that_a_crash_cut_off(tmp_path: Path) -> None:
-    book = tmp_path / "witness.log"
+    book = tmp_path / "agents.log"
     book.write_text("100 boot-1 R starting\n150 boot-1 R started\n170 boot-1 R sto")
     assert [mark.event for mark in read_marks(book, "worker1")] == ["starting", "started"]
     assert read_marks(tmp_path / "none", "worker1") == []

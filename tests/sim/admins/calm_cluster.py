@@ -78,7 +78,7 @@ class CalmCluster:
 
     def events(self, *resources: str) -> list[str]:
         """Return the resources' changes in order, such as "start web node1"."""
-        seen = self.world.services.witnessed
+        seen = self.world.services.logged
         return [f"{e.what} {e.resource} {e.node}" for e in seen if e.resource in resources]
 
     def fenced(self) -> list[str]:

@@ -34,11 +34,11 @@ def restart(cluster, **seconds_down):
 
 @contextmanager
 def nothing_happens(cluster):
-    witnessed = cluster.world.services.witnessed
-    before, fenced = len(witnessed), cluster.fenced()
+    logged = cluster.world.services.logged
+    before, fenced = len(logged), cluster.fenced()
     yield
     cluster.wait(90)
-    assert [each for each in witnessed[before:] if "device:" not in each.resource] == []
+    assert [each for each in logged[before:] if "device:" not in each.resource] == []
     assert cluster.fenced() == fenced
     assert cluster.violations() == []
 

@@ -48,7 +48,7 @@ class Recorder:
 
     def __init__(self, cluster):
         self.cluster, self.machine = cluster, cluster.machine("node2")
-        self.witness = self.machine.daemon.replica.make_witness()
+        self.feed = self.machine.daemon.replica.make_history_feed()
         self.builder = HistoryBuilder(Memory())
         self.builder.notice_ms = 2200
         self.taken_ms, self.answering = 0, ()
@@ -59,7 +59,7 @@ class Recorder:
             self.cluster.wait(0.01)
             if not self.taken_ms and "node2" in holders(self.cluster):
                 self.taken_ms = self.machine.wall_ms()
-            for sight in self.witness.look(self.machine.wall_ms(), self.answering):
+            for sight in self.feed.look(self.machine.wall_ms(), self.answering):
                 self.builder.see(sight)
 
     def kinds(self, resource):

@@ -1,4 +1,4 @@
-"""What the daemon sends to the process that keeps the past, beside what its witness saw."""
+"""What the daemon sends to the process that keeps the past, beside what its history feed saw."""
 
 from msgspec import Struct
 

@@ -34,9 +34,9 @@ from paceline.replica.member.reporting.history_feed import (
     ActionsSeen,
     FlightsSeen,
     Glance,
+    HistoryFeed,
     RowsSeen,
     Sight,
-    Witness,
 )
 
 WORKER_MODULE = "paceline.adapters.history.worker"
@@ -64,7 +64,7 @@ class Recorder:
         folder: Path,
         limits: Limits,
         *,
-        make_witness: Callable[[], Witness],
+        make_feed: Callable[[], HistoryFeed],
         notice_ms: Callable[[], int],
         clock: Clock,
         on_problem: Callable[[str], None],
@@ -73,11 +73,11 @@ class Recorder:
     ) -> None:
         """A limit of 0 keeps nothing. `on_problem` gets each new one, and "" when it is over."""
         self._arguments = (str(folder), str(limits.age_ms_max), str(limits.bytes_max))
-        self._make_witness, self._notice_ms = make_witness, notice_ms
+        self._make_feed, self._notice_ms = make_feed, notice_ms
         self._clock, self._on_problem, self._loop = clock, on_problem, loop
         self._read_answering = read_answering
-        self._witness = make_witness() if limits.age_ms_max and limits.bytes_max else None
-        if self._witness is None:  # Nobody would age what is there, or take secrets out of it.
+        self._feed = make_feed() if limits.age_ms_max and limits.bytes_max else None
+        if self._feed is None:  # Nobody would age what is there, or take secrets out of it.
             shutil.rmtree(folder, ignore_errors=True)
         self._worker: WorkerProcess | None = None
         self._waiting: deque[Sight | ResetHeard] = deque()
@@ -117,12 +117,12 @@ class Recorder:
 
     def look(self) -> Iterator[None]:
         """Gather what the last event changed, in short steps."""
-        witness = self._witness
-        if witness is None:
+        feed = self._feed
+        if feed is None:
             return
         try:
-            for sight in self._timed(witness.look(self._clock.wall_ms(), self._read_answering())):
-                if self._witness is not witness:
+            for sight in self._timed(feed.look(self._clock.wall_ms(), self._read_answering())):
+                if self._feed is not feed:
                     return
                 self._gather(sight)
                 yield
@@ -136,13 +136,13 @@ class Recorder:
         """Gather the resets that the members have begun to report."""
         resets = {ResetHeard(node=each.node, reset=each.reset) for each in reports if each.reset}
         new, self._resets = resets - self._resets, resets
-        if new and self._witness is not None:
+        if new and self._feed is not None:
             self._waiting += sorted(new, key=lambda each: each.node)
             self._store_soon()
 
     async def close(self) -> None:
         """Have the rest stored, if that takes a moment only, and end the worker."""
-        self._witness = None
+        self._feed = None
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(CLOSE_SECONDS_MAX):
                 await self._is_free.wait()
@@ -217,7 +217,7 @@ class Recorder:
     def _stored(self, problem: bytes) -> None:
         self._tell(problem.decode())
         is_quiet = self._signs_in_a_row >= SIGNS_BEFORE_REST and not (problem or self._waiting)
-        if is_quiet and self._worker is not None and self._witness is not None:
+        if is_quiet and self._worker is not None and self._feed is not None:
             self._send(self._worker, deque([Rest()]), self._rest)
             return
         self._is_free.set()
@@ -235,12 +235,12 @@ class Recorder:
         self._timer = self._loop.call_later(PAUSE_SECONDS, self._begin_anew)
 
     def _begin_anew(self) -> None:
-        self._timer, self._witness = None, self._make_witness()
+        self._timer, self._feed = None, self._make_feed()
 
     def _drop_all(self) -> None:
         """A worker that is killed leaves the file as after its last page."""
         self._end_worker()
-        self._witness = self._standing = None
+        self._feed = self._standing = None
         self._forget_gathered()
         self._cancel_timer()
         self._is_free.set()

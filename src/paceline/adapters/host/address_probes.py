@@ -3,8 +3,8 @@
 For IPv4, a probe also gives way to another host's probe. For IPv6 the kernel does that when the
 agent adds the address (duplicate address detection).
 
-Addresses that are asked for at the same moment share a thread, a socket and their witnesses. Every
-ARP socket receives all requests, so one for each address would cost the square of their number.
+Addresses that are asked for at the same moment share a thread, a socket and their known hosts.
+Each ARP socket gets all requests, so one for each address would cost the square of their number.
 """
 
 import asyncio
@@ -198,7 +198,7 @@ class AddressProbes:
     ) -> tuple[Obstacle, bool]:
         """Settle the addresses that are taken. Return the others' obstacle, and `is_heard`.
 
-        A witness is asked first, so its answer shows that the requests behind it got out too.
+        A known host is asked first, so its answer shows that the requests behind it got out too.
         """
         virtual, is_heard = self._virtual, False
         known = self._networks.known_hosts(place)
@@ -213,8 +213,8 @@ class AddressProbes:
         for number in range(REQUESTS_MAX if gateways else REQUESTS):
             if number >= REQUESTS and is_heard:
                 break
-            for witness in () if is_heard or number >= len(turns) else (*gateways, *turns[number]):
-                link.ask(witness, place.sender_for(witness))
+            for host in () if is_heard or number >= len(turns) else (*gateways, *turns[number]):
+                link.ask(host, place.sender_for(host))
             for address in waiting if number < REQUESTS or number % 2 == 0 else ():
                 link.ask(address, sender)
             for answers in _receive_until_next_request(link):

@@ -1,4 +1,4 @@
-"""A campaign: a real lab under random real faults, with clients at work and a witness that judges.
+"""A campaign: a real lab under random real faults, with clients at work and a judge.
 
 Begin with `rounds`.
 

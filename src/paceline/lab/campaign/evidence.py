@@ -28,7 +28,7 @@ SOURCE = str(Path(__file__).resolve().parents[3])
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Mark:
-    """A line of a witness agent: `event` is starting, started, stopped, absent, fail-stop, ...
+    """A line of a lab agent: `event` is starting, started, stopped, absent, fail-stop, ...
 
     `service` is `AGENT:KEY` for an agent whose parameters identify the service, else empty.
     """
@@ -156,7 +156,7 @@ def read_marks(book: Path, node: str) -> list[Mark]:
 def read_all_marks(lab: Lab) -> list[Mark]:
     """Return the lines of all nodes, oldest first."""
     nodes = lab.spec.node_names
-    marks = (mark for node in nodes for mark in read_marks(lab.paths.witness(node), node))
+    marks = (mark for node in nodes for mark in read_marks(lab.paths.agent_log(node), node))
     return sorted(marks, key=lambda mark: mark.at_ms)
 
 

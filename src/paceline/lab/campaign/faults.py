@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from random import Random
 
 RESOURCES = ("Ledger1", "Ledger2", "Ledger3")
-"""The witness resources, which agents' troubles fall on."""
+"""The resources that agents' troubles fall on."""
 PAIRS_PERCENT = 25
 """How often a second fault strikes while the first lasts."""
 OFFSET_MS_MAX = 3_000

@@ -402,7 +402,7 @@ class Campaign:
                 self._lab.node(node).shell(line)
                 shutil.move(self._lab.paths.run(node) / archive.name, folder / f"{node}.tar")
             with contextlib.suppress(FileNotFoundError):
-                shutil.copy(self._lab.paths.witness(node), folder / f"{node}.witness")
+                shutil.copy(self._lab.paths.agent_log(node), folder / f"{node}.agents.log")
         for book in (self._lab.paths.ledger, self._address_book):
             with contextlib.suppress(FileNotFoundError):
                 shutil.copy(book, folder)

@@ -27,7 +27,7 @@ _STICKY = "pcs resource defaults update resource-stickiness=100"
 _ADDRESS = f"pcs resource create address ocf:heartbeat:IPaddr2 ip={ADDRESS} cidr_netmask=24"
 _WEB = "pcs resource create web ocf:heartbeat:apache statusurl=http://127.0.0.1/"
 _WEB_FILE = "configfile=/etc/httpd/conf/httpd.conf"
-_DATABASE = f"pcs resource create database ocf:lab:Witness {_WATCHED}"
+_DATABASE = f"pcs resource create database ocf:lab:Logged {_WATCHED}"
 
 EXERCISES = (
     Exercise(
@@ -178,7 +178,7 @@ EXERCISES = (
             "pcs property set placement-strategy=utilization",
             "pcs node utilization worker1 memory=8",
             "pcs node utilization worker2 memory=8",
-            f"pcs resource create reports ocf:lab:Witness {_WATCHED}",
+            f"pcs resource create reports ocf:lab:Logged {_WATCHED}",
             _DATABASE,
             "pcs resource utilization reports memory=6",
             "pcs resource utilization database memory=6",

@@ -49,12 +49,12 @@ class Judge:
         return [name for name in self.lab.spec.node_names if name in page]
 
     def running_at(self, service: str) -> list[str]:
-        """Return the nodes on which a service of the agent Witness runs."""
-        return self.nodes_where(f"test -e /run/witness/{service}")
+        """Return the nodes on which a service of the agent Logged runs."""
+        return self.nodes_where(f"test -e /run/logged/{service}")
 
     def count(self, service: str, event: str) -> int:
-        """Return how often the agent Witness has written an event into the nodes' books."""
-        books = (self.lab.paths.witness(name) for name in self.lab.spec.node_names)
+        """Return how often the agent Logged has written an event into the nodes' books."""
+        books = (self.lab.paths.agent_log(name) for name in self.lab.spec.node_names)
         return sum(b.read_text().count(f" {service} {event}\n") for b in books if b.exists())
 
     def switched(self) -> list[tuple[str, str]]:

@@ -74,12 +74,12 @@ def hands_off(judge: Judge) -> None:
     """The database is left alone, and the address is not."""
     node, holder = _look(judge, DATABASE), _look(judge, THE_ADDRESS)
     judge.begin(f"Stopping database on {node} manually, as its upgrade would.")
-    judge.lab.node(node).shell("rm /run/witness/database").check()
+    judge.lab.node(node).shell("rm /run/logged/database").check()
     if judge.wait(lambda: DATABASE.find(judge)):
         seen = f"{judge.after.lower()} the cluster started database, in the middle of the upgrade."
         raise MissedError(seen)
     judge.say(f"{judge.after} the cluster has not restarted it. Starting it again.")
-    judge.lab.node(node).shell("touch /run/witness/database").check()
+    judge.lab.node(node).shell("touch /run/logged/database").check()
     judge.begin(f"Removing the address from {holder}'s network interface.")
     judge.lab.node(holder).shell(f"ip addr del {ADDRESS}/24 dev ens33")
     try:
@@ -102,7 +102,7 @@ def gives_up(judge: Judge) -> None:
     fault.parent.mkdir(exist_ok=True)
     fault.write_text("fail start\n")
     try:
-        judge.lab.node(node).shell("rm /run/witness/database").check()
+        judge.lab.node(node).shell("rm /run/logged/database").check()
         judge.wait(lambda: DATABASE.find(judge) or failures() > FAILED_STARTS_MAX)
         if failures() > FAILED_STARTS_MAX:
             raise MissedError(

@@ -76,7 +76,7 @@ def recall(evidence: Evidence, last: Decision | None, now_ms: int) -> Memory:
         move = Move(decision=last, marks=marks, decided_ms=now_ms, active_ms=now_ms)
     stay = Stay()
     if last is not None:
-        # A wait that has begun goes on: the witnesses know for how long the check has failed.
+        # A wait that has begun goes on: the standbys know for how long the check has failed.
         excused_ms = 0 if last.has_served else now_ms
         stay = Stay(holder=last.holder, condition_ms=now_ms, excused_ms=excused_ms)
         stay = replace(stay, had_route=last.had_route, has_served=last.has_served)
@@ -219,7 +219,7 @@ def _find_veto(evidence: Evidence, source: str) -> Reason | None:
         return Reason.UNMANAGED
     if not source or source in evidence.observations:
         return None
-    # The witnesses alone can move a plain service, unless its node decides by itself.
+    # The standbys alone can move a plain service, unless its node decides by itself.
     needs_source = evidence.standing.database or evidence.is_older_release(source)
     return Reason.UNOBSERVED if needs_source else None
 

@@ -1,6 +1,6 @@
 """Say how a service is doing on its active node, by comparing what the nodes have observed.
 
-Three views are compared. The standbys are witnesses: they ask through the network, as clients do.
+Three views are compared. The standbys ask through the network, as clients do.
 The active node asks itself, which tells a failing server from a failing path or checker. And its
 kernel shows whether new clients get through, and whether many requests wait.
 """
@@ -44,13 +44,13 @@ class Finding:
     is_partial: bool = False
     """Some clients are still served, so a move to a worse node would harm them."""
     outcome: Outcome | None = None
-    """Of the witness's last request."""
+    """Of the standby's last request."""
     may_be_load: bool = False
     """Many requests are in progress, or the kernel cannot tell."""
     is_frozen: bool = False
     """The server is not busy, and accepts no connection. That is as good as a closed port."""
-    may_be_witness: bool = False
-    """The fault may be the witness's: the active node cannot run the check to confirm it."""
+    may_be_standby: bool = False
+    """The fault may be the standby's: the active node cannot run the check to confirm it."""
 
 
 def diagnose_network(evidence: Evidence, now_ms: int) -> Iterator[Finding]:
@@ -95,18 +95,18 @@ def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
     if check.command:
         return _diagnose_command(evidence)
     own, address = evidence.find_sighting(evidence.holder, check.key), address_of(evidence, check)
-    witnesses = {
+    standbys = {
         node: sighting
         for node in evidence.standbys
         if (sighting := evidence.find_sighting(node, check.key))
         if sighting.outcome.passes or address not in evidence.lost_addresses(node)
     }
-    able = {node: each for node, each in witnesses.items() if each.outcome is not Outcome.CHECKER}
+    able = {node: each for node, each in standbys.items() if each.outcome is not Outcome.CHECKER}
     could_ask = (x for x in evidence.standbys if address not in evidence.lost_addresses(x))
     is_awaited = any(node in evidence.observations for node in could_ask)
-    if not able and own and not (own.outcome.passes and (witnesses or is_awaited)):
+    if not able and own and not (own.outcome.passes and (standbys or is_awaited)):
         able = {evidence.holder: own}
-    if not evidence.standing.is_up or not (able or witnesses):
+    if not evidence.standing.is_up or not (able or standbys):
         is_serving = evidence.standing.is_up and passes_on_older_node(evidence.standing)
         return Finding(condition=Condition.SERVING if is_serving else Condition.UNCONFIRMED)
     outcomes = {each.outcome for each in able.values()}
@@ -122,7 +122,7 @@ def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
 
 
 def _diagnose_command(evidence: Evidence) -> Finding:
-    """It needs no witness: the administrator has said what its result means."""
+    """It needs no standby: the administrator has said what its result means."""
     seen = evidence.find_command_run(evidence.holder)
     if seen is None or not evidence.standing.is_up:
         return Finding(condition=Condition.UNCONFIRMED)
@@ -138,17 +138,17 @@ def _diagnose_command(evidence: Evidence) -> Finding:
 def _explain_failure(
     evidence: Evidence, failing: dict[str, Sighting], own: Sighting | None, address: str
 ) -> Finding:
-    """Return the finding for a check that fails for all witnesses. `own` is the active node's."""
+    """Return the finding for a check that fails for all standbys. `own` is the active node's."""
     holder = evidence.holder
-    witness = min(failing, key=lambda node: failing[node].streak.first_ms)
-    seen = failing[witness]
+    standby = min(failing, key=lambda node: failing[node].streak.first_ms)
+    seen = failing[standby]
     if own is None or own.outcome is Outcome.CHECKER:
         own, is_unverified = seen, True
     else:
         is_unverified = False
     condition = _compare(evidence, seen, own, address)
     if condition is not Condition.BLOCKED and not own.outcome.passes:
-        # A witness whose API service has restarted does not know when the failure began.
+        # A standby whose API service has restarted does not know when the failure began.
         first_ms = min(seen.streak.first_ms, own.streak.first_ms)
         seen = structs.replace(seen, streak=structs.replace(seen.streak, first_ms=first_ms))
     # The active node's own answers say nothing about the way to it.
@@ -159,10 +159,10 @@ def _explain_failure(
         outcome=seen.outcome,
         may_be_load=_may_be_load(evidence, condition, seen),
         is_frozen=condition is Condition.HUNG and _accepts_nothing(evidence.traffic),
-        may_be_witness=is_unverified,
+        may_be_standby=is_unverified,
     )
-    if condition is Condition.BLOCKED and address and witness not in (holder, *evidence.older):
-        return _confirm_block(finding, evidence.link(witness, address))
+    if condition is Condition.BLOCKED and address and standby not in (holder, *evidence.older):
+        return _confirm_block(finding, evidence.link(standby, address))
     return finding
 
 
@@ -191,7 +191,7 @@ def address_of(evidence: Evidence, check: ServiceCheck) -> str:
 
 
 def _compare(evidence: Evidence, seen: Sighting, own: Sighting, address: str) -> Condition:
-    """Explain a witness's failure with the active node's own request and its traffic."""
+    """Explain a standby's failure with the active node's own request and its traffic."""
     traffic = evidence.traffic or Traffic()
     is_shut_out = seen.outcome in _NOT_CONNECTED
     if is_shut_out and _has_new_clients(evidence, traffic, seen, address):
@@ -224,7 +224,7 @@ def _compare(evidence: Evidence, seen: Sighting, own: Sighting, address: str) ->
 
 
 def _confirm_block(finding: Finding, link: Link) -> Finding:
-    """Blame the active node only for the time in which the witness is known to be connected."""
+    """Blame the active node only for the time in which the standby is known to be connected."""
     is_connected = link.hearing is None or link.hearing.address or link.hearing.gateway
     if not (
         is_connected and link.streak and finding.streak and overlap(link.streak, finding.streak)
@@ -234,7 +234,7 @@ def _confirm_block(finding: Finding, link: Link) -> Finding:
 
 
 def _has_new_clients(evidence: Evidence, traffic: Traffic, seen: Sighting, address: str) -> bool:
-    """Say whether a client has connected recently, and clearly after a witness began to fail."""
+    """Say whether a client has connected recently, and clearly after a standby began to fail."""
     return any(
         evidence.observations[evidence.holder].traffic_ms - each.age_ms
         > seen.changed_ms + TRANSIT_MS

@@ -101,7 +101,7 @@ class PlainPolicy:
         # Any node is better off than a closed port. Errors and timeouts need one that passes.
         passes = passes_check(evidence, finding, node, now_ms)
         is_guess = not (passes or _is_closed(finding))
-        needs_deadline = is_guess or finding.may_be_load or finding.may_be_witness
+        needs_deadline = is_guess or finding.may_be_load or finding.may_be_standby
         if needs_deadline and not _has_lasted(memory, finding, DEADLINE_MS):
             return Reason.TOO_EARLY
         if (search := memory.search) is None or _is_new_trouble(memory, search, finding):
@@ -156,7 +156,7 @@ class DatabasePolicy:
         wait_ms = _confirmation_ms(self._evidence, memory, finding, is_starting=is_starting)
         if is_starting and finding.failing and memory.search:
             wait_ms = max(wait_ms, doubled_ms(NEW_PRIMARY_MS, memory.search.rounds, START_MS))
-        if finding.may_be_witness or not _has_lasted(memory, finding, wait_ms):
+        if finding.may_be_standby or not _has_lasted(memory, finding, wait_ms):
             return Reason.TOO_EARLY
         if finding.condition is Condition.HUNG or finding.outcome is Outcome.NO_ANSWER:
             return Reason.NO_SAFE_HANDOVER  # Load would follow the role; the monitor finds a hang.
@@ -257,7 +257,7 @@ def _is_worse_than_before(memory: Memory, finding: Finding) -> bool:
     if (search := memory.search) is None:
         return False
     if finding.condition is Condition.BLOCKED and search.is_on_try:
-        return True  # The old port may have seemed blocked only to this node, its witness.
+        return True  # The old port may have seemed blocked only to this node.
     if memory.stay.has_served:
         return False
     before = _harm(search.trouble, is_partial=search.was_partial)

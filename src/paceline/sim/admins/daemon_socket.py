@@ -25,7 +25,7 @@ _Arguments = ParamSpec("_Arguments")
 _Result = TypeVar("_Result")
 
 
-class Witness(Protocol):
+class RequestLog(Protocol):
     """Sees what one command reads and asks for, so that the answers can be judged."""
 
     def saw_state(self, daemon: Daemon) -> None:
@@ -49,12 +49,12 @@ class DaemonSocket(DaemonPort):
     def __init__(
         self,
         process: Process,
-        witness: Witness,
+        requests: RequestLog,
         delay_ms: Callable[[], int],
         stamp_of: ProcessStamp,
     ) -> None:
         """`delay_ms` says how long a command computes before it asks for a change."""
-        self._process, self._witness, self._delay_ms = process, witness, delay_ms
+        self._process, self._requests, self._delay_ms = process, requests, delay_ms
         self._stamp_of = stamp_of
 
     def ask(self, request: JsonRecord, *, timeout_ms: int = TIMEOUT_MS) -> JsonRecord:
@@ -69,14 +69,14 @@ class DaemonSocket(DaemonPort):
         except InvalidRequestError as problem:
             return encode_line(refusal("bad-request", str(problem)))
         if isinstance(ask, AskChange):
-            ask = structs.replace(ask, request_id=self._witness.name_request(ask.request_id))
+            ask = structs.replace(ask, request_id=self._requests.name_request(ask.request_id))
             self._process.pause(self._delay_ms())
         daemon = self._process.machine.daemon
         if daemon is None:
             raise UnreachableError("no daemon answers")
-        connection = Connection(self._process, daemon, self._witness, timeout_ms + ANSWER_SLACK_MS)
+        connection = Connection(self._process, daemon, self._requests, timeout_ms + ANSWER_SLACK_MS)
         connection.wait(lambda: True, timeout_ms)
-        self._witness.saw_state(daemon)
+        self._requests.saw_state(daemon)
         root = Peer(uid=0, pid=self._process.pid, is_trusted=True)
         return finish(connection.answerer(self._stamp_of).answer(ask, root))
 
@@ -93,11 +93,11 @@ class Connection:
     is_leaving = False
 
     def __init__(
-        self, process: Process, daemon: Daemon, witness: Witness, patience_ms: int
+        self, process: Process, daemon: Daemon, requests: RequestLog, patience_ms: int
     ) -> None:
         """The client gives up after `patience_ms`."""
         self.replica = daemon.replica
-        self._process, self._daemon, self._witness = process, daemon, witness
+        self._process, self._daemon, self._requests = process, daemon, requests
         self._gives_up_ms = self.now_ms() + patience_ms
 
     def answerer(self, stamp_of: ProcessStamp) -> Answerer:
@@ -147,7 +147,7 @@ class Connection:
         if not self._daemon.is_alive:
             raise AnswerLostError("the daemon closed the connection without an answer")
         answers: list[RequestAnswer] = []
-        self._witness.submit(request_id, request, answers.append)
+        self._requests.submit(request_id, request, answers.append)
         if self.wait(lambda: bool(answers), timeout_ms):
             return answers[0]
         return RequestAnswer(outcome=Outcome.UNKNOWN, code="no-answer")

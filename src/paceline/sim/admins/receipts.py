@@ -22,7 +22,7 @@ NOT_SAFE_WARNING = "not yet safe"
 
 
 class Receipts:
-    """The requests of one command: the `Witness` of its daemon socket."""
+    """The requests of one command: the `RequestLog` of its daemon socket."""
 
     def __init__(self, clients: Administrators, machine: Machine, number: int, words: str) -> None:
         """`number` tells this command from all others of the run."""

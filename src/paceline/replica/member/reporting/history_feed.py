@@ -1,6 +1,6 @@
 """Report the changes of this member's state to the recorder behind `paceline history`.
 
-After each event the recorder (`adapters.history.recorder`) polls an observer, the class `Witness`.
+After each event the recorder (`adapters.history.recorder`) polls a `HistoryFeed`.
 Its method `look` yields what has changed since the last call, as a series of deltas (`Sight`). The
 last delta of each call is a `Glance`, which marks a consistent state. `history.builder` rebuilds
 the past states from them.
@@ -101,7 +101,7 @@ class Glance(Struct, frozen=True, gc=False, kw_only=True, tag="Glance"):
 Sight = RowsSeen | FlightsSeen | ActionsSeen | Glance
 
 
-class Witness:
+class HistoryFeed:
     """Observes a member between events. The first look reports the whole state."""
 
     def __init__(

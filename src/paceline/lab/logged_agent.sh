@@ -1,17 +1,17 @@
 #!/bin/sh
-# ocf:lab:Witness: a service that is only a file, and writes every start and stop to the lab's book.
+# ocf:lab:Logged: a service that is only a file, and writes every start and stop to the lab's book.
 #
-# The book (/run/paceline-lab/witness.log) is a file of the machine that holds the lab: full disks,
+# The book (/run/paceline-lab/agents.log) is a file of the machine that holds the lab: full disks,
 # crashes and thaws of the node do not touch it. A line: milliseconds, boot id, resource, event.
 # A file /run/paceline-lab/misbehave/RESOURCE makes the agent misbehave: `fail start`, `hang stop`.
 
 : "${OCF_ROOT:=/usr/lib/ocf}"
 lab=/run/paceline-lab
-name=${OCF_RESOURCE_INSTANCE:-Witness}
-state=/run/witness/$name
+name=${OCF_RESOURCE_INSTANCE:-Logged}
+state=/run/logged/$name
 
 tell() {
-    printf '%s %s %s %s\n' "$(date +%s%3N)" "$(cat $lab/boot-id)" "$name" "$1" >>$lab/witness.log
+    printf '%s %s %s %s\n' "$(date +%s%3N)" "$(cat $lab/boot-id)" "$name" "$1" >>$lab/agents.log
 }
 
 misbehave() { # ACTION: as the lab wants it, if it wants that of this action
@@ -30,7 +30,7 @@ misbehave() { # ACTION: as the lab wants it, if it wants that of this action
 metadata() {
     cat <<END
 <?xml version="1.0"?>
-<resource-agent name="Witness" version="1.0">
+<resource-agent name="Logged" version="1.0">
 <version>1.0</version>
 <longdesc lang="en">A service of a Paceline lab that logs each of its starts and stops.</longdesc>
 <shortdesc lang="en">Logs its starts and stops (lab only)</shortdesc>
@@ -59,7 +59,7 @@ case ${1:-} in
         [ ! -e "$state" ] || exit 0
         tell starting
         misbehave start
-        mkdir -p /run/witness && : >"$state" || exit 1
+        mkdir -p /run/logged && : >"$state" || exit 1
         tell started
         ;;
     stop)
