@@ -12,15 +12,6 @@ not_in_nav: |
   /internals/
   /style.md
   /reference/formats.md
-  # Former pages, which lead old links to the new place.
-  /description.md
-  /guide/exercises.md
-  /guide/graph.md
-  /guide/pacemaker-remoted.md
-  /guide/web-certificate.md
-  /guide/web-checks.md
-  /guide/web-editing.md
-  /reference/remote-nodes.md
 hooks: [tools/site_hooks.py]
 
 theme:

@@ -54,7 +54,7 @@ def read(page: str) -> str:
 
 
 def anchors(markdown: str) -> set[str]:
-    """Return what a link can name on a page: its headings, and the ids kept for former ones."""
+    """Return what a link can name on a page: its headings, and the ids of paragraphs."""
     text = FENCED.sub("", markdown)
     headings = re.findall(r"^#+ (.+)$", text, re.MULTILINE)
     kept = re.findall(r'<a id="([^"]+)">', text)

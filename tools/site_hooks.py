@@ -20,8 +20,6 @@ CODE_OR_LINK = re.compile(
     re.MULTILINE | re.DOTALL,
 )
 """Code is matched too, so that what looks like a link in it is left alone."""
-FORMER_PAGE = re.compile(r"# .+\n\n(<a id=[^>]+></a>)*This page is now ")
-"""A page that only leads old links to the new place. The search leaves it out."""
 
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:
@@ -36,8 +34,6 @@ def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, files: Fil
     name = page.file.src_uri
     weights = config.extra["search_weights"]
     weight = next((weights[prefix] for prefix in weights if name.startswith(prefix)), 1)
-    if FORMER_PAGE.match(markdown):
-        weight = 0
     page.meta.setdefault("search", {"boost": weight} if weight else {"exclude": True})
     included = config.extra["included"]
     pages = {source: page_name for page_name, source in included.items()}

@@ -72,12 +72,7 @@ def test_every_page_is_one_click_from_its_index(index: str, folders: tuple[str, 
         for page, link in named(LINK)
         if page == docs / index
     }
-    pages = {
-        page
-        for folder in folders
-        for page in (docs / folder).rglob("*.md")
-        if "This page is now " not in page.read_text(encoding="utf-8")
-    }
+    pages = {page for folder in folders for page in (docs / folder).rglob("*.md")}
     assert pages - linked <= {docs / index, docs / "reference/formats.md"}
 
 
