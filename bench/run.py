@@ -31,7 +31,7 @@
     ./dev bench soak                     memory, descriptors and disk over two busy hours
     ./dev bench false_alarms             hours under load and loss, with each step of timers
     ./dev bench agreement                ./dev conformance --record
-    ./dev bench report                   only generate bench/RESULTS.md and the tables elsewhere
+    ./dev bench report                   only generate bench/RESULTS.md and the README's table
 
 Each pair measures one side and then the other on this machine, in turn, so that what else runs on
 it touches both. The rows of each scenario go to bench/results/NAME.json, with the command that made
@@ -146,7 +146,7 @@ def main(words: list[str]) -> int:
 
 def write_or_check_report(words: list[str]) -> int:
     """Obey `./dev bench report`."""
-    about = "Generate bench/RESULTS.md and the tables of the README and the guide."
+    about = "Generate bench/RESULTS.md and the README's table."
     parser = argparse.ArgumentParser(prog="./dev bench report", description=about)
     parser.add_argument(
         "--check", action="store_true", help="write nothing; fail if a section is empty or stale"
@@ -185,7 +185,7 @@ def listing() -> str:
         title = scenario.figures[0].title
         lines.append(f"  {scenario.name:19} {title} (timers: {scenario.timers})")
     lines.append(f"{', '.join(PROGRAMS)}: each has a --help of its own")
-    lines.append("report: generate bench/RESULTS.md and the tables elsewhere, and measure nothing")
+    lines.append("report: generate bench/RESULTS.md and the README's table, and measure nothing")
     return "\n".join(lines)
 
 

@@ -3,13 +3,11 @@
 from collections import Counter
 from pathlib import Path
 
-import guide_table
 import readme_table
 from origin import CHECKOUT, FOLDER, IS_DRAFT, Origin, read_origins
 from readme_table import NotMeasuredError
 
-TABLES = {"README.md": readme_table.with_table, "docs/guide/tuning.md": guide_table.with_table}
-"""The other pages that show results, each with the function that updates its table."""
+README = CHECKOUT / "README.md"
 NEVER_MEASURED: tuple[str, ...] = ()
 """New benchmarks, whose sections may be empty. Remove a name when its results are recorded."""
 INTRODUCTION = """\
@@ -28,15 +26,13 @@ Memory is the proportional set size (PSS) where nodes are compared.
 
 
 def rewrite_report(folder: Path = FOLDER) -> None:
-    """Write RESULTS.md into `folder`, and with the committed results also the other tables."""
+    """Write RESULTS.md into `folder`, and with the committed results also the README's table."""
     (folder / "RESULTS.md").write_text(report(folder), encoding="utf-8")
     if folder == FOLDER and not IS_DRAFT:
-        for name, with_table in TABLES.items():
-            page = CHECKOUT / name
-            try:
-                page.write_text(with_table(page.read_text(encoding="utf-8")), encoding="utf-8")
-            except NotMeasuredError as error:
-                print(f"{name} is left as it is: {error}")
+        try:
+            README.write_text(readme_table.with_table(README.read_text("utf-8")), "utf-8")
+        except NotMeasuredError as error:
+            print(f"README.md is left as it is: {error}")
 
 
 def find_problems() -> list[str]:
@@ -49,13 +45,12 @@ def find_problems() -> list[str]:
     ]
     if report() != (FOLDER / "RESULTS.md").read_text(encoding="utf-8"):
         problems.append(f"bench/RESULTS.md does not match bench/results; {generate}")
-    for name, with_table in TABLES.items():
-        page = (CHECKOUT / name).read_text(encoding="utf-8")
-        try:
-            if with_table(page) != page:
-                problems.append(f"{name}: its table does not match bench/results; {generate}")
-        except NotMeasuredError as error:
-            problems.append(f"{error}; {measure}")
+    page = README.read_text(encoding="utf-8")
+    try:
+        if readme_table.with_table(page) != page:
+            problems.append(f"README.md: its table does not match bench/results; {generate}")
+    except NotMeasuredError as error:
+        problems.append(f"{error}; {measure}")
     return problems
 
 

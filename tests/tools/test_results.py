@@ -126,8 +126,6 @@ def test_part_that_fails_keeps_its_old_results(tmp_path: Path) -> None:
         ("rm web_service.json", "the README's table needs a missing result"),
         ('sed -i \'s/"code": "/&1/\' web_service.json', "README.md: its table does not"),
         ("sed -i 's/\"plug\": /&1/' web_service.json", "README.md: its table does not match"),
-        ("sed -i 's/\"hang\": /&1/' resolver.json", "tuning.md: its table does not match"),
-        ("rm patroni.json", "the guide's table needs a missing result"),
     ],
 )
 def test_lint_names_missing_and_stale_figures(tmp_path, monkeypatch, spoil, problem) -> None:
