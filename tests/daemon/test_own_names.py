@@ -184,7 +184,6 @@ def test_observations_and_decisions_are_hidden_with_their_resource_or_any_check(
 def test_every_property_and_attribute_among_the_stored_formats_is_declared():
     page = (Path(__file__).parents[2] / "docs/reference/formats.md").read_text()
     rows = [row for row in page.splitlines() if re.match(r"\| .*(propert|attribute)", row)]
-    rows = [row for row in rows if "whose ids begin with" not in row]  # An id is not a name.
     stored = {name for row in rows for name in re.findall(r"`(paceline-[a-z-]+)\*?`", row)}
     declared = [each.name for feature in FEATURES for each in feature.names]
     assert ACK in stored

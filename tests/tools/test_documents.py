@@ -76,6 +76,13 @@ def test_every_page_is_one_click_from_its_index(index: str, folders: tuple[str, 
     assert pages - linked <= {docs / index, docs / "reference/formats.md"}
 
 
+def test_every_page_that_the_source_names_is_there() -> None:
+    source = "".join(file.read_text(encoding="utf-8") for file in PACKAGE.rglob("*.py"))
+    assert [x for x in re.findall(r"docs/[\w/-]+\.md", source) if not (CHECKOUT / x).exists()] == []
+    titles = {page.read_text(encoding="utf-8").split("\n")[0].split(" (")[0] for page in PAGES}
+    assert {f"# {x}" for x in re.findall(r"the manual's page '([^'\n]+)'", source)} <= titles
+
+
 def test_every_file_that_a_page_names_is_there() -> None:
     files = list(named(FILE))
     assert len(files) > 20

@@ -129,12 +129,9 @@ def test_changelog_begins_with_this_version() -> None:
     assert re.findall(r"^## ([\d.]+), \d{4}-", changelog, re.MULTILINE)[0] == __version__
 
 
-def test_manual_names_commits_only_in_the_table_of_formats() -> None:
-    measurements = {
-        CHECKOUT / "docs/internals/mutations.md"
-    }  # They can be repeated only at their commit.
-    for page in {CHECKOUT / "CHANGELOG.md", *(CHECKOUT / "docs").rglob("*.md")} - measurements:
-        text = re.sub(r"(?s)\n## Formats\n.*?\n## ", "", page.read_text())
+def test_manual_names_no_commit() -> None:
+    for page in (CHECKOUT / "CHANGELOG.md", *(CHECKOUT / "docs").rglob("*.md")):
+        text = page.read_text()
         assert re.findall(r"`(?=\d*[a-f])(?=[a-f]*\d)[0-9a-f]{7,8}`", text) == [], page
 
 

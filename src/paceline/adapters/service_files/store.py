@@ -1,7 +1,4 @@
-"""What a node keeps for the files of one service. Only root can read it: it has copies of keys.
-
-docs/reference/formats.md lists the files.
-"""
+"""What a node keeps for the files of one service. Only root can read it: it has copies of keys."""
 
 import ctypes
 import errno
