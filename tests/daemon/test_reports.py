@@ -70,18 +70,11 @@ def test_report_is_sent_when_it_changes_and_otherwise_rarely() -> None:
     assert ring.look(REPEAT_MS // 2000) == 2
 
 
-def test_beside_an_old_member_nothing_is_sent_and_each_knows_its_own() -> None:
+def test_without_a_view_nothing_is_sent_and_each_knows_its_own() -> None:
     ring = Ring()
     ring.shared = ring.shared._replace(can_share=False)
     assert ring.look(3) == 0
     assert list(ring.known_on("n1")) == ["n1"]
-
-
-def test_report_that_became_a_public_attribute_is_deleted() -> None:
-    shared = SharedReports(can_share=False, incarnations={"n1": 1}, texts={}, public=("n1",))
-    request = Ring().members["n1"].update(NodeReport(node="n1"), shared, now_ms=0, wall_ms=0)
-    assert request is not None
-    assert request.values == ((REPORT_ATTRIBUTE, None),)
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,6 @@ from paceline.model.status import HistoryEntry
 from paceline.replica.activations import proven_by
 from paceline.replica.events import MemberAddress, RingId
 from paceline.replica.log.entries import (
-    FEATURE_LEVEL,
     AttributesSet,
     Durable,
     FenceReported,
@@ -74,10 +73,9 @@ def history_row(task, resource="A", *, call_id=1, interval_ms=0, **more):
 class Ledger:
     """The log of n1 in a cluster of three; it begins in an opened view of `names`."""
 
-    def __init__(self, *names, level=FEATURE_LEVEL):
+    def __init__(self, *names):
         self.state = State(b"<cib/>")
         self.log = Log(self.state, 1)
-        self.level = level
         self.now_ms = NOW_MS
         self.lives = dict.fromkeys(IDS, ("first", 1))
         self.happened = ()
@@ -98,7 +96,6 @@ class Ledger:
             "incarnation": incarnation,
             "number": self.number(),
             "version": "0.1.0",
-            "level": self.level,
             "members": tuple(map(address, names)),
             "ring_id": RingId(1, 8),
             "ring_nodes": tuple(IDS[each] for each in ring),

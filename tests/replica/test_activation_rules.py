@@ -2,7 +2,7 @@
 
 import pytest
 from msgspec.structs import replace
-from replica_ledger import Ledger, history_row, migration
+from replica_ledger import Ledger, migration
 from replica_plans import DUMMY, action, cluster, fence
 
 from paceline.model.activation import Activation, ActiveRole, Machine
@@ -253,37 +253,6 @@ def test_new_view_merges_the_records_of_members_and_drops_those_of_an_earlier_bo
         "E n2 Started",
         "F n2 Promoted",
     ]
-
-
-def test_records_locks_and_refusals_end_when_an_older_release_joins():
-    ledger = Ledger()
-    ledger.run("start", "A", "n2")
-    ledger.plan(replace(action(1, "stop", "B", "n2"), lock_ms=5), action(2, "start", "A", "n3"))
-    ledger.finish("stop")
-    assert len(ledger.state.locks) and ledger.state.refusals.value
-    ledger.view("n1", "n2", "n3", n3={"level": 3}, n2={"activations": (record(),)})
-    ledger.plan(replace(action(1, "stop", "C", "n2"), lock_ms=5), action(2, "start", "A", "n3"))
-    assert not ledger.flight("start").has_recorded
-    assert (ledger.records(), len(ledger.state.locks), ledger.state.refusals.value) == ([], 0, ())
-
-
-def test_absent_node_gets_records_from_its_history_when_the_upgrade_completes():
-    ledger = Ledger(level=3)
-    ledger.run("start", "here", "n1")
-    rows = (
-        history_row("start", "up"),
-        history_row("promote", "primary"),
-        history_row("monitor", "found", rc=8),
-        history_row("stop", "down"),
-        history_row("start", "device", agent_class="stonith"),
-    )
-    ledger.report("n3", node="n3", rows=rows)
-    ledger.level = 4
-    ledger.view("n1", "n2")
-    assert ledger.records() == ["found n3 Promoted", "primary n3 Promoted", "up n3 Started"]
-    ledger.report("n1", node="n1", proofs=(record(resource="up", node="n3", role=STOPPED),))
-    ledger.view("n1", "n2")
-    assert "up n3 Started" not in ledger.records()
 
 
 def test_node_that_leaves_keeps_the_history_of_what_it_left_running_and_loses_its_watchdog():

@@ -8,7 +8,7 @@ from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.plan import PlannedAction
 from paceline.model.status import OperationOutcome, Reach
 from paceline.replica.log.apply_nodes import mark_node_down
-from paceline.replica.log.apply_remotes import WITH_REMOTES, apply_change, lose_holders
+from paceline.replica.log.apply_remotes import apply_change, lose_holders
 from paceline.replica.log.apply_requests import apply_request
 from paceline.replica.log.apply_results import put_result
 from paceline.replica.log.entries import Flight, HistoryCleared, HoldChange, HoldStep, Reported
@@ -27,7 +27,6 @@ class Cluster:
 
     def __init__(self) -> None:
         self.state = State(b"")
-        self.state.update_core(level=WITH_REMOTES)
         for number, name in enumerate((HOLDER, SOURCE), 1):
             self.state.nodes.put(name, NodeRow(name=name, node_id=NodeId(number)))
         self.state.remotes.put(FAR, RemoteRow(reach=Reach.HELD, hold=HOLD))

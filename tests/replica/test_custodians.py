@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from paceline.model.activation import Activation, ActiveRole
 from paceline.model.plan import Agent
 from paceline.replica.log.apply_activations import put_activation, put_custodian
-from paceline.replica.log.entries import FEATURE_LEVEL, Left
+from paceline.replica.log.entries import Left
 from paceline.replica.log.tables import State
 
 DUMMY = Agent(agent_class="ocf", provider="heartbeat", agent_type="Dummy")
@@ -29,7 +29,6 @@ CHANGES = pytest.mark.parametrize(
 
 def state_with(record):
     state = State(b"")
-    state.core.value = replace(state.core.value, level=FEATURE_LEVEL)
     put_activation(state, record)
     return state
 

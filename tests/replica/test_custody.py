@@ -17,8 +17,8 @@ ELECTOR = STOPPED | {"has_stayed": True}
 REPORT = {"left_running": (RECORD,)}
 
 
-def after_loss_of_n3(level=8, **said):
-    ledger = Ledger(level=level)
+def after_loss_of_n3(**said):
+    ledger = Ledger()
     ledger.send(Guarded, "n3", node="n3", boot_id="first", incarnation=1, reset_ms=5000)
     ledger.view(*said, **said)
     return ledger.state
@@ -43,9 +43,8 @@ def test_reported_node_counts_as_unseen_with_its_records_and_without_its_watchdo
     assert state.watchdogs.get("n3") is None
 
 
-@pytest.mark.parametrize(("level", "first"), [(8, ELECTOR), (7, STOPPED)])
-def test_report_is_ignored_beside_an_elector_or_an_older_member(level, first):
-    state = after_loss_of_n3(level, n1=first, n2=STOPPED | REPORT)
+def test_report_is_ignored_beside_an_elector():
+    state = after_loss_of_n3(n1=ELECTOR, n2=STOPPED | REPORT)
     assert state.nodes.get("n3").presence is Presence.LOST
     assert records_of(state, "n3") == []
     assert state.watchdogs.get("n3") is not None

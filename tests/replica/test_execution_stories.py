@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 from replica_ledger import migration
 from replica_plans import DUMMY, action
-from replica_script import NAMES, Script
+from replica_script import Script
 
 from paceline.model.plan import Plan
 from paceline.model.status import OperationOutcome
@@ -294,12 +294,3 @@ def test_figures_show_the_view_the_plan_and_what_is_in_flight():
         "",
         False,
     )
-
-
-def test_old_copy_is_stopped_as_it_was_started_also_beside_a_release_without_records():
-    bus = Script()
-    for name in NAMES:
-        bus.replica(name)._state.update_core(level=3)
-    for task, ip in (("start", "old"), ("stop", "new")):
-        bus.plan(replace(action(1, task, "A", "worker2"), parameters=(("ip", ip),)))
-    assert bus["worker2"].executed[-1].action.parameters == (("ip", "old"),)

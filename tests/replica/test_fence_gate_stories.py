@@ -13,8 +13,6 @@ from paceline.model.plan import Agent
 from paceline.model.stateless import ADDRESS_AGENT
 from paceline.model.status import OperationOutcome
 from paceline.replica.events import FenceFinished
-from paceline.replica.log import apply_fencing
-from paceline.replica.log.entries import FEATURE_LEVEL
 from paceline.replica.log.interlock import Allowance, Limits
 from paceline.replica.member.fencing.delays import (
     REJOIN_MS_MIN,
@@ -366,13 +364,6 @@ def test_node_that_is_lost_again_in_the_same_boot_is_a_new_incident():
     bus.plan(fence(1, "worker3"))
     answer(bus, 0)
     assert asked(bus) == ["power reboot"]
-
-
-def test_cancelled_fencing_leaves_no_record_below_its_feature_level(monkeypatch):
-    monkeypatch.setattr(apply_fencing, "WITH_CANCELLED_FENCING", FEATURE_LEVEL + 1)
-    bus = cut_off()
-    rejoin(bus)
-    assert (asked(bus), states(bus)) == ([], [])
 
 
 @pytest.mark.parametrize(

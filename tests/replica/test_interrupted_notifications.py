@@ -2,11 +2,8 @@
 
 import pytest
 from replica_bus import Bus
-from replica_ledger import Ledger
 from replica_stories import configure, options
 from test_real_scheduler_stories import NOTIFIED, RUNNING, Database, prefer, real
-
-from paceline.model.plan import NotifiedOperation
 
 NODES = ("worker1", "worker2", "worker3")
 
@@ -81,13 +78,3 @@ def test_promotion_that_fails_while_the_view_forms_is_not_notified() -> None:
     finish(bus, service, rc=1)
     told = [notify for notify, _ in service.told]
     assert told.index("post-promote") > told.index("post-demote"), "of the next one only"
-
-
-def test_list_is_dropped_when_an_older_release_joins() -> None:
-    ledger = Ledger()
-    operation = NotifiedOperation(resource="DB", node="n1", task="promote")
-    ledger.state.unnotified.put("DB promote n1", operation)
-    ledger.level = 4
-    ledger.view("n1", "n2", "n3")
-    assert ledger.state.core.value.level == 4
-    assert not ledger.state.unnotified.values()

@@ -17,18 +17,9 @@ MIGRATING = service("R", meta=meta("allow-migrate", "true"))
 FAR = service("far", agent="remote", server="one")
 
 
-def at_level(site, monkeypatch, level):
-    if level < 5:
-        monkeypatch.setattr("paceline.replica.log.apply_activations.WITH_STRICT_PROOFS", 99)
-    return site
-
-
-@pytest.mark.parametrize("level", [4, 5])
 @pytest.mark.parametrize("task", ["start", "stop"])
-def test_probe_does_not_complete_an_operation_that_died_with_its_daemon(
-    make, monkeypatch, task, level
-):
-    site = at_level(make(), monkeypatch, level)
+def test_probe_does_not_complete_an_operation_that_died_with_its_daemon(make, task):
+    site = make()
     site.slow = {task}
     site.configure(R, ON_2)
     site.configure(R, ON_3)
@@ -75,12 +66,9 @@ def test_join_of_another_node_does_not_take_a_running_stop_for_interrupted(make)
     assert site.status().nodes[1].activations[0].interrupted == ""
 
 
-@pytest.mark.parametrize("level", [4, 5])
 @pytest.mark.parametrize("task", ["promote", "demote"])
-def test_probe_does_not_end_the_role_after_an_interrupted_change_of_it(
-    make, monkeypatch, task, level
-):
-    site = at_level(make(), monkeypatch, level)
+def test_probe_does_not_end_the_role_after_an_interrupted_change_of_it(make, task):
+    site = make()
     site.configure(P)
     site.slow = {task}
     site.score("P", worker2=10)

@@ -493,11 +493,3 @@ def test_administrator_vouches_once_and_only_for_a_node_that_is_awaited():
     ):
         bus.request(request)
     assert [each.target for each in bus.said(Vouched)] == [2]
-
-
-def test_release_is_refused_beside_a_member_that_keeps_no_records():
-    bus = Script()
-    bus.replica("worker1")._state.update_core(level=3)
-    assert (
-        bus.request(ReleaseActivation(resource="A", node="worker2", user="root")).code == "too-old"
-    )

@@ -12,6 +12,7 @@ from paceline.model.status import (
     FencingRecord,
 )
 from paceline.replica.log.entries import (
+    FEATURE_LEVEL,
     AttributesSet,
     ConfirmedOff,
     FenceReported,
@@ -250,14 +251,9 @@ def test_grace_time_is_ended_by_the_coordinator_for_a_daemon_that_is_still_missi
     assert ledger.wants_plan
 
 
-@pytest.mark.parametrize(
-    ("level", "is_ignored", "code"),
-    [(4, True, ""), (4, False, "no-quorum"), (3, True, "no-quorum")],
-)
-def test_without_quorum_a_node_is_failed_or_fenced_only_if_quorum_is_ignored(
-    level, is_ignored, code
-):
-    ledger = Ledger(level=level)
+@pytest.mark.parametrize(("is_ignored", "code"), [(True, ""), (False, "no-quorum")])
+def test_without_quorum_a_node_is_failed_or_fenced_only_if_quorum_is_ignored(is_ignored, code):
+    ledger = Ledger()
     ledger.view("n1", ring=("n1", "n2"))
     assert ledger.send(GraceOver, node="n2", is_allowed_without_quorum=is_ignored) == code
     assert (
@@ -301,7 +297,7 @@ def test_executor_of_a_fencing_is_chosen_in_the_log(target, task, fencers, execu
 
 def test_oldest_release_coordinates_and_fences():
     ledger = Ledger()
-    ledger.view("n1", "n2", "n3", n3={"level": 3})
+    ledger.view("n1", "n2", "n3", n3={"level": FEATURE_LEVEL - 1})
     ledger.send(FenceWanted, target="n2", task="off")
     assert (ledger.log.view.coordinator, ledger.flight("off").executor) == ("n3", "n3")
 
@@ -441,23 +437,19 @@ def test_report_about_a_life_that_is_not_the_known_one_switches_nothing_off(targ
     assert [row.presence for row in ledger.state.nodes.values()] == ["present"] * 3
 
 
-@pytest.mark.parametrize(
-    ("level", "members", "is_kept"),
-    [(8, ("n1",), True), (7, ("n1",), False), (8, ("n1", "n2", "n3"), False)],
-)
-def test_fenced_node_stays_an_elector_only_without_quorum_and_from_level_8(level, members, is_kept):
-    ledger = Ledger(level=level)
+@pytest.mark.parametrize(("members", "is_kept"), [(("n1",), True), (("n1", "n2", "n3"), False)])
+def test_fenced_node_stays_an_elector_only_without_quorum(members, is_kept):
+    ledger = Ledger()
     ledger.plan(fence(1, "n3"))
     ledger.view(*members)
     ledger.fenced("n3")
     assert (ledger.presence("n3"), 3 in ledger.state.core.value.electorate) == ("off", is_kept)
 
 
-@pytest.mark.parametrize(("level", "interrupted"), [(7, ""), (8, "demote")])
-def test_demotion_on_a_lost_member_marks_its_record_from_level_8(level, interrupted):
-    ledger = Ledger(level=level)
+def test_demotion_on_a_lost_member_marks_its_record():
+    ledger = Ledger()
     ledger.run("start", "A", "n2")
     ledger.run("promote", "A", "n2")
     ledger.plan(action(1, "demote", "A", "n2"))
     ledger.view("n1", "n3")
-    assert [each.interrupted for each in ledger.state.activations.get("A")] == [interrupted]
+    assert [each.interrupted for each in ledger.state.activations.get("A")] == ["demote"]

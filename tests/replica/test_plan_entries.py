@@ -38,12 +38,11 @@ def test_plan_is_replaced_only_after_its_coordinator_halted_it():
     assert ledger.told(PlanBegan) == [PlanBegan(number=2, actions=0)]
 
 
-@pytest.mark.parametrize(("level", "time_ms"), [(4, NOW_MS + 5), (5, NOW_MS - 5)])
-def test_cluster_time_follows_the_coordinator_back_unless_a_release_is_older(level, time_ms):
-    ledger = Ledger(level=level)
+def test_cluster_time_follows_the_coordinator_back():
+    ledger = Ledger()
     ledger.plan(time_ms=NOW_MS + 5)
     ledger.plan(time_ms=NOW_MS - 5)
-    assert ledger.state.core.value.time_ms == time_ms
+    assert ledger.state.core.value.time_ms == NOW_MS - 5
 
 
 @pytest.mark.parametrize(
@@ -323,11 +322,9 @@ def test_notification_is_sent_once_when_the_next_plan_takes_its_work_over():
     assert ledger.flying() == ["notify n2", "notify n3"]
 
 
-@pytest.mark.parametrize(
-    ("level", "meta", "begins"), [(2, (), True), (1, (), False), (2, (("other", "peers"),), False)]
-)
-def test_work_follows_a_carried_notification_only_if_it_announced_the_same(level, meta, begins):
-    ledger = Ledger(level=level)
+@pytest.mark.parametrize(("meta", "begins"), [((), True), ((("other", "peers"),), False)])
+def test_work_follows_a_carried_notification_only_if_it_announced_the_same(meta, begins):
+    ledger = Ledger()
     ledger.plan(notice(1, "pre-stop", "n2"))
     ledger.plan(notice(1, "pre-stop", "n2", meta=meta), action(2, "stop", "A", "n2", after=(1,)))
     ledger.finish("notify")
@@ -372,11 +369,10 @@ def test_migration_of_an_older_plan_counts_once_against_the_limit(is_wanted):
     assert ledger.flying().count("migrate_to n2") == 2
 
 
-@pytest.mark.parametrize(("level", "flying"), [(4, ["monitor n1"]), (3, [])])
-def test_action_that_is_held_frees_its_place_under_the_batch_limit(level, flying):
-    ledger = Ledger("n1", "n3", level=level)
+def test_action_that_is_held_frees_its_place_under_the_batch_limit():
+    ledger = Ledger("n1", "n3")
     ledger.plan(STOP, action(2, "monitor", "B", "n1"), head={"batch_limit": 1})
-    assert ledger.flying() == flying
+    assert ledger.flying() == ["monitor n1"]
 
 
 def test_plan_that_failed_does_not_ask_for_its_second_part():
@@ -421,9 +417,8 @@ def test_operation_in_flight_is_not_taken_for_one_that_differs_in_any_respect(ot
     assert ledger.log.plans.run.has_held
 
 
-@pytest.mark.parametrize("level", [3, 4])
-def test_migration_waits_behind_one_that_is_in_flight_in_every_release(level):
-    ledger = Ledger(level=level)
+def test_migration_waits_behind_one_that_is_in_flight():
+    ledger = Ledger()
     first, second = (
         migration(n, "migrate_to", "n2", "n3", f"R{n}", after=(0,) * n) for n in (0, 1)
     )
@@ -453,25 +448,23 @@ def test_notification_about_other_work_is_held_beside_an_operation_in_flight():
     assert ledger.flying() == ["promote n2"]
 
 
-@pytest.mark.parametrize(("level", "wants_plan"), [(4, True), (5, False)])
-def test_carried_notification_calls_for_no_plan_while_other_work_is_held(level, wants_plan):
+def test_carried_notification_calls_for_no_plan_while_other_work_is_held():
     """A new plan would notify again, and the end of that would call for the next."""
-    ledger = Ledger(level=level)
+    ledger = Ledger()
     first = (notice(1, "pre-stop", "n2"), action(2, "stop", "B", "n3"))
     ledger.plan(*first)
     ledger.plan(*first, action(3, "start", "B", "n3", after=(2,)))
     ledger.finish("notify")
-    assert ledger.wants_plan == wants_plan
+    assert not ledger.wants_plan
     ledger.finish("stop")
     assert ledger.wants_plan
 
 
-@pytest.mark.parametrize(("level", "does_end"), [(6, True), (7, False)])
-def test_wait_for_an_answer_does_not_count_against_the_batch_limit(level, does_end):
-    ledger = Ledger(level=level)
+def test_wait_for_an_answer_does_not_count_against_the_batch_limit():
+    ledger = Ledger()
     wait = PlannedAction(id=3, kind=ActionKind.PSEUDO, task=AWAIT_ANSWER)
     ledger.plan(STOP, START, wait, head={"batch_limit": 1})
     for task in ("stop", "start"):
         assert len(ledger.flying()) == 1
         ledger.finish(task)
-    assert bool(ledger.told(PlanEnded)) == does_end
+    assert not ledger.told(PlanEnded)

@@ -103,18 +103,3 @@ def test_private_attributes_end_when_their_node_is_off():
     assert private(ledger, "n3")
     ledger.send(ConfirmedOff, target="n3", user="root", origin="n1", time_ms=1)
     assert not private(ledger, "n3")
-
-
-def test_flag_is_ignored_beside_an_older_release():
-    ledger = Ledger(level=3)
-    set_private(ledger, "n2", lsn="1")
-    assert (ledger.attributes("n2"), ledger.wants_plan) == ({"lsn": "1"}, True)
-
-
-def test_private_attributes_are_dropped_when_an_older_release_joins():
-    ledger = Ledger()
-    set_private(ledger, "n1", lsn="1")
-    ledger.level = 3
-    ledger.view("n1", "n2", "n3")
-    assert ledger.state.core.value.level == 3
-    assert not private(ledger, "n1")

@@ -68,14 +68,9 @@ def test_what_follows_a_connection_waits_for_a_plan_that_knows_the_node():
     assert (ledger.flying(), ledger.wants_plan) == ([], True)
 
 
-@pytest.mark.parametrize(
-    ("level", "members", "is_remote"),
-    [(3, ("n1", "n2"), True), (2, ("n1", "n2"), False), (3, IDS, False)],
-)
-def test_former_member_becomes_a_remote_node_only_when_it_is_out_of_the_ring(
-    level, members, is_remote
-):
-    ledger = Ledger(level=level)
+@pytest.mark.parametrize(("members", "is_remote"), [(("n1", "n2"), True), (IDS, False)])
+def test_former_member_becomes_a_remote_node_only_when_it_is_out_of_the_ring(members, is_remote):
+    ledger = Ledger()
     ledger.report("n1", node="n3", rows=(history_row("stop"),))
     ledger.view(*members)
     ledger.plan(connection(1, "monitor", "n1", "n3"))
@@ -85,14 +80,6 @@ def test_former_member_becomes_a_remote_node_only_when_it_is_out_of_the_ring(
         not ledger.rows("n3"),
         "n3" not in ledger.state.reporters,
     ) == (is_remote,) * 4
-
-
-def test_remote_nodes_are_forgotten_when_a_release_without_them_joins():
-    ledger, _ = held()
-    ledger.view("n1", "n2", "n3", n3={"level": 3})
-    assert ledger.reach() is Reach.HELD
-    ledger.view("n1", "n2", "n3", n3={"level": 2})
-    assert "far" not in ledger.state.remotes
 
 
 def test_only_the_holder_reports_and_only_the_newest_hold_counts():
@@ -380,11 +367,10 @@ def test_history_does_not_replace_a_record_that_knows_more():
     assert ledger.records() == ["A far Promoted"]
 
 
-@pytest.mark.parametrize(("level", "rows"), [(3, []), (2, ["far_last_0"])])
-def test_hold_on_an_unknown_node_is_void_unless_the_log_keeps_no_remote_nodes(level, rows):
-    ledger = Ledger(level=level)
+def test_hold_on_an_unknown_node_is_void():
+    ledger = Ledger()
     change = HoldChange(
         hold=Hold(epoch=1, position=1, member="n2", node="far"), step=HoldStep.TAKEN
     )
     assert not ledger.report("n2", node="n2", rows=(history_row("start", "far"),), change=change)
-    assert ledger.rows("n2") == rows
+    assert ledger.rows("n2") == []

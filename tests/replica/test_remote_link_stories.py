@@ -12,7 +12,6 @@ from paceline.model.operation import Operation
 from paceline.model.status import OperationOutcome, Reach
 from paceline.replica.events import LineClosed, LineHeard
 from paceline.replica.log.entries import Hello, Results
-from paceline.replica.member.remotes.remote_links import TOO_OLD
 from paceline.replica.member.remotes.remote_results import NUMBER_MAX, is_plausible, sanitize_result
 from paceline.replica.remote.messages import (
     CONNECTION_AGENT,
@@ -355,35 +354,16 @@ def test_remote_node_is_believed_only_within_limits():
         assert not is_plausible(Deed(action=replace(operation.action, **change), result=result))
 
 
-@pytest.mark.parametrize(("level", "rows"), [(3, []), (2, [("start", "unknown")])])
-def test_start_on_a_lost_line_is_reported_as_unknown_only_beside_a_release_without_remote_nodes(
-    level, rows
-):
+def test_start_on_a_lost_line_gets_no_result():
     bus = connected()
     bus.far.is_silent = True
     bus.plan(action(1, "start", "A", "far"), action(2, "stop", "B", "far"))
-    for name in NAMES:
-        bus.replica(name)._state.update_core(level=level)
     sent = len(bus.said(Results))
     bus.tick(9000)
     reported = [
         each for batch in bus.said(Results)[sent:] for each in batch.results if each.node == "far"
     ]
-    assert (
-        len(reported) == 2
-        and [(row.task, row.outcome) for each in reported for row in each.rows[:1]] == rows
-    )
-
-
-@pytest.mark.parametrize("level", [2, 3])
-def test_connection_starts_only_when_all_members_know_remote_nodes(level):
-    bus = Script()
-    for name in NAMES:
-        bus.replica(name)._state.update_core(level=level)
-    bus.plan(connection(1, "start", "worker2"))
-    assert (len(bus.far.dials), failure(bus) and failure(bus).exit_reason) == (
-        (0, TOO_OLD) if level == 2 else (1, None)
-    )
+    assert [each.rows for each in reported] == [(), ()]
 
 
 def test_operation_is_not_sent_after_the_release_of_its_connection():

@@ -136,13 +136,9 @@ def test_ticket_changes_only_in_what_is_named():
     assert "T" not in ledger.state.tickets
 
 
-@pytest.mark.parametrize(
-    ("level", "is_forced", "code"), [(3, True, ""), (3, False, "no-quorum"), (2, True, "no-quorum")]
-)
-def test_ticket_changes_without_quorum_only_if_forced_and_all_releases_agree(
-    level, is_forced, code
-):
-    ledger = Ledger("n1", level=level)
+@pytest.mark.parametrize(("is_forced", "code"), [(True, ""), (False, "no-quorum")])
+def test_ticket_changes_without_quorum_only_if_forced(is_forced, code):
+    ledger = Ledger("n1")
     assert ticket(ledger, granted="false", is_forced=is_forced) == code
     assert ("T" in ledger.state.tickets) is (not code)
 
@@ -162,11 +158,10 @@ def test_only_attributes_that_change_are_announced():
     assert "n2" not in ledger.state.attributes
 
 
-@pytest.mark.parametrize("level", [1, 2])
-def test_delay_of_an_attribute_is_ignored_beside_a_release_that_has_none(level):
-    ledger = Ledger(level=level)
+def test_attribute_can_delay_the_next_plan():
+    ledger = Ledger()
     ledger.send(AttributesSet, node="n2", values=(("ping", "0"),), delay_ms=5000)
-    assert (ledger.wants_plan, bool(ledger.told(AttributesSettle))) == (level == 1, level == 2)
+    assert (ledger.wants_plan, bool(ledger.told(AttributesSettle))) == (False, True)
 
 
 @pytest.mark.parametrize(

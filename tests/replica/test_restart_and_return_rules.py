@@ -13,10 +13,8 @@ from paceline.model.configuration import Configuration
 from paceline.model.service_identity import fingerprint_of
 from paceline.model.status import UNFENCED_ATTRIBUTE, ClusterStatus
 from paceline.replica.events import Departure
-from paceline.replica.log.apply_activations import find_activation
 from paceline.replica.log.descendants import find_descendant
 from paceline.replica.log.entries import Unedited
-from paceline.replica.log.interlock import Limits
 from paceline.replica.log.kept_failures import rows_to_keep
 from paceline.replica.member.planning.side_by_side import find_new_neighbours
 from paceline.replica.member.reporting.presumed import with_presumed_rows
@@ -34,30 +32,14 @@ def record(resource, **fields):
 
 
 @pytest.mark.parametrize(
-    ("level", "ancestry", "is_adopted"),
-    [
-        (6, ("0.0", "1.1.a", "2.2.b"), True),
-        (5, ("0.0", "1.1.a", "2.2.b"), False),
-        (6, ("0.0", "2.2.b"), False),
-    ],
-    ids=["descendant", "beside-an-older-release", "stranger"],
+    ("ancestry", "is_adopted"), [(("0.0", "1.1.a", "2.2.b"), True), (("0.0", "2.2.b"), False)]
 )
-def test_only_a_descendant_is_adopted_and_only_if_all_members_can(level, ancestry, is_adopted):
+def test_only_a_descendant_is_adopted(ancestry, is_adopted):
     ledger, since = Ledger(), Unedited(version="1.1.a")
     base = ledger.hello("n1", IDS, content="1.1.a", ancestry=("0.0", "1.1.a"), unedited=since)
     other = ledger.hello("n2", IDS, content="2.2.b", ancestry=ancestry)
-    hellos = [base, other, ledger.hello("n3", IDS, level=level)]
+    hellos = [base, other, ledger.hello("n3", IDS)]
     assert find_descendant(hellos, base) == (other if is_adopted else None)
-
-
-def test_neighbours_are_forgotten_when_an_older_release_joins():
-    ledger = Ledger()
-    ledger.run("start", "A", "n1")
-    found = replace(find_activation(ledger.state, "n1", "A"), beside=(7,))
-    ledger.plan(limits=Limits(side_by_side=(found,)))
-    assert find_activation(ledger.state, "n1", "A").beside == (7,)
-    ledger.view(*IDS, n3={"level": 5})
-    assert find_activation(ledger.state, "n1", "A").beside == ()
 
 
 @pytest.mark.parametrize("role", [ActiveRole.STARTED, ActiveRole.PROMOTED])

@@ -206,7 +206,6 @@ def test_suspicion_counts_only_among_members_of_the_same_group_and_until_the_tar
     ("said", "senders", "is_left_out"),
     [
         ({"n1": {"is_quorate": False, "quorum_votes": 3}}, ["n1"], True),
-        ({"n1": {"is_quorate": False, "quorum_votes": 3, "level": 3}}, ["n1"], False),
         (
             {"n1": {"is_quorate": False, "quorum_votes": 3}, "n2": {"is_quorate": False}},
             ["n1"],
@@ -525,12 +524,9 @@ def test_nothing_of_the_old_connection_is_said_after_a_reconnect(missing):
     assert word.find_report() is None
 
 
-@pytest.mark.parametrize(("level", "is_transferred"), [(7, False), (8, True)])
-def test_equal_hellos_after_an_exclusion_need_no_transfer_beside_an_older_member(
-    level, is_transferred
-):
+def test_equal_hellos_after_an_exclusion_need_a_transfer():
     ledger = Ledger()
     assert [suspect(ledger, sender, "n3") for sender in ("n1", "n2")] == [False, True]
     for name in ("n3", *ALL):
-        ledger.deliver(ledger.hello(name, ALL, level=level if name == "n3" else 8), name)
-    assert bool(ledger.told(TransferWanted)) is is_transferred
+        ledger.deliver(ledger.hello(name, ALL), name)
+    assert ledger.told(TransferWanted)

@@ -1,7 +1,5 @@
 """Views: when this member speaks, and when what all said makes a view."""
 
-import pytest
-
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.events import (
     Departure,
@@ -205,18 +203,15 @@ def test_persons_word_that_a_node_is_off_counts_for_this_group_only() -> None:
     assert awaited() == (B.node_id,)
 
 
-@pytest.mark.parametrize(("level", "is_followed"), [(7, False), (8, True)])
-def test_readmission_needs_the_members_level_and_leaves_a_silent_daemon_excluded(
-    level, is_followed
-) -> None:
+def test_readmission_leaves_a_silent_daemon_excluded() -> None:
     group = (A, B, C)
     known = heard(group, (A, hello(A, *group, is_quorate=False)))
     for target in (C, B):
         assert known.suspect(A, Suspect(target=target, members=group))
     for member in (A, B):
-        known.take(member, hello(member, *group, number=2, level=level))
+        known.take(member, hello(member, *group, number=2))
     assert [known.suspect(x, Suspect(target=C, members=group)) for x in (A, B)] == [False, True]
-    assert known.has_readmitted(known.find_proposal()) == is_followed
+    assert known.has_readmitted(known.find_proposal())
     known.forget()
     assert known.is_excluded(C)
     assert known.holding_up(A) == (B,)
@@ -230,14 +225,6 @@ def readmitted(*members: MemberAddress) -> Hellos:
         assert known.suspect(A, Suspect(target=target, members=group))
     known.take(A, hello(A, *group, number=2))
     return known
-
-
-def test_one_member_of_an_older_release_turns_readmission_off() -> None:
-    """It would establish the view, while the others wait for its next Hello."""
-    group, known = (A, B, C), readmitted(B, C)
-    known.take(B, hello(B, *group, level=7))
-    known.take(C, hello(C, *group))
-    assert not known.has_readmitted(known.find_proposal())
 
 
 def test_nobody_starts_over_for_a_daemon_that_is_excluded_again() -> None:

@@ -90,8 +90,6 @@ class ReportExchange:
             incarnation=self._identity.incarnation,
             clocks_ahead=tuple(self._steady(x, ms) for x, ms in ahead if ms > CLOCK_APART_MS),
         )
-        if node in shared.public:  # An old member joined while the report was on its way.
-            return SetAttributes(node=node, values=((REPORT_ATTRIBUTE, None),))
         if marks := find_unattended_marks(own, shared.attributes):
             return SetAttributes(node=node, values=tuple((name, None) for name in marks))
         if not shared.can_share or node not in shared.incarnations:

@@ -4,12 +4,10 @@ import re
 
 import pytest
 from calm_cluster import calm_cluster
-from msgspec.structs import replace
 from test_stateless import clients_at, holders, most_holders, notes, web
 from test_stateless_shown import said, serves_on_node2, snapshot
 
 from paceline.foresight.events import Events, apply_events
-from paceline.replica import Replica
 from paceline.scheduler import schedule
 from paceline.sim.admins.drawing import Line
 from paceline.sim.client_network import GATEWAY
@@ -274,20 +272,6 @@ def test_survivor_with_a_clone_shuts_down_once_the_fencing_has_failed(is_statele
         cluster.machine("node1").start_stack()
         cluster.wait(60)
         assert (cluster.nodes_of("other"), cluster.violations()) == ([], [])
-
-
-@pytest.mark.parametrize(("release", "holder"), [("0.6.0", "node1"), ("0.7.1", "node2")])
-def test_node_with_a_watchdog_gives_up_its_address_if_its_partner_expects_that(release, holder):
-    def make(identity, stored):
-        version = release if identity.node == "node1" else "0.7.0"
-        return Replica(replace(identity, version=version), stored)
-
-    with guarded_pair(is_stateless=True, make=make) as cluster:
-        assert holders(cluster) == ["node2"]
-        cluster.world.engine.cut([frozenset({2})])
-        cluster.world.engine.device.cut_off(frozenset({2}))
-        cluster.wait(80)
-        assert (holders(cluster), cluster.machine("node2").boots) == ([holder], 1)
 
 
 def guarded_pair(**more):

@@ -6,13 +6,11 @@ one configuration replaces another in a merge, `is_ancestor` tells whether the l
 contained in the winner. If they are not, the loser is saved and reported.
 
 An ancestry lists the last version that each view wrote, oldest first. It begins with `BLANK` if it
-goes back to an empty disk. It is empty if the last change was made below feature level 5.
+goes back to an empty disk. It is empty if release 0.3.1 or older made the last change.
 """
 
 from paceline.replica.log.entries import Lineage
 
-WITH_ANCESTRY = 5
-"""From this feature level on, changes are added to the ancestry."""
 BLANK = "0.0"
 """The version of a node that has never had a configuration."""
 VERSIONS_MAX = 200

@@ -32,27 +32,6 @@ from paceline.replica.log.history_rows import is_promoted, is_stopped, rows_by_r
 from paceline.replica.log.interlock import Limits
 from paceline.replica.log.tables import Presence, ShutdownLock, State
 
-WITH_ACTIVATIONS = 4
-"""From this feature level on there are activation records and shutdown locks."""
-WITH_STRICT_PROOFS = 5
-"""From this feature level on, a record names its machine, its service and a killed operation."""
-WITH_NEIGHBOURS = 6
-"""From this feature level on, a record names the similar resources that have run beside it."""
-WITH_UNFINISHED_DEMOTIONS = 8
-"""From this feature level on, a demotion in flight on a lost member marks its record."""
-WITH_DISMISSED_CUSTODIANS = 8
-"""From this feature level on, a node's custodians count only until it activates something else."""
-
-
-def has_activations(state: State) -> bool:
-    """Return whether all members keep activation records."""
-    return state.core.value.level >= WITH_ACTIVATIONS
-
-
-def has_strict_proofs(state: State) -> bool:
-    """Return whether all members record the machine, the service and interrupted operations."""
-    return state.core.value.level >= WITH_STRICT_PROOFS
-
 
 def find_activation(state: State, node: NodeName, resource: str) -> Activation | None:
     """Return the record of a resource on a node's present machine."""
@@ -98,8 +77,6 @@ def put_activation(state: State, record: Activation) -> None:
 
     Writing a record also ends the resource's shutdown lock.
     """
-    if not has_activations(state):
-        return
     name = base_name(record.resource)
     known = state.activations.get(name) or ()
     kept = [each for each in known if not _is_at(each, record.node, record.resource)]
@@ -107,7 +84,9 @@ def put_activation(state: State, record: Activation) -> None:
         owner = state.remotes.get(record.node) or state.nodes.get(record.node)
         machine = owner.machine if owner is not None and owner.machine is not UNSET else None
         record = replace(record, boot_id=owner.boot_id if owner else "", machine=machine)
-        record, old = _at_level(state, record), find_activation(state, record.node, record.resource)
+        if record.parameters is not None and record.fingerprint is None:
+            record = replace(record, fingerprint=fingerprint_of(record.parameters))
+        old = find_activation(state, record.node, record.resource)
         # Nodes report their records without `beside`. It stays valid while the service is the same.
         is_same = old is not None and old.service == record.service
         kept.append(replace(record, beside=old.beside if old and is_same else ()))
@@ -127,7 +106,7 @@ def _activates_more(record: Activation, old: Activation | None) -> bool:
 def put_custodian(state: State, entry: Left) -> None:
     """Store whose custodian a member is, without those that activated more while it left."""
     nodes = entry.witness_of
-    if entry.journaled is not None and state.core.value.level >= WITH_DISMISSED_CUSTODIANS:
+    if entry.journaled is not None:
         known = {(x.node, x.resource): x for x in entry.journaled if not x.is_stranded}
         nodes = tuple(
             node
@@ -144,10 +123,9 @@ def put_custodian(state: State, entry: Left) -> None:
 
 def _dismiss_custodians(state: State, node: NodeName) -> None:
     """Stop counting on the members that left with a node's records: theirs are now incomplete."""
-    if state.core.value.level >= WITH_DISMISSED_CUSTODIANS:
-        for custodian, nodes in state.witnesses.items():
-            if custodian != node and node in nodes:
-                state.witnesses.put(custodian, tuple(each for each in nodes if each != node))
+    for custodian, nodes in state.witnesses.items():
+        if custodian != node and node in nodes:
+            state.witnesses.put(custodian, tuple(each for each in nodes if each != node))
 
 
 def apply_proof(state: State, proof: Activation) -> None:
@@ -169,7 +147,7 @@ def reprobe_successors(state: State, proof: Activation, leftovers: Sequence[Acti
     Call this before the proof is applied. After a rename, a probe may have found the old copy
     running under the new name. Once the old name is stopped, that result is no longer true.
     """
-    if not leftovers or proof.role is not ActiveRole.STOPPED or not has_strict_proofs(state):
+    if not leftovers or proof.role is not ActiveRole.STOPPED:
         return
     here = {each.resource for each in leftovers if each.node == proof.node}
     ended = find_activation(state, proof.node, proof.resource)
@@ -186,7 +164,7 @@ def note_neighbours(state: State, limits: Limits) -> None:
     They are different services, so the record of one does not block the other once it is a leftover
     (`member.planning.side_by_side`).
     """
-    for found in limits.side_by_side if state.core.value.level >= WITH_NEIGHBOURS else ():
+    for found in limits.side_by_side:
         known = find_activation(state, found.node, found.resource)
         if known is not None and known.service == found.service:
             _replace_record(state, known, replace(known, beside=found.beside))
@@ -220,17 +198,6 @@ def _store(state: State, name: str, records: list[Activation]) -> None:
         state.activations.drop(name)
 
 
-def _at_level(state: State, record: Activation) -> Activation:
-    """Return the record with all fields of the cluster's feature level, and no others."""
-    if record.beside and state.core.value.level < WITH_NEIGHBOURS:
-        record = replace(record, beside=())
-    if not has_strict_proofs(state):
-        return replace(record, interrupted="", fingerprint=None, machine=None, is_stranded=False)
-    if record.parameters is None or record.fingerprint is not None:
-        return record
-    return replace(record, fingerprint=fingerprint_of(record.parameters))
-
-
 def find_wanted(
     state: State, action: PlannedAction, plan: Iterable[PlannedAction]
 ) -> Activation | None:
@@ -240,7 +207,7 @@ def find_wanted(
     needs a record for the target. It has the definition that the plan's `migrate_from` uses, even
     if the configuration changes meanwhile.
     """
-    if not has_activations(state) or not is_recorded(action.agent):
+    if not is_recorded(action.agent):
         return None
     if action.task == "migrate_to":
         wanted = ("migrate_from", action.resource, action.migrate_target)
@@ -266,7 +233,7 @@ def find_leftovers(
     activates nothing new.
     """
     known = find_activation(state, wanted.node, wanted.resource)
-    if not has_strict_proofs(state) or (known is not None and known.role is wanted.role):
+    if known is not None and known.role is wanted.role:
         return []
     return [
         record
@@ -307,11 +274,6 @@ def enter_boot(state: State, node: NodeName, boot_id: str, machine: Machine | No
     does not identify its machine, its records stay until probes end them, because
     `pacemaker-remoted` reports each of its restarts as a new boot.
     """
-    if not has_strict_proofs(state):
-        for record in activations_on(state, node):
-            if record.boot_id != boot_id:
-                put_activation(state, replace(record, role=ActiveRole.STOPPED))
-        return
     is_boot_sure = machine is None or bool(machine.id) or node not in state.remotes
     for record in records_of(state, node):
         here = replace(record, boot_id=boot_id, machine=machine, is_stranded=False)
@@ -338,7 +300,7 @@ def write_off_lost_machines(state: State) -> None:
 def note_interruption(state: State, node: NodeName, resource: str, task: str) -> None:
     """Mark a record as interrupted: an operation was killed, or its result is unknown."""
     known = find_activation(state, node, resource)
-    if known is not None and has_strict_proofs(state):
+    if known is not None:
         _replace_record(state, known, replace(known, interrupted=known.interrupted or task))
 
 
@@ -353,37 +315,16 @@ def mark_arrival_interrupted(state: State, source: Activation) -> None:
                 note_interruption(state, each.node, each.resource, "migrate_from")
 
 
-def _adapt_to_level(state: State) -> None:
-    """Add or remove the fields that depend on the feature level, which a new view may change."""
-    for records in state.activations.values():
-        for record in records:
-            _replace_record(state, record, _at_level(state, record))
-    if not has_strict_proofs(state):
-        for name, row in state.nodes.items():
-            state.nodes.put(name, replace(row, machine=UNSET))
-        for name, remote in state.remotes.items():
-            state.remotes.put(name, replace(remote, machine=UNSET))
-
-
-def merge_activations(state: State, hellos: Sequence[Hello], *, had_activations: bool) -> None:
+def merge_activations(state: State, hellos: Sequence[Hello]) -> None:
     """Add the records that the members have reported about themselves, for a new view.
 
     A Hello only adds to the table. A record that its node does not report stays, because the node
     may not have begun the action yet, and a probe will decide. For the same reason, a promoted
     record stays promoted. Only a new boot ends records here.
-
-    Below feature level 4 the table is empty. In the first view that reaches this level
-    (`had_activations` is false), absent nodes get records for what their history shows as active.
     """
-    if not (had_activations and has_activations(state)):
-        state.activations.clear()
-        state.locks.clear()
-        state.refusals.value = ()
-    _adapt_to_level(state)
-    present = [hello.node for hello in hellos]
     for hello in hellos:
         machine, row = Machine(id=hello.machine_id), state.nodes.get(hello.node)
-        if row is not None and has_strict_proofs(state):
+        if row is not None:
             state.nodes.put(hello.node, replace(row, machine=machine))
         enter_boot(state, hello.node, hello.boot_id, machine)
         if hello.owned is not None:  # Otherwise it reports no records.
@@ -396,10 +337,6 @@ def merge_activations(state: State, hellos: Sequence[Hello], *, had_activations:
     for hello in hellos:
         for record in hello.activations:
             mark_arrival_interrupted(state, replace(record, node=hello.node))
-    if not had_activations:
-        for node in sorted(state.history):
-            if node not in present:
-                record_history(state, node)
 
 
 def _unmark_guesses(state: State, node: NodeName) -> None:
@@ -407,10 +344,9 @@ def _unmark_guesses(state: State, node: NodeName) -> None:
 
     It may have finished them and stopped the resources. No probe could then end a marked record.
     """
-    if state.core.value.level >= WITH_UNFINISHED_DEMOTIONS:
-        for record in activations_on(state, node):
-            if record.interrupted in ("demote", "stop"):
-                _replace_record(state, record, replace(record, interrupted=""))
+    for record in activations_on(state, node):
+        if record.interrupted in ("demote", "stop"):
+            _replace_record(state, record, replace(record, interrupted=""))
 
 
 def record_history(state: State, node: NodeName) -> None:
@@ -443,7 +379,7 @@ def forget_inactive(state: State, node: NodeName) -> None:
 
 def begin_lock(state: State, stop: PlannedAction) -> None:
     """Reserve a resource for its node, if this is a stop for a shutdown under `shutdown-lock`."""
-    if stop.lock_ms and has_activations(state):
+    if stop.lock_ms:
         state.locks.put(stop.resource, ShutdownLock(node=stop.node, since_ms=stop.lock_ms))
 
 

@@ -11,10 +11,6 @@ from paceline.replica.log.happenings import AttributeChanged, AttributesSettle, 
 from paceline.replica.log.history_rows import counted
 from paceline.replica.log.tables import State
 
-WITH_DELAYS = 2
-"""From this feature level on, a change of attributes can delay the next plan, to wait for more."""
-WITH_PRIVATE_ATTRIBUTES = 4
-"""Below this feature level every attribute is public, because older members know no others."""
 NEVER_PRIVATE = ("shutdown", "terminate")
 """Attributes that the cluster acts on, besides those that begin with `#`."""
 
@@ -35,7 +31,7 @@ def set_attributes(state: State, entry: AttributesSet, happened: list[Happening]
     if public == before:
         return
     state.set_attributes(entry.node, public)
-    if entry.delay_ms > 0 and state.core.value.level >= WITH_DELAYS:
+    if entry.delay_ms > 0:
         happened.append(AttributesSettle(delay_ms=entry.delay_ms))
     else:
         state.want_plan(f"attributes of {entry.node} changed")
@@ -52,16 +48,6 @@ def _is_private(state: State, entry: AttributesSet, name: str) -> bool:
     The attributes that the cluster itself acts on are always public: a private `shutdown` would
     keep its node from ever leaving.
     """
-    is_reserved = name in NEVER_PRIVATE or name.startswith("#")
-    if is_reserved or state.core.value.level < WITH_PRIVATE_ATTRIBUTES:
+    if name in NEVER_PRIVATE or name.startswith("#"):
         return False
     return entry.is_private or any(name in dict(row) for row in state.private_attributes.values())
-
-
-def drop_private_for_older_members(state: State) -> None:
-    """Forget all private attributes if the new view has a member that cannot keep them.
-
-    That member took over the state without them, and all members must have the same state.
-    """
-    if state.core.value.level < WITH_PRIVATE_ATTRIBUTES:
-        state.private_attributes.clear()

@@ -25,14 +25,6 @@ from paceline.replica.requests import Outcome, RequestAnswer
 
 OFF_TASKS = ("off", "reboot")
 """The fencing actions after which nothing runs on the node. The other one, `on`, is unfencing."""
-WITH_DEVICELESS = 4
-"""From this feature level on, a client is told whether a fencing failed for lack of a device."""
-WITH_CANCELLED_FENCING = 6
-"""From this feature level on, a fencing that is cancelled because its target has returned stays in
-the fencing history."""
-WITH_KEPT_ELECTORS = 8
-"""From this feature level on, a node that is fenced by a view without quorum stays in the
-electorate. Such a view has not examined whether that node's journal is newer."""
 NO_NODE_ID = NodeId(0)
 """The id of a node that Corosync does not know. Real ids begin at 1 (corosync.conf(5))."""
 
@@ -86,7 +78,7 @@ def _record(
         action=action.task,
         executor=executor,
         origin=meta.get("origin", view.coordinator if view is not None else NodeName("")),
-        client=client_of(state, action),
+        client=client_of(action),
         state=progress,
     )
 
@@ -94,7 +86,7 @@ def _record(
 def is_cancelled(state: State, view: View, entry: FenceReported) -> bool:
     """Return whether to record a fencing as cancelled: its target returned before any command."""
     is_back = find_present(state, view, entry.target) is not None
-    return entry.is_needless and is_back and state.core.value.level >= WITH_CANCELLED_FENCING
+    return entry.is_needless and is_back
 
 
 def end_fencing(
@@ -170,9 +162,8 @@ def _mark_fenced(state: State, view: View, entry: FenceReported) -> tuple[NodeCh
     if row is None or (row.boot_id, row.incarnation) != (entry.boot_id, entry.incarnation):
         state.want_plan(f"{entry.target} is a new life, and not barred any more")
         return ()
-    is_awaited = row.node_id in view.proposal.awaited or (
-        not view.is_quorate and state.core.value.level >= WITH_KEPT_ELECTORS
-    )
+    # A view without quorum has not examined whether that node's journal is newer.
+    is_awaited = row.node_id in view.proposal.awaited or not view.is_quorate
     mark_node_down(state, entry.target, Presence.OFF, is_fenced=True, is_awaited=is_awaited)
     off = Presence.OFF.value
     return (NodeChanged(node=entry.target, before=row.presence.value, after=off),)
@@ -181,8 +172,7 @@ def _mark_fenced(state: State, view: View, entry: FenceReported) -> tuple[NodeCh
 def _answer_clients(state: State, entry: FenceReported) -> list[Happening]:
     """Store the final answer for each request that was waiting for this fencing."""
     happened: list[Happening] = []
-    is_deviceless = entry.is_deviceless and state.core.value.level >= WITH_DEVICELESS
-    failure = "no-fence-device" if is_deviceless else "fencing-failed"
+    failure = "no-fence-device" if entry.is_deviceless else "fencing-failed"
     for request_id, answered in state.answers.items():
         if answered.fence_ref != entry.ref:
             continue

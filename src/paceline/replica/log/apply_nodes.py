@@ -15,12 +15,10 @@ from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import FencingRecord, OperationOutcome, Reach
 from paceline.replica.log.apply_activations import (
-    WITH_UNFINISHED_DEMOTIONS,
     activations_on,
     end_activations,
     end_locks,
     forget_inactive,
-    has_activations,
     note_interruption,
     put_custodian,
 )
@@ -30,15 +28,9 @@ from paceline.replica.log.happenings import Happening, NodeChanged, NodeLeft
 from paceline.replica.log.history_rows import pending_row
 from paceline.replica.log.tables import Answered, NodeRow, Presence, State, Watchdog
 from paceline.replica.log.views import Proposal, View, configured_nodes
-from paceline.replica.log.volatile_state import WITH_VOLATILE_STATE, is_unheard
+from paceline.replica.log.volatile_state import is_unheard
 from paceline.replica.requests import Outcome, RequestAnswer
 
-WITH_ASKERS = 4
-"""From this feature level on, the fencing history names who set a node's `terminate` attribute,
-which asks for that node to be fenced."""
-WITH_ANSWERED_LEAVES = 5
-"""From this feature level on, members confirm the `Left` of a node that leaves resources running,
-and those that leave earlier are its custodians (`member.shutdown.left_running`)."""
 SHUTDOWN_ATTRIBUTE = "shutdown"
 """The node attribute by which a daemon asks to leave. It does not apply to the next incarnation."""
 EXECUTOR_RESTARTED = "the member that fenced began anew or was cut off"
@@ -56,8 +48,6 @@ def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list
     log has applied newer results since those were sent.
     """
     before = {row.name: row for row in state.nodes.values()}
-    if state.core.value.level < WITH_ANSWERED_LEAVES:
-        state.witnesses.clear()
     _add_configured(state, proposal)
     for hello in proposal.hellos:
         row = state.nodes.get(hello.node) or NodeRow(name=hello.node, node_id=hello.node_id)
@@ -120,9 +110,8 @@ def enter_view(state: State, proposal: Proposal, *, is_continuing: bool) -> list
 def _take_attributes(state: State, hello: Hello) -> None:
     """Replace the attributes of an earlier boot by those that the member reports."""
     state.forget_attributes(hello.node)
-    if state.core.value.level >= WITH_VOLATILE_STATE:
-        state.set_attributes(hello.node, dict(hello.attributes))
-        state.set_private_attributes(hello.node, dict(hello.private_attributes))
+    state.set_attributes(hello.node, dict(hello.attributes))
+    state.set_private_attributes(hello.node, dict(hello.private_attributes))
 
 
 def _is_unheard_and_gone(state: State, before: NodeRow) -> bool:
@@ -131,7 +120,7 @@ def _is_unheard_and_gone(state: State, before: NodeRow) -> bool:
     What it saw while this daemon was restarting can then never be learned (`volatile_state`).
     """
     now = state.nodes.get(before.name)
-    if now is None or not is_unheard(before) or state.core.value.level < WITH_VOLATILE_STATE:
+    if now is None or not is_unheard(before):
         return False
     return now.presence is Presence.LOST or before.boot_id not in ("", now.boot_id)
 
@@ -200,8 +189,7 @@ def apply_departure(
 
     Return the code of the refusal, or "" if the entry is accepted. `old-life` means that the entry
     is about an earlier incarnation. A grace time ends without quorum only under
-    `no-quorum-policy=ignore`, and only from feature level 4 on (`has_activations`), because older
-    members would refuse the entry.
+    `no-quorum-policy=ignore`.
     """
     row = state.nodes.get(entry.node)
     if row is None or (row.boot_id, row.incarnation) != (entry.boot_id, entry.incarnation):
@@ -210,8 +198,7 @@ def apply_departure(
         if sender != entry.node:
             return "not-yours"
         mark_node_down(state, entry.node, Presence.LEFT, is_fenced=False)
-        if state.core.value.level >= WITH_ANSWERED_LEAVES:
-            put_custodian(state, entry)
+        put_custodian(state, entry)
         happened.append(
             NodeChanged(node=entry.node, before=row.presence.value, after=Presence.LEFT.value)
         )
@@ -221,7 +208,7 @@ def apply_departure(
         return ""
     if sender != view.coordinator or row.presence is not Presence.MISSING:
         return "moot"
-    if not view.is_quorate and not (entry.is_allowed_without_quorum and has_activations(state)):
+    if not view.is_quorate and not entry.is_allowed_without_quorum:
         return "no-quorum"
     state.nodes.put(
         entry.node,
@@ -243,12 +230,12 @@ def note_guarded(state: State, entry: Guarded) -> None:
     state.want_plan(f"{entry.node} resets itself when it is lost")
 
 
-def client_of(state: State, fencing: PlannedAction) -> str:
+def client_of(fencing: PlannedAction) -> str:
     """Return who asked for a fencing: a client, whoever set `terminate`, or the cluster itself.
 
     A client's request puts its name into `meta`. The scheduler puts the other into `facts`.
     """
-    asker = dict(fencing.facts).get("asker") if state.core.value.level >= WITH_ASKERS else None
+    asker = dict(fencing.facts).get("asker")
     return dict(fencing.meta).get("client", asker or "paceline")
 
 
@@ -268,7 +255,7 @@ def abandon_fencings(state: State, executor: NodeName) -> None:
                 action=flight.action.task,
                 executor=executor,
                 origin=meta.get("origin", executor),
-                client=client_of(state, flight.action),
+                client=client_of(flight.action),
                 state="failed",
                 completed_ms=state.core.value.time_ms,
                 exit_reason=reason,
@@ -307,8 +294,7 @@ def _keep_flights_as_pending(state: State, executor: NodeName) -> None:
         if flight.executor != executor or action.node in state.remotes:
             continue
         if action.task == "demote":
-            if state.core.value.level >= WITH_UNFINISHED_DEMOTIONS:
-                note_interruption(state, action.node, action.resource, action.task)
+            note_interruption(state, action.node, action.resource, action.task)
         elif (row := pending_row(flight)) is not None:
             state.history_of(action.node).put((row.resource, row.entry_id), row)
 

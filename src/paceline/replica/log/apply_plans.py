@@ -73,13 +73,6 @@ from paceline.replica.requests import Outcome, RequestAnswer
 from paceline.replica.steps import Steps, in_portions
 
 PlanEntry = Halted | Results | FenceReported | SeenDeadline
-WITH_DEFERRED_REPLANNING = 4
-"""From this feature level on, if a new plan holds an action because of older work in flight, the
-next plan is requested only when that work ends. Requesting it at once would only repeat the
-notifications on the other nodes."""
-WITH_AWAITED_ANSWERS = 7
-"""From this feature level on, a plan can wait for a warm server to answer (`AWAIT_ANSWER`). Below
-it, that pseudo-action is done at once."""
 REFUSALS_MAX = 20
 """How many refusals by the interlock are stored, and how many are reported for one plan. A few are
 enough to show the bug."""
@@ -217,8 +210,7 @@ class PlanApplier:
             state, entry.plan.head, number=core.plans + 1, view=view.id, position=core.position
         )
         yield from run.prepare(open_piece(piece) for piece in entry.plan.pieces)
-        fenced = run.fenced_remotes if activations.has_strict_proofs(state) else ()
-        for connection in (*run.connections, *fenced):
+        for connection in (*run.connections, *run.fenced_remotes):
             remotes.note_connection(state, connection)
         # A replaced plan is kept for as long as it has closing notifications to send.
         self._replace_run(run, closing=[old for old in self._runs() if old.is_closing])
@@ -235,8 +227,8 @@ class PlanApplier:
         ]
         first = yield from run.begin(late)
         if len(self._finished_by_position):
-            may_be_outdated = bool(late) or core.level < WITH_DEFERRED_REPLANNING
-            if may_be_outdated and (run.has_held or not run.covers(late)):
+            # For older work that is still in flight, the next plan is requested when it ends.
+            if late and (run.has_held or not run.covers(late)):
                 state.want_plan("results came while the plan was computed")
             self._finished_by_position.clear()
         for old in self._closing.value:
@@ -318,8 +310,7 @@ class PlanApplier:
         action = each.action
         match action.kind:
             case ActionKind.PSEUDO if action.task == AWAIT_ANSWER:
-                is_known = self._state.core.value.level >= WITH_AWAITED_ANSWERS
-                return run.exempt_from_limit() if is_known else run.finish_without_agent(action)
+                return run.exempt_from_limit()
             case ActionKind.PSEUDO:
                 if action.task == remotes.GUEST_FENCED and action.node in self._state.remotes:
                     self._happened.extend(remotes.mark_remote_down(self._state, action.node))
@@ -468,9 +459,7 @@ class PlanApplier:
     def _may_fence(self, entry: FenceWanted | Planned | None) -> bool:
         """Return whether the view has quorum, or may fence under `no-quorum-policy=ignore`."""
         is_allowed = entry is not None and entry.is_allowed_without_quorum
-        return self.view is not None and (
-            self.view.is_quorate or (is_allowed and activations.has_activations(self._state))
-        )
+        return self.view is not None and (self.view.is_quorate or is_allowed)
 
     def _order_fencing(self, view: View, action: PlannedAction, executor: NodeRow) -> str:
         """Put a requested fencing in flight, and return its ref.

@@ -28,7 +28,6 @@ from paceline.replica.log.apply_activations import (
     activations_on,
     end_activations,
     enter_boot,
-    has_strict_proofs,
     load_activation,
     note_interruption,
     record_history,
@@ -43,8 +42,6 @@ from paceline.replica.log.tables import RemoteRow, State
 from paceline.replica.log.unheard_migrations import expects_arrival, find_arrivals
 from paceline.replica.remote.messages import CONNECTION_AGENT, is_interrupted
 
-WITH_REMOTES = 3
-"""From this feature level on, there are remote nodes. Below it, their table is empty."""
 TAKING_TASKS = ("start", "migrate_from")
 """The operations of a connection resource by which a member takes the lease."""
 GUEST_FENCED = "guest-fenced"
@@ -63,8 +60,6 @@ def note_connection(state: State, node: NodeName) -> None:
     The log does not read the configuration, so this is how it learns of remote nodes. The new node
     replaces a cluster node of the same name, unless that is in the ring.
     """
-    if state.core.value.level < WITH_REMOTES:
-        return
     member = state.nodes.get(node)
     if node not in state.remotes and (member is None or not member.is_ring_member):
         state.nodes.drop(node)
@@ -110,7 +105,7 @@ def is_authoritative(state: State, sender: NodeName, reported: Reported) -> bool
     if change is not None and change.step is HoldStep.TAKEN:
         row = state.remotes.get(change.hold.node)
         if row is None:
-            return state.core.value.level < WITH_REMOTES
+            return False
         is_newest = row.hold is None or row.hold < change.hold
         return is_newest and not is_being_fenced(state, change.hold.node)
     row = state.remotes.get(reported.node)
@@ -143,13 +138,13 @@ def apply_change(state: State, change: HoldChange) -> tuple[RemoteChanged, ...]:
     if change.step is HoldStep.TAKEN:
         if row.boot_id not in ("", change.boot_id):
             state.forget_attributes(node)
-        machine = change.machine if change.machine and has_strict_proofs(state) else UNSET
+        machine = change.machine or UNSET
         taken = replace(row, hold=change.hold, boot_id=change.boot_id, machine=machine)
         state.remotes.put(node, taken)
         enter_boot(state, node, change.boot_id, change.machine)
         new_results = _merge_last_operations(state, change)
         record_history(state, node)
-        for deed in new_results if has_strict_proofs(state) else ():
+        for deed in new_results:
             _note_if_interrupted(state, node, deed)
         return _set_reach(state, node, Reach.HELD)
     if row.reach is not Reach.HELD or row.hold != change.hold:
@@ -221,8 +216,7 @@ def _merge_last_operations(state: State, change: HoldChange) -> list[HistoryEntr
         rows = known.get(resource, [])
         is_known = any(row.call_id == deed.rows[-1].call_id for row in rows)
         if not is_known and (rows or not is_stopped(deed.rows)):
-            was_interrupted = has_strict_proofs(state) and is_interrupted(deed.rows[-1])
-            failure = None if was_interrupted else deed.failure
+            failure = None if is_interrupted(deed.rows[-1]) else deed.failure
             put_result(
                 state, change.hold.member, Reported(node=node, rows=deed.rows, failure=failure)
             )
@@ -274,7 +268,7 @@ def merge_remote_records(state: State, hellos: Sequence[Hello]) -> None:
     as stranded.
     """
     for record in (each for hello in hellos for each in hello.on_remotes):
-        if not has_strict_proofs(state) or record.node in state.nodes:
+        if record.node in state.nodes:
             continue
         row = state.remotes.get(record.node) or RemoteRow()
         is_elsewhere = row.machine and record.machine and record.machine.differs_from(row.machine)
@@ -294,8 +288,6 @@ def lose_holders(state: State, staying: Container[NodeName]) -> list[RemoteChang
     applies to a node whose lease it was just taking. Remote nodes to which it was migrating a
     resource have that resource probed.
     """
-    if state.core.value.level < WITH_REMOTES:
-        state.remotes.clear()
     if not len(state.remotes):
         return []
     gone = [row.name for row in state.nodes.values() if row.name not in staying]

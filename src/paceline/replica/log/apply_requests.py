@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from paceline.model.failures import DECLARED_TASK, Failures
 from paceline.model.identifiers import base_name
 from paceline.model.status import ADMINISTRATOR, FencingRecord, HistoryEntry, Reach, TicketStatus
-from paceline.replica.log.ancestry import WITH_ANCESTRY, descend, is_blank, say_version
+from paceline.replica.log.ancestry import descend, is_blank, say_version
 from paceline.replica.log.apply_activations import (
     activations_on,
     drop_activation,
@@ -56,8 +56,6 @@ from paceline.replica.requests import Outcome, RequestAnswer
 TRUE_WORDS = ("true", "1")
 """The values that grant a ticket or put it in standby. They are not taken from
 `model.values.booleans`, because every release must apply a ticket's entry in the same way."""
-WITH_FORCED_TICKETS = 3
-"""From this feature level on, a ticket can be changed without quorum."""
 UNCLEAN = (Presence.LOST, Presence.MISSING, Presence.FAILED)
 """The states in which a node may still run resources, because it neither left nor was fenced."""
 
@@ -150,9 +148,8 @@ def _change(state: State, view: View, entry: Changed) -> str:
     version = say_version(state.core.value.lineage, view.id)
     state.configuration.value = entry.configuration
     state.update_core(version=version, last_change=entry.origin)
-    if core.level >= WITH_ANCESTRY:
-        ancestry = state.ancestry.value
-        state.ancestry.value = descend(ancestry, core.version, version, is_by_client=is_by_client)
+    ancestry = state.ancestry.value
+    state.ancestry.value = descend(ancestry, core.version, version, is_by_client=is_by_client)
     if is_by_client:
         follow_change(state, is_nodes_only=entry.is_nodes_only)
     state.want_plan("the configuration changed")
@@ -167,8 +164,7 @@ def _begins_history(state: State, view: View) -> bool:
     """
     core, hellos = state.core.value, view.proposal.hellos
     return (
-        core.level >= WITH_ANCESTRY
-        and view.is_quorate
+        view.is_quorate
         and not view.proposal.awaited
         and is_blank(core.version, state.ancestry.value)
         and len(hellos) < len(votes_of(hellos))
@@ -176,8 +172,7 @@ def _begins_history(state: State, view: View) -> bool:
 
 
 def _set_ticket(state: State, view: View, entry: TicketSet) -> str:
-    is_forced = entry.is_forced and state.core.value.level >= WITH_FORCED_TICKETS
-    refused = _advance_lineage(state, view, is_forced=is_forced)
+    refused = _advance_lineage(state, view, is_forced=entry.is_forced)
     if refused:
         return refused
     if entry.is_removed:

@@ -11,8 +11,6 @@ from msgspec.structs import replace
 from paceline.model.identifiers import NodeName
 from paceline.replica.log.tables import State
 
-WITH_CLOCK_CORRECTIONS = 5
-"""Below this feature level the cluster's time never goes back."""
 SKEW_MS_MAX = 10_000
 """A time that is ahead by no more than this is left alone, because clocks always differ a
 little."""
@@ -23,10 +21,6 @@ _SECONDS_DIGITS_MAX = 18
 
 def follow_clock(state: State, now_ms: int) -> None:
     """Set the cluster time to that of a plan, and reset all stored times that are in the future."""
-    core = state.core.value
-    if core.level < WITH_CLOCK_CORRECTIONS:
-        state.update_core(time_ms=max(core.time_ms, now_ms))
-        return
     state.update_core(time_ms=now_ms)
     limit_ms = now_ms + SKEW_MS_MAX
 

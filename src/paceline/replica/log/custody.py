@@ -27,8 +27,6 @@ from paceline.replica.log.entries import Hello
 from paceline.replica.log.tables import Presence, State
 from paceline.replica.log.views import Proposal
 
-WITH_MERGED_CUSTODY = 8
-"""From this feature level on, a view keeps every member's records of nodes that have left."""
 _KNOWN = (Presence.PRESENT, Presence.LEFT, Presence.OFF)
 
 
@@ -39,8 +37,6 @@ def merge_custody(state: State, proposal: Proposal) -> None:
     without an elector relies on no absent node's watchdog at all: that node takes such members for
     stopped, and does not know that one of them has been told of its promise.
     """
-    if state.core.value.level < WITH_MERGED_CUSTODY:
-        return
     electors = _find_electors(proposal.hellos) if proposal.is_majority else []
     for record in (each for hello in electors or proposal.hellos for each in hello.left_running):
         row = state.nodes.get(record.node)

@@ -35,8 +35,6 @@ from paceline.replica.log.entries import Hello, Unedited
 from paceline.replica.log.tables import Presence, State
 from paceline.replica.log.views import Proposal, votes_of
 
-WITH_DESCENDANTS = 6
-"""From this feature level on, a base that was not edited adopts a descendant's configuration."""
 WITH_ELECTIONS = 9
 """From this feature level on, the base takes over the elections of configurations that lose."""
 
@@ -73,7 +71,7 @@ def find_descendant(hellos: Sequence[Hello], base: Hello) -> Hello | None:
     several candidates, an edited one wins, and then the highest lineage.
     """
     since = base.unedited
-    if since is None or any(hello.level < WITH_DESCENDANTS for hello in hellos):
+    if since is None:
         return None
 
     def is_edited(hello: Hello) -> bool:
@@ -108,7 +106,7 @@ def follow_view(state: State, proposal: Proposal) -> None:
     are present.
     """
     core = state.core.value
-    if core.level < WITH_DESCENDANTS or len(proposal.hellos) >= len(votes_of(proposal.hellos)):
+    if len(proposal.hellos) >= len(votes_of(proposal.hellos)):
         state.unedited.value = None
         return
     # A node that was lost from a running cluster has no newer acknowledged change. An unseen one

@@ -20,7 +20,6 @@ from collections.abc import Sequence
 from msgspec import Struct
 
 from paceline.model.identifiers import NodeId
-from paceline.replica.log.ancestry import WITH_ANCESTRY
 from paceline.replica.log.entries import Hello, Lineage
 from paceline.replica.log.tables import NodeRow, Presence
 
@@ -30,8 +29,6 @@ ERA = 1_000_000
 That happens after an administrator has confirmed that an awaited node is off, and with the first
 change of a blank configuration. The absent node will not have opened a million views.
 """
-WITH_ERAS = 4
-"""From this feature level on, an administrator's confirmation skips an era."""
 
 
 def opening_epoch(lineage: Lineage, promised: int) -> int:
@@ -57,9 +54,8 @@ def pick_base(hellos: Sequence[Hello]) -> Hello:
     only lacks its end, and may be newer than an intact one. Usually a power loss tore that end
     before it was ever reported as durable.
     """
-    knows_blanks = all(hello.level >= WITH_ANCESTRY for hello in hellos)
     return max(
-        [hello for hello in hellos if not (knows_blanks and hello.is_blank)] or hellos,
+        [hello for hello in hellos if not hello.is_blank] or hellos,
         key=lambda hello: (hello.lineage, not hello.is_damaged, hello.position, -hello.node_id),
     )
 

@@ -35,17 +35,7 @@ FORMAT = 1
 FEATURE_LEVEL = 9
 """The rules that this release can apply. The cluster works at the lowest level of its members.
 
-    2: a fencing lists the members that can carry it out; attribute changes can delay the next plan.
-    3: tickets may change without quorum; members take leases on remote nodes.
-    4: activation records, the interlock and shutdown locks; fencing with `no-quorum-policy=ignore`;
-       a partition without quorum can exclude a silent daemon; a notification that follows a
-       carried-over operation is not held.
-    5: stricter proofs for activation records, the configuration's ancestry, a cluster time that
-       follows the clock, and a node that starts alone with a quorum device.
-    6: the additions of release 0.5.0, which docs/reference/formats.md lists.
-    7: no new entries; all members know the kinds and options of services that came after 0.5.0.
-    8: no new entries; a node that was fenced without quorum is still awaited for its journal, and a
-       demotion counts as interrupted as soon as its daemon is gone.
+    8: release 0.7.0.
     9: no view forms with a node that was counted as off while it ran resources, and a merge keeps
        each node's later election.
 """
@@ -278,9 +268,9 @@ class AttributesSet(Struct, frozen=True, gc=False, kw_only=True, tag="Attributes
     node: NodeName
     values: tuple[tuple[str, str | None], ...]
     delay_ms: int = 0
-    """How long the next plan waits for further changes. Ignored below feature level 2."""
+    """How long the next plan waits for further changes."""
     is_private: bool = False
-    """New attributes are private (`apply_attributes`). Ignored below feature level 4."""
+    """New attributes are private (`apply_attributes`)."""
 
 
 class HistoryCleared(Struct, frozen=True, gc=False, kw_only=True, tag="HistoryCleared"):
@@ -317,7 +307,7 @@ class TicketSet(Struct, frozen=True, gc=False, kw_only=True, tag="TicketSet"):
     is_removed: bool
     time_ms: int
     is_forced: bool = False
-    """Apply it even without quorum. Ignored below feature level 3."""
+    """Apply it even without quorum."""
 
 
 class FencingForgotten(Struct, frozen=True, kw_only=True, tag="FencingForgotten"):
@@ -362,7 +352,7 @@ class FenceWanted(Struct, frozen=True, gc=False, kw_only=True, tag="FenceWanted"
     origin: NodeName
     delay_ms: int = 0
     fencers: tuple[NodeName, ...] = ()
-    """The members that can carry it out, best first. Empty below feature level 2."""
+    """The members that can carry it out, best first."""
     is_allowed_without_quorum: bool = False
 
 
@@ -514,7 +504,7 @@ class FenceReported(Struct, frozen=True, gc=False, kw_only=True, tag="FenceRepor
     exit_reason: str = ""
     time_ms: int = 0
     is_deviceless: bool = False
-    """It failed because no device could be used. Ignored below feature level 4."""
+    """It failed because no device could be used."""
 
 
 class Left(Struct, frozen=True, gc=False, kw_only=True, tag="Left"):

@@ -20,10 +20,7 @@ from msgspec.structs import replace
 from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.status import ChangeOrigin, Reach, TicketStatus
-from paceline.replica.log.apply_activations import (
-    WITH_ACTIVATIONS,
-    load_activation,
-)
+from paceline.replica.log.apply_activations import load_activation
 from paceline.replica.log.entries import BODY_BYTES_MAX, CountedOff, Lineage, Unedited
 from paceline.replica.log.tables import ANSWERS_MAX, Answered, NodeRow, Presence, RemoteRow, State
 
@@ -200,12 +197,10 @@ def restore(state: State, durable: DurableState) -> None:
     for request_id, answered in durable.answered:
         state.remember_answer(request_id, answered)
     for left in durable.left_running:
-        state.update_core(level=WITH_ACTIVATIONS)
         boot_id = left.records[0].boot_id
         state.nodes.put(left.node, NodeRow(name=left.node, node_id=left.node_id, boot_id=boot_id))
         for record in left.records:
             load_activation(state, record)
     for record in durable.left_on_remotes:
-        state.update_core(level=WITH_ACTIVATIONS)
         state.remotes.put(record.node, RemoteRow())
         load_activation(state, record)

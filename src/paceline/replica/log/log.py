@@ -24,9 +24,8 @@ from msgspec.structs import replace
 
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.events import MemberAddress
-from paceline.replica.log.ancestry import WITH_ANCESTRY, is_ancestor, is_blank
-from paceline.replica.log.apply_activations import WITH_ACTIVATIONS, merge_activations
-from paceline.replica.log.apply_attributes import drop_private_for_older_members
+from paceline.replica.log.ancestry import is_ancestor, is_blank
+from paceline.replica.log.apply_activations import merge_activations
 from paceline.replica.log.apply_nodes import apply_departure, enter_view, note_guarded
 from paceline.replica.log.apply_plans import PlanApplier
 from paceline.replica.log.apply_remotes import lose_holders, merge_remote_records
@@ -36,7 +35,6 @@ from paceline.replica.log.custody import merge_custody
 from paceline.replica.log.descendants import find_contributors, find_descendant, follow_view
 from paceline.replica.log.durability import (
     ERA,
-    WITH_ERAS,
     Missing,
     forked_members,
     missing_for_safety,
@@ -105,9 +103,7 @@ from paceline.replica.log.tables import (
     decode_photograph,
     encode_photograph,
 )
-from paceline.replica.log.unnotified import drop_unnotified_for_older_members
 from paceline.replica.log.views import (
-    WITH_READMISSION,
     Hellos,
     Proposal,
     View,
@@ -390,7 +386,7 @@ class Log:
         if not self.missing(view, self.promised()).is_safe:
             return
         core = self.state.core.value
-        may_lag = core.level >= WITH_ERAS and not view.proposal.is_majority
+        may_lag = not view.proposal.is_majority
         epoch = opening_epoch(core.lineage, core.promised) if may_lag else core.promised
         self.state.update_core(
             lineage=Lineage(epoch=epoch, number=core.lineage.number, epoch_id=view.id),
@@ -475,7 +471,7 @@ class Log:
         others = [hello for hello in proposal.hellos if hello.node_id != base.node_id]
         wanted = (base.lineage, base.position, base.digest)
         differing = [x for x in others if (x.lineage, x.position, x.digest) != wanted]
-        if self._has_started_over and all(x.level >= WITH_READMISSION for x in proposal.hellos):
+        if self._has_started_over:
             differing = differing or others
         return tuple(hello.node_id for hello in differing)
 
@@ -591,8 +587,7 @@ class Log:
         electorate = core.electorate
         if proposal.is_quorate:
             promised += 1
-            has_eras = min(hello.level for hello in proposal.hellos) >= WITH_ERAS
-            if has_eras and proposal.is_vouched and not proposal.is_majority:
+            if proposal.is_vouched and not proposal.is_majority:
                 promised += ERA
             members = {hello.node_id for hello in proposal.hellos}
             electorate = tuple(sorted(members.union(electorate)))
@@ -608,10 +603,6 @@ class Log:
                 (h.cluster_name for h in proposal.hellos if h.cluster_name), core.cluster_name
             ),
         )
-        if state.core.value.level < WITH_ANCESTRY:
-            state.ancestry.value = ()
-        drop_private_for_older_members(state)
-        drop_unnotified_for_older_members(state)
         in_sync = [
             hello.node for hello in proposal.hellos if hello.node_id not in self._out_of_sync
         ]
@@ -622,8 +613,7 @@ class Log:
         self._happened.extend(enter_view(state, proposal, is_continuing=is_continuing))
         follow_view(state, proposal)
         if not is_continuing:
-            had_activations = core.level >= WITH_ACTIVATIONS
-            merge_activations(state, proposal.hellos, had_activations=had_activations)
+            merge_activations(state, proposal.hellos)
             merge_remote_records(state, proposal.hellos)
             merge_custody(state, proposal)
         self.view = View(

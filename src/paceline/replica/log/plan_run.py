@@ -50,18 +50,6 @@ SHUTDOWN_TASK = "do_shutdown"
 """The cluster action that allows a node's daemon to shut down."""
 POST_NOTIFY = "post-"
 """The prefix of `PlannedAction.notify` in a post-notification, as in `post-promote`."""
-WITH_CARRIED_PRE_NOTIFICATIONS = 2
-"""From this feature level on, a carried-over pre-notification holds no action of the new plan."""
-WITH_NOTIFICATIONS_AFTER_CARRIED = 4
-"""From this feature level on, a carried-over operation does not hold its own post-notification."""
-WITH_MIGRATION_TARGETS = 4
-"""From this feature level on, a migration is carried over only if its target is the same."""
-WITH_EXACT_LIMITS = 4
-"""From this feature level on, migrations that one entry releases together count against
-`migration-limit`, and a skipped action frees its slot in the batch limit at once."""
-WITH_QUIET_NOTIFICATIONS = 5
-"""From this feature level on, the result of a carried-over pre-notification requests no new
-plan."""
 MIGRATIONS = ("migrate_to", "migrate_from")
 CHANGES = (*START_LIKE, "stop", "demote")
 """Tasks that change where a resource runs, or in which role."""
@@ -224,12 +212,9 @@ class PlanRun:
         resource is then not where the plan assumes, and anything that is started might depend on
         it. The result of the older work leads to another plan.
         """
-        compares_targets = self._state.core.value.level >= WITH_MIGRATION_TARGETS
-        flights = _Flights(self._state.flights.values(), compares_targets=compares_targets)
-        if self._state.core.value.level >= WITH_CARRIED_PRE_NOTIFICATIONS:
-            flights.note_carried(self._pre_notifications)
-        if self._state.core.value.level >= WITH_QUIET_NOTIFICATIONS:
-            self.carried_notifications = frozenset(flights.carried)
+        flights = _Flights(self._state.flights.values())
+        flights.note_carried(self._pre_notifications)
+        self.carried_notifications = frozenset(flights.carried)
         exempt = self._notifications_of_carried(flights)
         ended_late = {_subject(action) for action in late}
         changed = {_subject(action) for action in late if action.task in CHANGES}
@@ -282,10 +267,7 @@ class PlanRun:
         they wait for that operation anyway. If they were held they would be lost, because no later
         plan contains the operation.
         """
-        if (
-            self._state.core.value.level < WITH_NOTIFICATIONS_AFTER_CARRIED
-            or not self._post_notifications
-        ):
+        if not self._post_notifications:
             return frozenset()
         carried = {
             (_subject(action), POST_NOTIFY + action.task)
@@ -411,9 +393,7 @@ class PlanRun:
     def skip(self, ref: str) -> tuple[ReleasedAction, ...]:
         """Hold a released action that cannot run now, and return those that get its slot."""
         self.hold(ref)
-        return (
-            self._queue_and_release([]) if self._state.core.value.level >= WITH_EXACT_LIMITS else ()
-        )
+        return self._queue_and_release([])
 
     def hand_over(self, newer: "PlanRun") -> None:
         """Give up the actions that a newer plan has carried over.
@@ -556,8 +536,6 @@ class PlanRun:
             for flight in self._state.flights.values()
             if flight.action.task in MIGRATIONS and flight.action.node == action.node
         ]
-        if self._state.core.value.level < WITH_EXACT_LIMITS:
-            return len(running) >= self.head.migration_limit
         # Actions that this plan has just released are not in `state.flights` yet.
         own = sum(map(self._is_in_flight, self._migrations[action.node]))
         older = sum(not self.carries(flight.ref) for flight in running)
@@ -567,8 +545,7 @@ class PlanRun:
 class _Flights:
     """An index of the older work that is in flight when a plan begins."""
 
-    def __init__(self, flights: Sequence[Flight], *, compares_targets: bool) -> None:
-        self._compares_targets = compares_targets
+    def __init__(self, flights: Sequence[Flight]) -> None:
         self._by_target: dict[tuple[bool, str], list[Flight]] = {}
         """The flights by the resource, or the node to be fenced, that they act on (`_target`)."""
         self._by_target_and_node: dict[tuple[tuple[bool, str], str], list[Flight]] = {}
@@ -608,11 +585,8 @@ class _Flights:
         if not self._by_target or action.kind not in (ActionKind.RESOURCE, ActionKind.FENCE):
             return None
         candidates = self._by_target_and_node.get((_target(action), action.node), [])
-        if self._compares_targets:
-            candidates = [
-                each for each in candidates if each.action.migrate_target == action.migrate_target
-            ]
-        return next((each for each in candidates if is_same_work(each.action, action)), None)
+        alike = (each for each in candidates if each.action.migrate_target == action.migrate_target)
+        return next((each for each in alike if is_same_work(each.action, action)), None)
 
     def is_busy(self, action: PlannedAction) -> bool:
         """Return whether a flight conflicts with the action.

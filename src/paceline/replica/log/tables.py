@@ -205,6 +205,11 @@ class Cell(Generic[V]):
         self._value = value
 
 
+LEVEL_BEFORE_VIEW = 4
+"""`Core.level` until the first view. Release 0.7.0 drops the activation records of a snapshot whose
+level is lower."""
+
+
 class Presence(StrEnum):
     """The state of a cluster node, as far as the log knows. `apply_nodes` changes it.
 
@@ -248,8 +253,7 @@ class NodeRow(Struct, frozen=True, gc=False, kw_only=True):
     version: str = ""
     """The release of Paceline that the node runs."""
     machine: Machine | UnsetType = UNSET
-    """The machine behind the node's name, from its Hello. It is unset below feature level 5, so
-    that the row is encoded as in earlier releases."""
+    """The machine behind the node's name, from its Hello. It is unset until then."""
 
 
 class RemoteRow(Struct, frozen=True, gc=False, kw_only=True):
@@ -310,7 +314,7 @@ class Core(Struct, frozen=True, gc=False, kw_only=True):
     time_ms: int = 0
     """The cluster time, which each plan and each view take from the coordinator
     (`cluster_time`)."""
-    level: int = 1
+    level: int = LEVEL_BEFORE_VIEW
     """The lowest feature level among the members. Set when a view is established."""
     is_seen_deadline_over: bool = False
     """Nodes that were never seen may be fenced. Set by `SeenDeadline`. The journal does not store
@@ -435,8 +439,8 @@ class State:
         """For each member that has left, the nodes whose custodian it is (`Left.witness_of`). Set
         by `Left`, and dropped when the member returns."""
         self.ancestry: Cell[tuple[str, ...]] = Cell(undo, ())
-        """The versions that the configuration descends from. Extended by each `Changed`, and
-        cleared in a view below feature level 5 (`ancestry`)."""
+        """The versions that the configuration descends from. Extended by each `Changed`
+        (`ancestry`)."""
         self.unedited: Cell[Unedited | None] = Cell(undo, None)
         """The version with which the members went on without a node that may have a newer one.
         While it is set, they adopt that node's configuration when it returns (`descendants`). Set

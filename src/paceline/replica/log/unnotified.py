@@ -13,9 +13,6 @@ from msgspec.structs import replace
 from paceline.model.plan import ActionKind, NotifiedOperation, PlannedAction
 from paceline.replica.log.tables import State
 
-WITH_UNNOTIFIED = 5
-"""From this feature level on, the list is kept."""
-
 
 class Unnotified:
     """Updates `State.unnotified` as one plan proceeds. Its `PlanRun` calls these methods."""
@@ -23,14 +20,12 @@ class Unnotified:
     def __init__(self, state: State) -> None:
         """Start with a plan that has no notifications."""
         self._table = state.unnotified
-        self._is_kept = state.core.value.level >= WITH_UNNOTIFIED
         self._planned: dict[str, NotifiedOperation] = {}
         """The operations whose notifications this plan confirms. Filled by `add_planned`."""
 
     def add_planned(self, action: PlannedAction) -> None:
         """Note which operations an action of the plan confirms."""
-        if self._is_kept:
-            self._planned.update((_key(each), each) for each in action.confirms)
+        self._planned.update((_key(each), each) for each in action.confirms)
 
     def begin(self, actions: Iterable[PlannedAction], undecided: Iterable[PlannedAction]) -> None:
         """Update the list when the plan begins.
@@ -68,12 +63,6 @@ class Unnotified:
                     self._table.put(key, replace(listed, recipients=tuple(recipients)))
         for operation in action.confirms:
             self._table.drop(_key(operation))
-
-
-def drop_unnotified_for_older_members(state: State) -> None:
-    """Forget the list if the new view has a member that cannot keep it."""
-    if state.core.value.level < WITH_UNNOTIFIED:
-        state.unnotified.clear()
 
 
 def _key(operation: NotifiedOperation | PlannedAction) -> str:

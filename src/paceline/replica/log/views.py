@@ -26,16 +26,6 @@ from paceline.replica.log.stale_nodes import find_stale
 
 VIEW_ID_LENGTH = 16
 """Hexadecimal digits of a view's id. With 64 bits, two views do not collide in practice."""
-WITH_VIEWS_AT_REMOVAL = 4
-"""From this feature level on, removing a node from corosync.conf begins a new view."""
-WITH_MINORITY_VIEWS = 4
-"""From this feature level on, a partition without quorum can exclude a silent daemon."""
-WITH_READMISSION = 8
-"""From this feature level on, a daemon whose exclusion was cancelled returns like an excluded one.
-"""
-WITH_LOST_ELECTORS = 4
-"""From this feature level on, all nodes with votes are awaited if a member of the electorate has a
-damaged journal (`Hellos._find_awaited`)."""
 
 
 class Proposal(Struct, frozen=True, gc=False, kw_only=True):
@@ -90,8 +80,6 @@ class Proposal(Struct, frozen=True, gc=False, kw_only=True):
 
         A view counts the votes that it began with, so dropping that node's needs a new view.
         """
-        if any(hello.level < WITH_VIEWS_AT_REMOVAL for hello in other.hellos):
-            return False
         return bool(dict(votes_of(self.hellos)).keys() - dict(votes_of(other.hellos)).keys())
 
 
@@ -135,11 +123,7 @@ class Hellos:
         self._vouched = ()
 
     def forget(self) -> None:
-        """Drop all Hellos, but keep the exclusions.
-
-        An excluded daemon applies the same entries, and may be of a release that keeps the Hellos
-        here. It still agrees that it is excluded, so everybody starts over when it returns.
-        """
+        """Drop all Hellos, but keep the exclusions."""
         self._latest.clear()
         self._readmitted.clear()
 
@@ -169,8 +153,7 @@ class Hellos:
 
     def has_readmitted(self, proposal: Proposal) -> bool:
         """Return whether a proposal has a member whose exclusion was cancelled."""
-        is_followed = all(hello.level >= WITH_READMISSION for hello in proposal.hellos)
-        return is_followed and not self._readmitted.isdisjoint(proposal.members)
+        return not self._readmitted.isdisjoint(proposal.members)
 
     def find_hello(self, member: MemberAddress) -> Hello | None:
         """Return a member's latest Hello, if it has sent one."""
@@ -205,8 +188,7 @@ class Hellos:
         """Return whether all other members with a Hello suspect the target, and lack quorum."""
         others = {member: hello for member, hello in self._latest.items() if member != target}
         return bool(others) and all(
-            member in senders and not hello.is_quorate and hello.level >= WITH_MINORITY_VIEWS
-            for member, hello in others.items()
+            member in senders and not hello.is_quorate for member, hello in others.items()
         )
 
     def vouch(self, sender: MemberAddress, vouched: Vouched) -> bool:
@@ -317,8 +299,7 @@ class Hellos:
         has_damaged_elector = any(
             each.node_id in electorate and each not in intact for each in hellos
         )
-        is_strict = min(hello.level for hello in hellos) >= WITH_LOST_ELECTORS
-        if not electorate or (has_damaged_elector and is_outvoted and is_strict):
+        if not electorate or (has_damaged_elector and is_outvoted):
             electorate = tuple(node_id for node_id, _ in votes_of(hellos))
         configured = {node_id for hello in hellos for node_id, _ in hello.nodes}
         # Without a node list, it is not known which nodes were removed.

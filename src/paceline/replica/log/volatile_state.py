@@ -23,10 +23,16 @@ from paceline.model.identifiers import NodeId, NodeName, ResourceId
 from paceline.model.status import FencingRecord, Reach
 from paceline.replica.identity import Stored
 from paceline.replica.log.kept_failures import Kept
-from paceline.replica.log.tables import NodeRow, Presence, RemoteRow, ShutdownLock, State, Watchdog
+from paceline.replica.log.tables import (
+    LEVEL_BEFORE_VIEW,
+    NodeRow,
+    Presence,
+    RemoteRow,
+    ShutdownLock,
+    State,
+    Watchdog,
+)
 
-WITH_VOLATILE_STATE = 5
-"""From this feature level on, the state is kept for the next daemon."""
 _WITH_DAEMON = (Presence.PRESENT, Presence.MISSING, Presence.FAILED)
 _DOWN = (Presence.LEFT, Presence.OFF, Presence.UNSEEN)
 
@@ -68,13 +74,13 @@ _DECODER = msgspec.msgpack.Decoder(VolatileState)
 def encode_volatile(
     state: State, boot_id: str, joining: Container[NodeId], failures: Kept, *, is_bound: bool
 ) -> bytes:
-    """Return the volatile state as bytes. Below feature level 5, only `is_bound` is kept.
+    """Return the volatile state as bytes. Before the first view, only `is_bound` is kept.
 
     `joining` are the nodes with which a view is being formed. They may establish it and start
     resources before this daemon learns of that, so they are no longer saved as down.
     """
     core = state.core.value
-    if core.level < WITH_VOLATILE_STATE:
+    if core.level == LEVEL_BEFORE_VIEW:
         return encode_binding(boot_id, is_bound=is_bound)
     return msgspec.msgpack.encode(
         VolatileState(

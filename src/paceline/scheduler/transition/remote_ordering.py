@@ -52,7 +52,7 @@ def _stop_before_readdressing(work: Work, node: Node) -> None:
     address = address_of(node.name, resource_parameters(work, connection, connection.assigned))
 
     def is_left_behind(record: Activation) -> bool:
-        if record.machine is None:  # The connection is older than feature level 5.
+        if record.machine is None:  # Release 0.3.1 or older has stored the record.
             return connection.changed_on is not None
         return record.machine.address != address
 

@@ -17,9 +17,6 @@ from paceline.replica.member.fencing.steps import Life
 from paceline.replica.member.settings import SettingsReader
 from paceline.replica.requests import FenceNode
 
-WITH_FENCERS = 2
-"""From this feature level on, a request to fence lists the members that can execute it."""
-
 
 class _Attempt(Struct, frozen=True, gc=False, kw_only=True):
     """One attempt at a client's request.
@@ -97,10 +94,10 @@ class FenceRelay:
         return Life(boot_id=row.boot_id, incarnation=row.incarnation, is_over=is_over)
 
     def _fencers(self, target: NodeName) -> tuple[NodeName, ...]:
-        """Return the members that can fence the target, best first; none below `WITH_FENCERS`."""
+        """Return the members that can fence the target, best first."""
         view, state = self._log.view, self._log.state
         configuration = self._settings.whole()
-        if view is None or configuration is None or state.core.value.level < WITH_FENCERS:
+        if view is None or configuration is None:
             return ()
         members = sorted(view.nodes, key=lambda node: node != view.coordinator)
         attributes = state.attributes.get(target) or ()

@@ -159,7 +159,7 @@ class Announcer:
         if view is None or (run is not None and self._node in run.fence_targets):
             return False
         settings, has_quorum = self._settings.read(), view.is_quorate and is_quorate
-        is_in_pair = is_pair(self._log.state, view, settings)
+        is_in_pair = is_pair(view, settings)
         if is_stateless:
             has_quorum |= is_in_pair
         elif (is_in_pair or not has_quorum) and settings.is_fencing_on and self._lost_nodes():

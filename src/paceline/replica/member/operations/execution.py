@@ -420,9 +420,6 @@ class Execution:
 
         `action` is the one that really ran, which may have another definition than the planned one.
         """
-        result = replace(
-            result, entry=self.activations.adapt_for_older_members(action, result.entry)
-        )
         proofs = self.activations.end(action, result.entry, is_first=launched.is_first)
         if action.interval_ms > 0 and result.entry.outcome is not OperationOutcome.CANCELLED:
             self._launched[result.operation_id] = replace(launched, is_reported=True)

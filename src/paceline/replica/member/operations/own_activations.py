@@ -8,9 +8,9 @@ parameters (`replica.activations`). This module uses the records twice for each 
 - After it has run, the result may prove that the copy has stopped or changed its role. That proof
   is sent with the result, and changes the replicated records.
 
-The member keeps its own node's records at every feature level, and sends them in its `Hello`. So
-they survive a restart of the daemon, a partition and an upgrade. For the remote nodes whose lease
-it holds, it uses the replicated table.
+The member keeps its own node's records, and sends them in its `Hello`. So they survive a restart of
+the daemon, a partition and an upgrade. For the remote nodes whose lease it holds, it uses the
+replicated table.
 """
 
 from msgspec.structs import replace
@@ -31,11 +31,7 @@ from paceline.replica.activations import (
     proven_by,
     record_of,
 )
-from paceline.replica.log.apply_activations import (
-    find_activation,
-    has_activations,
-    has_strict_proofs,
-)
+from paceline.replica.log.apply_activations import find_activation
 from paceline.replica.log.entries import Flight, Reported
 from paceline.replica.log.history_rows import is_probe
 from paceline.replica.log.tables import State
@@ -43,9 +39,6 @@ from paceline.replica.remote.messages import is_interrupted
 from paceline.scheduler.state.digests import digest_of
 
 RC_ERROR, RC_NOT_RUNNING = 1, 7
-_RC_WHEN_COMPLETE = {"stop": (), "demote": (), "promote": (8, 191)}
-"""By interrupted operation, the exit statuses of a probe that show that it reached its goal. No
-probe shows that for a stop or demotion. For other operations, any running status does."""
 
 
 class OwnActivations:
@@ -116,7 +109,7 @@ class OwnActivations:
         proof = proven_by(action, result.outcome, result.rc, self._find(action), is_first=is_first)
         if is_own:
             self._own.end(action, result.outcome, result.rc, is_first=is_first)
-        if proof is None or not has_activations(self._state):
+        if proof is None:
             return ()
         replicated = find_activation(self._state, action.node, action.resource)
         if proof.role is ActiveRole.STOPPED:
@@ -168,20 +161,6 @@ class OwnActivations:
             return (new,)
         return _probe_of(ran, known.parameters or ran.parameters), new
 
-    def adapt_for_older_members(self, action: PlannedAction, result: HistoryEntry) -> HistoryEntry:
-        """Turn a probe's result into a failure, if older members must learn of an interruption.
-
-        Below feature level 5 the replicated records cannot say that an operation was interrupted. A
-        failed probe has the same effect: the scheduler stops the resource.
-        """
-        known = self._find(action) if is_probe(action) else None
-        if known is None or not known.interrupted or has_strict_proofs(self._state):
-            return result
-        is_complete = result.rc in _RC_WHEN_COMPLETE.get(known.interrupted, (0, 8, 190, 191))
-        if is_complete or result.outcome is not OperationOutcome.DONE:
-            return result
-        return replace(result, rc=RC_ERROR, exit_reason=f"its {known.interrupted} was interrupted")
-
     def amend(
         self, report: Reported, planned: PlannedAction, ran: PlannedAction, result: HistoryEntry
     ) -> Reported:
@@ -198,9 +177,7 @@ class OwnActivations:
         history = self._state.history_of(ran.node)
         known = self._find(ran)
         is_interrupted_remotely = is_interrupted(result) and is_cut_short(ran, result.outcome)
-        needs_probe = self._ends_old_copy(ran, result) or (
-            is_interrupted_remotely and has_strict_proofs(self._state)
-        )
+        needs_probe = self._ends_old_copy(ran, result) or is_interrupted_remotely
         if needs_probe or ran.ignores_record:
             forgets = tuple(key for key, _ in history.items() if key[0] == ran.resource)
             rows = () if needs_probe else report.rows

@@ -22,7 +22,6 @@ from paceline.model.status import ChangeOrigin, ClusterStatus
 from paceline.replica.effects import ComputePlan, KeepPlanInput
 from paceline.replica.events import PlanComputed
 from paceline.replica.identity import Identity
-from paceline.replica.log.apply_activations import WITH_NEIGHBOURS
 from paceline.replica.log.entries import Changed, Halted, Planned
 from paceline.replica.log.happenings import (
     AttributesSettle,
@@ -213,11 +212,7 @@ class Coordinator:
 
     def _read_limits(self) -> Limits:
         state = self._log.state
-        return self._limits.read(
-            state.configuration.value,
-            state.activations.values(),
-            with_neighbours=state.core.value.level >= WITH_NEIGHBOURS,
-        )
+        return self._limits.read(state.configuration.value, state.activations.values())
 
     def _failed(self, why: str) -> None:
         """Log a failure of the scheduler, and set the timer for the next attempt."""

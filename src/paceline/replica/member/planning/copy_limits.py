@@ -68,16 +68,10 @@ class LimitsReader:
         if not self._recent or document is not self._recent[0].document:
             self._recent.appendleft(_Configuration(document))
 
-    def read(
-        self,
-        document: bytes,
-        records: Iterable[Sequence[Activation]],
-        *,
-        with_neighbours: bool = False,
-    ) -> Limits:
+    def read(self, document: bytes, records: Iterable[Sequence[Activation]]) -> Limits:
         """Return the limits of a configuration, with the leftovers among these records.
 
-        `with_neighbours` adds the resources that are newly known to be active side by side.
+        They also list the resources that are newly known to be active side by side.
         """
         self.see(document)
         known = self._recent[0].definitions
@@ -87,9 +81,7 @@ class LimitsReader:
             for record in active
             if record.is_stranded or (known is not None and not known.accounts_for(record))
         )
-        news = (
-            find_new_neighbours(active, leftovers, self._are_configured) if with_neighbours else ()
-        )
+        news = find_new_neighbours(active, leftovers, self._are_configured)
         return replace(self._recent[0].limits, leftovers=leftovers, side_by_side=news)
 
     def _are_configured(self, one: Activation, other: Activation) -> bool:

@@ -32,7 +32,7 @@ from paceline.model.operation import Operation, OperationResult
 from paceline.model.status import OperationOutcome
 from paceline.replica.effects import Dial, HangUp, Say
 from paceline.replica.events import LineClosed, LineHeard
-from paceline.replica.log.apply_remotes import WITH_REMOTES, is_taking
+from paceline.replica.log.apply_remotes import is_taking
 from paceline.replica.log.entries import Flight, HoldChange, HoldStep, Recalled, Reported
 from paceline.replica.log.plan_run import START_LIKE
 from paceline.replica.log.tables import State
@@ -65,7 +65,6 @@ SILENCE_MS_MIN = 3 * TICK_MS
 """The least such timeout, so that a few heartbeats fit into it."""
 RC_ERROR = 1
 MACHINE_ID_CHARACTERS_MAX = 64
-TOO_OLD = "a cluster node's release does not support remote nodes: upgrade all nodes"
 
 
 @dataclass(slots=True, kw_only=True)
@@ -175,9 +174,6 @@ class RemoteLinks:
         """Begin to take a lease. Its epoch and position rank it above all earlier leases."""
         action, core = operation.action, self._state.core.value
         node, parameters = NodeName(action.resource), dict(action.parameters)
-        if core.level < WITH_REMOTES:
-            self._finish(operation, RC_ERROR, reason=TOO_OLD)
-            return
         if node in self._links:
             self._give_up(self._links[node], "a new connection replaces it", is_failure=False)
         link = self._links[node] = Link(
@@ -415,14 +411,7 @@ class RemoteLinks:
         self._disconnect(link)
         del self._links[link.hold.node]
         for operation in (*link.monitors.values(), *(run.operation for run in link.runs.values())):
-            if self._state.core.value.level < WITH_REMOTES and operation.action.task in START_LIKE:
-                # An older release has joined, and its log does not record a lost lease. So the
-                # history must say that the start may have happened.
-                unknown, wall_ms = OperationOutcome.UNKNOWN, self._outlet.wall_ms
-                result = plain_result(operation, unknown, RC_ERROR, wall_ms=wall_ms, reason=TOO_OLD)
-                self._on_result(result, None)
-            else:
-                self._drop(operation)
+            self._drop(operation)
 
     def _finish(
         self, operation: Operation, rc: int, change: HoldChange | None = None, *, reason: str = ""

@@ -33,7 +33,6 @@ from paceline.model.status import (
 )
 from paceline.model.values.stored_json import parse_stored
 from paceline.replica.log.apply_activations import is_lost, is_reachable
-from paceline.replica.log.apply_attributes import WITH_PRIVATE_ATTRIBUTES
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.history_rows import pending_row
 from paceline.replica.log.plan_run import PlanRun
@@ -119,7 +118,7 @@ def read_status(
         pausable=pausable,
         is_losing_quorum=is_losing_quorum,
         is_quorum_exclusive=bool(view and not any(x.is_two_node for x in view.proposal.hellos)),
-        is_pair=is_pair(state, view, settings),
+        is_pair=is_pair(view, settings),
         dc_version=row.version if row is not None else "",
         feature_set=FEATURE_SET,
         awaited=awaited,
@@ -220,16 +219,14 @@ def with_private_attributes(status: ClusterStatus, state: State) -> ClusterStatu
 class SharedReports(NamedTuple):
     """The health reports that the present members have shared, not yet decoded.
 
-    `can_share` says that there is a view, and that all members know private attributes. `texts` are
-    the reports by node. `public` are the nodes whose report was stored as a public attribute.
-    `attributes` has the public attributes of each present member. `is_reset_cleared` says that this
-    node's fencing history was cleaned up since its daemon started.
+    `can_share` says that there is a view. `texts` are the reports by node. `attributes` has the
+    public attributes of each present member. `is_reset_cleared` says that this node's fencing
+    history was cleaned up since its daemon started.
     """
 
     can_share: bool
     incarnations: Mapping[str, int]
     texts: Mapping[str, str]
-    public: tuple[str, ...] = ()
     attributes: Mapping[str, tuple[tuple[str, str], ...]] = MappingProxyType({})
     is_reset_cleared: bool = False
 
@@ -238,7 +235,7 @@ def read_shared_reports(state: State, view: View | None) -> SharedReports:
     """Return the reports, at a cost that does not grow with the number of resources."""
     present = [row for row in state.nodes.values() if row.presence is Presence.PRESENT]
     return SharedReports(
-        can_share=view is not None and state.core.value.level >= WITH_PRIVATE_ATTRIBUTES,
+        can_share=view is not None,
         incarnations={row.name: row.incarnation for row in present},
         texts={
             row.name: text
@@ -246,11 +243,6 @@ def read_shared_reports(state: State, view: View | None) -> SharedReports:
             for name, text in state.private_attributes.get(row.name) or ()
             if name == REPORT_ATTRIBUTE
         },
-        public=tuple(
-            row.name
-            for row in present
-            if any(name == REPORT_ATTRIBUTE for name, _ in state.attributes.get(row.name) or ())
-        ),
         attributes={row.name: state.attributes.get(row.name) or () for row in present},
     )
 

@@ -15,7 +15,6 @@ from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.replica.effects import Reply
 from paceline.replica.events import MemberAddress, Submitted
 from paceline.replica.identity import Identity
-from paceline.replica.log.apply_activations import has_activations
 from paceline.replica.log.apply_nodes import EXECUTOR_RESTARTED
 from paceline.replica.log.durability import Missing
 from paceline.replica.log.entries import Changed, Lineage, Vouched
@@ -188,7 +187,6 @@ class Answering:
                 is_fencing_on=settings.is_fencing_on,
                 wall_ms=self._outlet.wall_ms,
                 fencers=fencers,
-                has_activations=has_activations(state),
             )
             if isinstance(entry_or_refusal, RequestAnswer):
                 self._pending.answered(request_id)

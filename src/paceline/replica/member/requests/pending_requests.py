@@ -67,7 +67,6 @@ REFUSALS = {
     "the primitives as  pcs status  shows them",
     "operation-running": "an operation of the resource is running on that node; wait for it to "
     "finish",
-    "too-old": "a cluster node runs a release that keeps no activation records; upgrade all nodes",
     "not-active": "the resource has no history on that node",
     "no-executor": "no cluster node can perform the request",
     "internal": "internal error; see /var/log/paceline/paceline.log",
@@ -229,7 +228,6 @@ def make_entry(
     is_fencing_on: bool,
     wall_ms: int,
     fencers: tuple[NodeName, ...] = (),
-    has_activations: bool = True,
 ) -> RequestEntry | RequestAnswer:
     """Return the entry for a request in this view, or a refusal if it is certain to fail.
 
@@ -330,8 +328,6 @@ def make_entry(
                 is_fencing_on=is_fencing_on,
             )
         case ReleaseActivation():
-            if not has_activations:
-                return refused("too-old", REFUSALS["too-old"], version)
             return ActivationReleased(
                 view=view,
                 request_id=request_id,

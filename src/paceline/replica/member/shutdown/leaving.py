@@ -25,7 +25,6 @@ from paceline.replica.effects import EXIT_STAYS_DOWN, KeepVolatile, Leave, Reply
 from paceline.replica.events import GroupChanged, Submitted
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_activations import activations_on
-from paceline.replica.log.apply_nodes import WITH_ANSWERED_LEAVES
 from paceline.replica.log.entries import AttributesSet, Left, Pong
 from paceline.replica.log.happenings import (
     NodeChanged,
@@ -228,7 +227,7 @@ class Leaving:
         )
         if configuration is None:
             return False
-        is_one_of_two = is_pair(state, self._log.view, settings)
+        is_one_of_two = is_pair(self._log.view, settings)
         is_fenced_at_startup = settings.has_startup_fencing
         if may_leave_unfenced(
             configuration, is_pair=is_one_of_two, has_startup_fencing=is_fenced_at_startup
@@ -305,7 +304,7 @@ class Leaving:
         row, is_running = state.nodes.get(happening.node), activations_on(state, happening.node)
         self._outlet.want(Turn.LEAVE)
         if not self._identity.is_life(happening.node, happening.boot_id, happening.incarnation):
-            if view and row and is_running and state.core.value.level >= WITH_ANSWERED_LEAVES:
+            if view and row and is_running:
                 self._disk.send_when_written(Pong(view=view.id, to=row.node_id, nonce=0))
         elif is_running and (self._watchdog.is_bound or uses_sbd(self._settings)):
             self._answered = set()

@@ -15,7 +15,6 @@ from collections.abc import Collection
 
 from paceline.cib.fencing.devices import SELF_FENCING_AGENTS, read_devices
 from paceline.model.identifiers import NodeId, NodeName
-from paceline.replica.log.apply_nodes import WITH_ANSWERED_LEAVES
 from paceline.replica.log.tables import NodeRow, Presence, State
 from paceline.replica.log.views import View, votes_of
 from paceline.replica.member.settings import SettingsReader
@@ -31,15 +30,13 @@ def uses_sbd(settings: SettingsReader) -> bool:
 def find_unanswered(state: State, view: View, answered: Collection[NodeId]) -> list[NodeName]:
     """Return the members whose answer to this node's `Left` is still to come.
 
-    Members that have left too do not answer, and neither does any below feature level 5.
+    Members that have left too do not answer.
     """
     present = {row.node_id for row in state.nodes.values() if row.presence is Presence.PRESENT}
     return [
         hello.node
         for hello in view.proposal.hellos
-        if hello.node_id in present
-        and hello.node_id not in answered
-        and state.core.value.level >= WITH_ANSWERED_LEAVES
+        if hello.node_id in present and hello.node_id not in answered
     ]
 
 
@@ -68,11 +65,8 @@ def find_unaware(
 def _is_witness(state: State, row: NodeRow, node: NodeName) -> bool:
     """Return whether the node of `row` is a custodian of `node`: it has journaled its records.
 
-    If both are the same, return whether it has journaled its own leave. An older release reports
-    neither, and is trusted as it was in that release.
+    If both are the same, return whether it has journaled its own leave.
     """
-    if row.presence is Presence.PRESENT:
-        return state.core.value.level < WITH_ANSWERED_LEAVES
     witness_of = state.witnesses.get(row.name)
     return row.presence is Presence.LEFT and (witness_of is None or node in witness_of)
 

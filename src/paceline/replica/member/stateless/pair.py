@@ -6,14 +6,12 @@ these services. Its view still has no quorum: it fences no node, starts nothing 
 no epoch.
 """
 
-import re
 from collections.abc import Sequence, Sized
 
 from paceline.model.activation import Activation
 from paceline.model.identifiers import base_name
 from paceline.model.stateless import STATELESS, find_stateless_parts
 from paceline.replica.log.log import Log
-from paceline.replica.log.tables import State
 from paceline.replica.log.views import View, votes_of
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.planning.copy_limits import without_lifetimes
@@ -26,28 +24,14 @@ PARTNER_WAIT_MS = 3000
 Corosync always begins alone, and needs a few pings to bring up the link to a live partner. That
 partner's configuration may be newer, so it is worth waiting for.
 """
-STOPS_WITH_WATCHDOG = (0, 6, 0)
-"""The last release that stops everything without quorum if watchdog fencing is on.
-
-Such a node expects the same of its partner, and would count its own start as failed while the
-partner keeps the address. So with such a partner, stateless services still need quorum.
-"""
 
 
-def is_pair(state: State, view: View | None, settings: Settings) -> bool:
+def is_pair(view: View | None, settings: Settings) -> bool:
     """Return whether stateless services may run without quorum. Without Corosync they may not."""
     if view is None or view.proposal.ring_id == NO_RING:
         return False
-    if settings.watchdog_timeout_ms and _has_old_partner(state):
-        return False
     hellos = view.proposal.hellos
     return _may_do_without_quorum(votes_of(hellos), settings, is_two_node=hellos[0].is_two_node)
-
-
-def _has_old_partner(state: State) -> bool:
-    versions = {row.version for row in state.nodes.values() if row.version}
-    releases = (tuple(map(int, re.findall(r"\d+", each)[:3])) for each in versions)
-    return len(versions) > 1 and min(releases) <= STOPS_WITH_WATCHDOG
 
 
 def _may_do_without_quorum(voters: Sized, settings: Settings, *, is_two_node: bool) -> bool:
@@ -116,7 +100,7 @@ class LoneNode:
         )
 
     def _is_pair(self) -> bool:
-        return is_pair(self._log.state, self._log.view, self._settings.read())
+        return is_pair(self._log.view, self._settings.read())
 
     def _read_parts(self) -> frozenset[str]:
         document = self._log.state.configuration.value

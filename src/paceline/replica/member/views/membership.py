@@ -33,7 +33,6 @@ from paceline.replica.events import (
 )
 from paceline.replica.identity import Identity
 from paceline.replica.log.ancestry import is_blank
-from paceline.replica.log.apply_activations import has_activations
 from paceline.replica.log.entries import FORMAT, Digest, Hello, Owned, Ping, Pong, Suspect, Transfer
 from paceline.replica.log.happenings import (
     DigestDue,
@@ -259,9 +258,7 @@ class Membership:
                 owned=self._owned() if must_send_owned else None,
                 time_ms=self._outlet.wall_ms,
                 format=FORMAT,
-                activations=self._own_activations()
-                if must_send_owned or not has_activations(state)
-                else (),
+                activations=self._own_activations() if must_send_owned else (),
                 attributes=state.attributes.get(me.node) or () if must_send_attributes else (),
                 private_attributes=state.private_attributes.get(me.node) or ()
                 if must_send_attributes
