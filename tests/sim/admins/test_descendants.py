@@ -128,6 +128,20 @@ def test_change_that_only_one_of_three_disks_still_has_comes_back():
         assert set_aside(cluster) == []
 
 
+def test_repeated_change_is_not_refused_while_an_absent_node_may_bring_it_back():
+    with outdated() as cluster:
+        daemon, answers = cluster.machine("node2").daemon, []
+        request = Configure(
+            based_on="earlier",
+            configuration=daemon.replica.configuration,
+            origin=ChangeOrigin(),
+            is_repeated=True,
+        )
+        daemon.submit(RequestId("again"), request, answers.append)
+        cluster.wait(2)
+        assert [each.outcome for each in answers] == [Outcome.UNKNOWN]
+
+
 def test_change_of_the_last_of_three_nodes_outlasts_a_start_of_the_others():
     with calm_cluster(is_empty=True, quorum_device="lms") as cluster:
         cluster.do("pcs cluster stop node2 node3 --force", f"pcs resource create Later {SERVICE}")

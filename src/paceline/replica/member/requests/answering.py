@@ -112,6 +112,11 @@ class Answering:
         is_safe = view.is_quorate and self._missing(view, core.lineage).is_safe
         return not is_safe and not self._is_on_all_survivors(view, core.lineage)
 
+    @property
+    def _is_final(self) -> bool:
+        """Whether a change that this configuration lacks cannot come back with an absent node."""
+        return self._log.is_open and self._log.state.unedited.value is None
+
     def submitted(self, event: Submitted) -> None:
         """Accept a client's request. A retry of one that was applied gets the stored answer."""
         request_id = event.request_id
@@ -190,8 +195,9 @@ class Answering:
             )
             if isinstance(entry_or_refusal, RequestAnswer):
                 self._pending.answered(request_id)
-                is_open = self._log.is_open
-                self.reply(request_id, refusal_of(request, entry_or_refusal, is_open=is_open))
+                self.reply(
+                    request_id, refusal_of(request, entry_or_refusal, is_final=self._is_final)
+                )
             elif isinstance(entry_or_refusal, Changed) and state.unedited.value is not None:
                 is_nodes_only = changes_only_nodes(
                     state.configuration.value, entry_or_refusal.configuration
@@ -260,8 +266,7 @@ class Answering:
             if happening.code == "copy-awaited":
                 detail = f"waiting for {', '.join(self._log.awaited)}: {detail}"
             answer = refused(happening.code, detail, self._log.state.core.value.version)
-            is_open = self._log.is_open
-            self.reply(request_id, refusal_of(request, answer, is_open=is_open))
+            self.reply(request_id, refusal_of(request, answer, is_final=self._is_final))
 
     def copies_awaited(self, _: CopiesAwaited) -> None:
         """Check for a confirmation that is already waiting, now that absent nodes are awaited."""

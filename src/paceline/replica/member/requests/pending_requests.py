@@ -202,13 +202,13 @@ def unknown(detail: str) -> RequestAnswer:
     return RequestAnswer(outcome=Outcome.UNKNOWN, code="no-answer", detail=detail)
 
 
-def refusal_of(request: Request | None, refusal: RequestAnswer, *, is_open: bool) -> RequestAnswer:
+def refusal_of(request: Request | None, refusal: RequestAnswer, *, is_final: bool) -> RequestAnswer:
     """Return the refusal, or "unknown" if another partition may have applied the request.
 
     That can be so if the client has submitted it before. Only an opened view is sure to know all
-    acknowledged changes.
+    acknowledged changes, and even that may adopt others later (`log.descendants`).
     """
-    if isinstance(request, Configure) and request.is_repeated and not is_open:
+    if isinstance(request, Configure) and request.is_repeated and not is_final:
         return unknown(
             "the request was sent before, and may have taken effect in another partition"
         )
