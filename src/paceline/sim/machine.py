@@ -49,6 +49,8 @@ DEVICE_RESTART_MS = 300
 """How long a restarted client of the quorum device is disconnected."""
 SBD_LOOK_MS = 1_000
 """How often sbd reads its slot."""
+SBD_RESET_MS = 5_000
+"""The timeout of sbd's watchdog."""
 SCORE_STEP = 1_000
 """Promotion scores lie so far apart that no preference of another resource outweighs them."""
 
@@ -515,6 +517,13 @@ class Machine:
     def _stop_corosync(self) -> None:
         if not self.is_stack_wanted and not self.keeps_corosync:
             self._engine.stop(self.node_id)
+            if self.devices is not None and self.devices.runs_sbd is not None:
+                self.after(SBD_RESET_MS * MS, self._reset_unless_sbd_feeds)
+
+    def _reset_unless_sbd_feeds(self) -> None:
+        """sbd ends with Corosync. After an unclean exit it is killed, and only a new one feeds."""
+        if self.runs_sbd and not self.is_stack_wanted:
+            self._be_reset()
 
     def failed(self, why: str) -> None:
         """The daemon's program broke: a bug; it dies and is started again."""

@@ -12,7 +12,6 @@ from test_unheard_leaves import USE_SBD, create
 
 from paceline.sim.admins.drawing import Line
 
-SBD_RESET_US = 5_000_000
 STEPS = {"stop": 5, "start": 2, "crash": 4, "cut": 4, "heal": 0.7, "change": 1.5}
 CHANGES = (
     "pcs resource enable S",
@@ -32,20 +31,6 @@ LAST_CHANGES = (
     "pcs resource manage R S",
     "pcs resource enable S",
 )
-
-
-def use_sbd(cluster, machines):
-    """Let the fence device reach only a running sbd, which resets a node that leaves uncleanly."""
-    cluster.change(USE_SBD)
-    cluster.world.devices.runs_sbd = lambda name: cluster.machine(name).runs_sbd
-    for machine in machines:
-
-        def left(effect, machine=machine, leave=machine.left):
-            leave(effect)
-            if not effect.is_clean and effect.exit_status == 0:
-                machine.after(SBD_RESET_US, lambda: (machine.power_off("sbd"), machine.power_on()))
-
-        machine.left = left
 
 
 def type_on(cluster, line, *machines):
@@ -96,7 +81,8 @@ def test_no_rule_is_violated(seed):
             f"pcs property set no-quorum-policy={chance.choice(['stop', 'freeze', 'freeze'])}",
         )
         if not has_watchdogs:
-            use_sbd(cluster, machines)
+            cluster.change(USE_SBD)
+            cluster.world.devices.runs_sbd = lambda name: cluster.machine(name).runs_sbd
         cluster.change("pcs resource unmanage R")
         custodians = chance.sample(others, chance.randint(1, (count - 1) // 2))
         type_on(cluster, "pcs cluster stop --force", *custodians)
