@@ -62,6 +62,7 @@ def make_steps(version: str) -> Steps:
             # In 0.6.0, 26 of 1000 seeds showed the harm that its policy accepts.
             f"{sim} services {seeds(1000)} --allow 40",
         ),
+        "stories": (f"./dev stories --length 4 --seed {first} --resume",),
         "regress": (
             f"./dev regress {seeds(400)}",
             f"./dev regress {seeds(100)} --against {RELEASES[-2]}",

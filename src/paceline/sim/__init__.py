@@ -25,6 +25,7 @@ Begin with `run` and `world`.
     rulebook, terms    a configuration as the judge reads it; which one applies to an action
     wiring, shrink     rules that can be taken out on purpose; a failing run made short
     forecasts          runs that compare `--dry-run`, `foresee` and the headline with what happens
+    stories            short sequences of stops, crashes and cuts, of which all are played
     pair               the README's pair with its checks and hooks, judged by what clients get
     postgresql         a separate simulation: the PostgreSQL agent against a model server
     failover           another: the failover of services against a model of a web site

@@ -255,6 +255,14 @@ def mark_cib(cib: bytes, marker: str) -> tuple[bytes, str]:
     return _counted(root), "set a property"
 
 
+def manage_cib(cib: bytes, marker: str, name: str, *, is_managed: bool) -> tuple[bytes, str]:
+    """Return the configuration after `resource manage` or `unmanage`, and its description."""
+    root = etree.fromstring(cib)
+    _set_meta(root, name, "is-managed", str(is_managed).lower())
+    marked, _ = mark_cib(etree.tostring(root), marker)
+    return marked, f"{'manage' if is_managed else 'unmanage'} {name}"
+
+
 def edit_cib(cib: bytes, marker: str, chance: Chance, nodes: tuple[str, ...]) -> tuple[bytes, str]:
     """Return the configuration after one change as people make them, and its words."""
     root = etree.fromstring(cib)

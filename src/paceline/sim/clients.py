@@ -120,12 +120,12 @@ class Administrators:
             self._submit(machine, "", f"fence {other}", request, target=other)
         else:
             names = tuple(str(m.name) for m in self._machines)
-            self._edit(machine, daemon, partial(edit_cib, chance=self._chance, nodes=names))
+            self.edit(machine, daemon, partial(edit_cib, chance=self._chance, nodes=names))
 
     def add_marker(self, machine: Machine) -> None:
         """Make a change that concerns no resource, if the machine's daemon runs."""
         if machine.daemon is not None:
-            self._edit(machine, machine.daemon, mark_cib)
+            self.edit(machine, machine.daemon, mark_cib)
 
     def set_ticket(self, word: str) -> None:
         """Grant, revoke or suspend the ticket through a node."""
@@ -164,9 +164,10 @@ class Administrators:
                                 node=str(machine.name)),
         ))  # fmt: skip
 
-    def _edit(
+    def edit(
         self, machine: Machine, daemon: Daemon, edit: Callable[[bytes, str], tuple[bytes, str]]
     ) -> None:
+        """Submit what `edit` makes of the daemon's configuration and a new marker."""
         base, version = daemon.replica.configuration, daemon.replica.version
         if not has_markers(base):
             return

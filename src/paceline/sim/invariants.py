@@ -13,6 +13,7 @@ S10 a late result changes nothing
 S11 agents run in the mandatory order (`order_judge`)
 S12 every plan satisfies the rules of `plan_rules`
 S13 the interlock never has to refuse a start or promotion
+S14 no node serves with a configuration that lacks an acknowledged change (`stories`)
 L1  it settles within a bound once the faults stop, and the next plan is empty
 L2  what can run runs, once; what must not run does not, and what does not run has a reason
 L3  nobody plans on and on
