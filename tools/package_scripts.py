@@ -2,8 +2,8 @@
 
 Setting up is `paceline install`. Undoing it is done in shell, after the files were removed or
 replaced. That is the only step which runs for every successful removal or downgrade, also of a
-package that was never configured, and for no refused one. It cannot be left to the next package:
-those of 0.1.0 do not know what later ones made.
+package that was never configured, and for no refused one. It cannot be left to an older package,
+which does not know what later ones made.
 
 A running daemon is paused before the files are replaced, and restarted afterwards, as
 `paceline.daemon.upgrade` describes. For a downgrade it must be stopped.
@@ -99,31 +99,6 @@ if [ -d /run/systemd/system ] && systemctl -q is-active paceline-api.service &&
         $(echo "$children" | sed -E '/ ({HTTPS_PROCESS}|{WATCH_PROCESS})$/d; s/ .*//') || true
 fi"""
 
-# The API service of 0.4.0 stops answering when its files are replaced, until it has loaded the new
-# ones before they are compiled. A load balancer gives up meanwhile. So a stand-in takes its place
-# before that. It runs from hard links to the old files, and passes the port on to the new service.
-OLD_LIBRARIES, STAND_IN = "/opt/paceline/previous", "paceline-api-previous.service"
-STAND_IN_PROGRAM = (Path(__file__).parent / "api_stand_in.py").read_text()
-START_STAND_IN = f"""\
-if systemctl -q is-active paceline-api.service &&
-    [ "$(systemctl show --value -p KillMode paceline-api.service)" != process ] &&
-    rm -rf {OLD_LIBRARIES} && cp -al /opt/paceline/libraries {OLD_LIBRARIES}; then
-    cat >{OLD_LIBRARIES}/api_stand_in.py <<'END' || true
-{STAND_IN_PROGRAM}END
-    systemd-run -q --collect --unit={STAND_IN} --service-type=notify \\
-        /opt/paceline/bin/python -I -B {OLD_LIBRARIES}/api_stand_in.py || true
-fi"""
-END_STAND_IN = f"""\
-systemctl stop {STAND_IN} 2>/dev/null || true
-rm -rf {OLD_LIBRARIES}"""
-RESTART_API = f"""\
-if [ -e {OLD_LIBRARIES} ]; then
-    systemctl restart paceline-api.service || true
-{END_STAND_IN}
-else
-    systemctl try-restart paceline-api.service
-fi"""
-
 
 def _pause_or_refuse(is_upgrade: str) -> str:
     """Return the script that prepares the running services; `is_upgrade` is a shell condition."""
@@ -136,7 +111,6 @@ if find_daemon && {is_upgrade}; then
         echo "An operation is still running on this node. Try again after: pcs status wait" >&2
         exit 1
     fi
-{START_STAND_IN}
 else
 {REFUSE_IF_RUNNING}
 fi
@@ -146,13 +120,7 @@ fi
 RESTART_DAEMON = f"""\
 {FIND_DAEMON}
 has_restarted() {{ [ ! -e /proc/$pid ] && systemctl -q is-active $unit; }}
-# A daemon of 0.4.0 does not announce its restart. It is not idle while it is paused.
-announce() {{
-    rm -f {PAUSED}
-    [ $unit != paceline.service ] ||
-        /opt/paceline/bin/python -I -m paceline.daemon.announcement || true
-}}
-if find_daemon && announce && kill -USR2 $pid; then
+if find_daemon && kill -USR2 $pid; then
     if wait_until {RESTART_WAIT_SECONDS} has_restarted; then
         echo "Restarted $unit. The services of this node kept running."
     elif [ -e /proc/$pid ]; then
@@ -202,7 +170,7 @@ fi
 {RELEASE_API}
 if [ -d /run/systemd/system ]; then
     {END_HOLD}
-{RESTART_API}
+    systemctl try-restart paceline-api.service
     # It may have restarted, and given up, while the files of two releases were there.
     if systemctl -q is-failed paceline-api && systemctl -q is-enabled paceline-api; then
         systemctl reset-failed paceline-api.service
@@ -214,7 +182,6 @@ BEFORE_REMOVAL = f"""\
 {REFUSE_IF_RUNNING}
 [ ! -d /run/systemd/system ] ||
     systemctl -q disable --now paceline-api.service paceline.service paceline-remote.service || true
-{END_STAND_IN}
 {END_HOLD}
 {REMOVE_COMPILED}
 rm -f /opt/paceline/bin/python"""
@@ -265,13 +232,8 @@ disable() {{ [ ! -d /etc/systemd/system ] || find /etc/systemd/system -lname "$1
 # The units stay enabled, and the running API service keeps its alias: without it, the older
 # release would take that service for a real pcsd.
 undo_for_older_release() {{
-    set -- paceline.service paceline-api.service pcsd.service
-    # The first release, known by its layout, has no remote nodes and no --pacemaker-unit.
-    if ! ls -d /opt/paceline/lib/python3*/site-packages/paceline >/dev/null 2>&1; then
-        set -- "$@" pacemaker.service paceline-remote.service pacemaker_remote.service
-    elif [ -L $units/pacemaker.service ]; then
-        set -- "$@" pacemaker.service
-    fi
+    set -- paceline.service paceline-api.service pcsd.service pacemaker.service \
+        paceline-remote.service pacemaker_remote.service
     # Without its watchdog's driver the node would not rejoin after a boot. The unit needs none of
     # our programs, and the older release removes it with the rest of the manifest.
     if ls /etc/systemd/system/*.wants/{_DRIVER.replace("@", "@*")} >/dev/null 2>&1; then
@@ -319,10 +281,6 @@ case $1 in
             /opt/paceline/bin/python -m compileall -q /opt/paceline/libraries || true
         {END_HOLD}
         {RELEASE_API}
-        if [ -e {OLD_LIBRARIES} ]; then
-{END_STAND_IN}
-            systemctl start paceline-api.service || true
-        fi
         rm -f {PAUSED}
         exit 0 ;;
     *) exit 0 ;;
@@ -346,8 +304,6 @@ elif [ "$1" = purge ]; then
 # It refuses if Paceline was installed in another way since. The package can go all the same.
 purge || true
 elif {is_downgrade}; then
-# The first release does not look for a running remote node. If this fails, dpkg rolls back.
-{REFUSE_IF_RUNNING}
 {REMOVE_COMPILED}
 undo_for_older_release
 fi""",

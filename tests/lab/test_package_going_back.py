@@ -1,4 +1,4 @@
-"""Going back to an older package, or removing one, leaves nothing of the newer one behind.
+"""Going back to the last release, or removing a package, leaves nothing of the newer one behind.
 
 The node has a real systemd and Pacemaker's real tools. Each test leaves it as it found it.
 """
@@ -19,8 +19,8 @@ from paceline.lab.upgrade.packages import get_old_package, make_package
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.large]
 
-FIRST, SECOND = RELEASES[:2]
-"""The releases whose one package had the files of both of today's."""
+FIRST, SECOND, LAST = *RELEASES[:2], RELEASES[-1]
+"""The one package of the first two had the files of both of today's."""
 APT = "apt-get -qy --no-install-recommends"
 UNITS = "/usr/local/lib/systemd/system"
 FOOTPRINT = f"""
@@ -106,17 +106,12 @@ def dpkg(*arguments: object) -> str:
 
 
 @pytest.mark.parametrize("commit", [FIRST, SECOND])
-def test_going_back_gives_the_node_that_the_old_package_made(
+def test_upgrade_splits_a_package_that_had_the_lab_too(
     node: SystemdNode, package: Path, commit: str
 ) -> None:
-    old = old_package(commit)
-    done(node, dpkg("--install", old))
-    if commit == SECOND:
-        done(node, "paceline install --pacemaker-unit")
+    done(node, dpkg("--install", old_package(commit)))
     done(node, "systemctl enable paceline && systemctl enable --now paceline-api")
-    before = footprint(node)
-
-    # The old package has the files of both. dpkg can unpack the new ones in either order.
+    # dpkg can unpack the new ones in either order.
     if commit == SECOND:
         done(node, dpkg("--auto-deconfigure", "--install", lab_package(package), package))
     else:
@@ -125,15 +120,21 @@ def test_going_back_gives_the_node_that_the_old_package_made(
     assert done(node, "paceline --version").startswith(f"{__version__}+g")
     assert done(node, "readlink /usr/sbin/crm_mon") == "/opt/paceline/bin/crm_mon\n"
     assert done(node, "find /usr/sbin /usr/local/{sbin,share/man} -xtype l -lname '/opt/*'") == ""
-    if commit == FIRST:  # It has neither.
-        done(node, "paceline install --pacemaker-unit && systemctl enable paceline-remote")
+    done(node, dpkg("--purge", "paceline-lab", "paceline"))
 
+
+def test_going_back_gives_the_node_that_the_old_package_made(
+    node: SystemdNode, package: Path
+) -> None:
+    old = old_package(LAST)
+    done(node, f"{dpkg('--install', old)} && paceline install --pacemaker-unit")
+    done(node, "systemctl enable paceline && systemctl enable --now paceline-api")
+    before = footprint(node)
+    assert "1 upgraded" in done(node, f"{APT} install {package}")
     assert "1 downgraded" in done(node, f"{APT} --allow-downgrades install {old}")
-    assert done(node, "paceline --version") == "0.1.0\n"
-    assert has_lab(node)
     assert footprint(node) == before
     assert done(node, "systemctl is-active paceline-api") == "active\n"
-    done(node, dpkg("--purge", "paceline-lab", "paceline"))
+    done(node, dpkg("--purge", "paceline"))
 
 
 def test_api_service_outlasts_a_slow_downgrade(node: SystemdNode, package: Path) -> None:
@@ -141,7 +142,7 @@ def test_api_service_outlasts_a_slow_downgrade(node: SystemdNode, package: Path)
     done(node, "systemctl reset-failed; systemctl enable --now paceline-api")
     # dpkg runs this script while the files of both releases are there.
     done(node, f"sed -i '1a sleep {3 * SETTLE_S}' /var/lib/dpkg/info/paceline.postrm")
-    done(node, dpkg("--unpack", old_package(SECOND)))
+    done(node, dpkg("--unpack", old_package(LAST)))
     done(node, f"sleep {2 * SETTLE_S}")
     done(node, dpkg("--configure", "paceline"))
     state = node.run("systemctl is-active paceline-api").stdout
@@ -171,7 +172,7 @@ def test_programs_that_write_compiled_modules_do_not_fail_dpkg(
     try:
         done(node, dpkg("--remove", "paceline-lab"))
         done(node, dpkg("--unpack", package))
-        done(node, dpkg("--unpack", old_package(SECOND)))
+        done(node, dpkg("--unpack", old_package(LAST)))
         done(node, "systemctl is-active writer")
     finally:
         done(node, "systemctl stop writer")
@@ -190,7 +191,7 @@ def test_going_back_on_a_running_node_is_refused_and_changes_nothing(
         done(
             node, f"systemctl daemon-reload; systemctl start --job-mode=ignore-dependencies {unit}"
         )
-        refused = node.run(dpkg("--install", old_package(FIRST)))
+        refused = node.run(dpkg("--install", old_package(LAST)))
         done(node, f"systemctl stop {unit} && rm -r {folder} && systemctl daemon-reload")
         assert refused.returncode != 0
         assert "Stop it first" in refused.stderr
@@ -221,7 +222,7 @@ def test_going_back_by_rpm_gives_the_node_that_the_old_package_made(
 ) -> None:
     if shutil.which("rpmbuild") is None:
         pytest.skip("no rpmbuild here")
-    old, new = old_package(SECOND, "rpm"), make_package(TODAY, tmp_path, "rpm")
+    old, new = old_package(LAST, "rpm"), make_package(TODAY, tmp_path, "rpm")
     done(node, f"rpm --install --nodeps {old} && systemctl enable --now paceline-api")
     before = footprint(node)
     done(node, f"rpm --upgrade --nodeps {new}")

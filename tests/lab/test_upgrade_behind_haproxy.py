@@ -1,7 +1,7 @@
 """An upgrade in place of a PostgreSQL cluster, as a load balancer and an alert receiver see it.
 
 The packages, systemd, PostgreSQL and HAProxy are real. HAProxy has the manual's configuration.
-The nodes begin with release 0.4.0. The tests share them and run in order.
+The nodes begin with the last release. The tests share them and run in order.
 """
 
 import csv
@@ -21,7 +21,7 @@ from two_systemd_nodes import ADDRESS, run, two_nodes, wait_for
 from upgrade_client import AFTERWARDS_S, of_kind, read_observations, start_observer
 
 from paceline.lab.systemd_node import NAME, SystemdNode, why_not
-from paceline.lab.upgrade.history import CHECKOUT, Release, unpack
+from paceline.lab.upgrade.history import CHECKOUT, RELEASES, Release, unpack
 from paceline.lab.upgrade.packages import get_old_package, make_package
 
 pytestmark = [
@@ -33,7 +33,6 @@ pytestmark = [
     pytest.mark.timeout(1800),
 ]
 
-WITHOUT_ANNOUNCEMENTS = "0db21573"
 FRONTEND = """\
 defaults
     timeout connect 5s
@@ -122,7 +121,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     if reason := why_not():
         pytest.skip(reason)
     need_programs("/usr/sbin/haproxy", "/usr/bin/psql")
-    old = get_old_package(unpack(WITHOUT_ANNOUNCEMENTS))
+    old = get_old_package(unpack(RELEASES[-1]))
     new = make_package(Release(folder=CHECKOUT), tmp_path_factory.mktemp("package"))
     with (
         two_nodes(tmp_path_factory) as (one, two),
@@ -141,7 +140,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         found = Site(*((one, two) if is_first else (two, one)), client, new)
         start_client(found)
         for role in ("standby", "primary"):
-            with observing(found, f"0.4.0 on the {role}") as period:
+            with observing(found, f"the last release on the {role}") as period:
                 found.upgrade(getattr(found, role))
             found.first_upgrades.append(period)
         yield found
@@ -240,11 +239,8 @@ def test_blocked_resource_stays_blocked(site: Site) -> None:
     time.sleep(AFTERWARDS_S)
 
 
-def test_upgrade_from_the_release_without_announcements_has_failed_no_commit(site: Site) -> None:
+def test_upgrade_from_the_last_release_has_failed_no_commit(site: Site) -> None:
     assert [each.harm for each in site.first_upgrades] == [[], []]
-    for node in (site.primary, site.standby):
-        run(node, "test ! -e /opt/paceline/previous")
-        assert "previous" not in run(node, "systemctl list-units 'paceline*'")
 
 
 @pytest.mark.expects("paceline", "node loss")

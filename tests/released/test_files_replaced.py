@@ -6,11 +6,7 @@ import sys
 from contextlib import contextmanager
 from pathlib import Path
 
-import pytest
-from old_release import EMPTY, TODAY, old_release
-
-from paceline.adapters.scheduler.outdated import end_outdated_workers
-from paceline.lab.upgrade.history import RELEASES
+from old_release import EMPTY, TODAY
 
 HERE = Path(__file__).parent
 WITH_CLONE = HERE.parent / "scheduler" / "cases" / "clone-interleave" / "cib.xml"
@@ -35,16 +31,6 @@ def running_planner(release, folder):
         assert plan(folder / "empty.xml") == "planned"
         shutil.rmtree(folder / "src")
         yield plan
-
-
-@pytest.mark.parametrize("commit", RELEASES[:2])  # Later releases plan without their files.
-def test_older_daemon_plans_with_the_new_files_after_the_installation(commit, tmp_path):
-    with running_planner(old_release(commit), tmp_path) as plan:
-        shutil.copytree(TODAY.source, tmp_path / "src")
-        assert plan(WITH_CLONE).startswith(("ModuleNotFoundError", "ImportError"))
-        end_outdated_workers(tmp_path / "venv" / "bin")
-        # The first request may still go to the process that is ending.
-        assert "planned" in (plan(WITH_CLONE), plan(WITH_CLONE))
 
 
 def test_this_release_plans_without_its_files(tmp_path):

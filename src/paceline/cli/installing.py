@@ -12,7 +12,6 @@ from paceline.adapters.host.path_access import closed_folders
 from paceline.adapters.host.purge import PURGE_FILE, leave_purge_program
 from paceline.adapters.process.requirements import find_unmet_requirement
 from paceline.adapters.process.run_command import run_bounded
-from paceline.adapters.scheduler.outdated import end_outdated_workers
 from paceline.model.errors import InvalidRequestError
 
 TOOL_TIMEOUT_MS = 60_000
@@ -51,7 +50,6 @@ def install(words: Sequence[str]) -> int:
             "instead.",
             file=sys.stderr,
         )
-    end_outdated_workers(Path(sys.executable).parent)
     return _act("install", lambda here: summary(here.install(has_stand_in=given.pacemaker_unit)))
 
 

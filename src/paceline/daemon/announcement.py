@@ -1,11 +1,6 @@
-"""Announce a daemon's restart: to the other members, and to the clients on this node.
-
-A daemon does this for itself (`daemon.upgrade`). One of release 0.4.0 cannot, so the package's
-script runs this module as a program just before it asks for the restart.
-"""
+"""Announce a daemon's restart (`daemon.upgrade`) to the other members and to local clients."""
 
 import os
-import sys
 from contextlib import suppress
 
 from paceline.adapters.clients.daemon import DaemonClient
@@ -17,7 +12,6 @@ from paceline.ports.daemon import Daemon
 
 ANSWER_MS_MAX = 5_000
 """A restart does not wait longer for a cluster that cannot take its announcement."""
-IDLE_MS_MAX = 30_000
 
 
 class Announcement:
@@ -46,19 +40,3 @@ class Announcement:
 def make_announcement() -> Announcement:
     """Return the announcement of this node's daemon."""
     return Announcement(DaemonClient(), RestartFile(runtime_dir(os.environ)))
-
-
-def main() -> int:
-    """Announce the restart of the running daemon, unless it will do that itself."""
-    daemon, announcement = DaemonClient(), make_announcement()
-    with suppress(UnreachableError):
-        if "restarting" not in daemon.internals().values:
-            is_idle = daemon.wait("idle", timeout_ms=IDLE_MS_MAX).is_ok
-            announcement.tell_members()
-            if is_idle:
-                announcement.tell_clients()
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
