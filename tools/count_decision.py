@@ -14,7 +14,7 @@ BRANCHES = (ast.If, ast.IfExp, ast.For, ast.While, ast.match_case)
 RESULTS = ("Condition", "Prospect", "Reason")
 PLACING = {
     "services": "failover/* observer service_watch watch survey inbox failback preference"
-    " warm_server own_answers probe_obstacles older_nodes readiness needs",
+    " warm_server own_answers probe_obstacles readiness needs",
     "commands/service": "own_answers",
     "scheduler/state": "stateless warm_servers working_addresses",
     "scheduler/transition": "successors warm_moves",

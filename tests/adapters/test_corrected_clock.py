@@ -69,7 +69,6 @@ def test_failing_check_is_dated_in_the_past() -> None:
             lambda _: Condition.REFUSING,
             is_local=False,
             is_cut_off=False,
-            reaches_node=False,
             now_ms=at_ms,
         )
     assert result is not None and result.since_ms == TODAY_MS

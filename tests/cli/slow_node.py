@@ -41,6 +41,8 @@ class SlowNode:
     def answer(self, request: dict[str, str]) -> dict[str, object]:
         if request["do"] == self._held:
             self.go.wait(PATIENCE_S)
+        if request["do"] == "identify":
+            return {"ok": True, "node": "web1", "pid": 4711, "stamp": "9f3a1c22"}
         if request["do"] == "configure":
             self._document = request["configuration"]
             self.changes.put(self._document)

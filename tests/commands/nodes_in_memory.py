@@ -59,6 +59,7 @@ from paceline.ports.node_calls import (
 from paceline.ports.peers import CALL_MS_MAX, AnswerT, Greeting, PeerProblem, Place, Trouble
 from paceline.runtime.node_actions import perform
 from paceline.runtime.outsiders import find_outsider
+from paceline.sim.admins.host import NoServiceFiles
 
 PASSWORD = "correct horse"
 
@@ -522,6 +523,7 @@ class MemoryNetwork:
             rights=found,
             system=found.system,
             open_setup=lambda: MemorySetup(found),
+            open_service_files=NoServiceFiles,
         )
         if (folder := found.system.folder) is None:
             return node

@@ -50,7 +50,7 @@ class MemorySystem:
     certificates: dict[str, int] = field(default_factory=dict)
     folder: Path | None = None
     """With one, the files that `service sync` copies are real ones, in its folder `root`."""
-    answer_site: Callable[[str, str], str | Answer] | None = None
+    answer_site: Callable[[str, str], str | Answer] = lambda *_: Answer(outcome=Outcome.CHECKER)
     connect: Callable[[str, int], Handshake] = lambda _address, _port: Handshake.ACCEPTED
     changes: list[HostChange] = field(default_factory=list)
     run: Callable[[RunProgram], HostChanged] = lambda _program: HostChanged()
@@ -63,8 +63,7 @@ class MemorySystem:
             }
 
         paths = {path: replace(state, text="") for path, state in matching(request.paths).items()}
-        asked = request.sites if self.answer_site else ()
-        answers = tuple(_typed(self.answer_site(*each)) for each in asked)
+        answers = tuple(_typed(self.answer_site(*each)) for each in request.sites)
         return HostInspected(
             family=self.family,
             programs={

@@ -36,7 +36,7 @@ class WillingDaemon(Daemon):
 
     def ask(self, request: JsonRecord, *, timeout_ms: int = 0) -> JsonRecord:
         self._asked.append(json.dumps(request, sort_keys=True))
-        return {"ok": True, "is_reached": True}
+        return {"ok": True, "is_reached": True, "node": "web1", "pid": 4711, "stamp": "9f3a1c22"}
 
 
 class TalkingEngine(ContentEngine):

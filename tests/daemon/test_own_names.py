@@ -90,7 +90,6 @@ def refusal(writable, wanted):
         (private("db-election-call"), "/cib/status", DB),
         (private("db-election-vote"), "/cib/status", DB),
         (private("db-primary-position"), "/cib/status", DB),
-        (private("db-standbys"), "/cib/status", DB),
         (pair("node", "paceline-patch", "1 done"), "//nodes", "/cib"),
         (pair("node", "paceline-fence-test"), "//nodes", "/cib"),
         (private("paceline-report"), "/cib/status", "/cib"),

@@ -3,7 +3,6 @@
 import os
 from unittest.mock import Mock
 
-import msgspec
 import pytest
 from lxml import etree
 from tests.daemon.test_options_with_a_daemon import PROGRAMS, configure, tool
@@ -12,7 +11,6 @@ from tests.daemon.test_whole_daemon import CIB, Node, node
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.adapters.postgresql.cluster import DaemonLink
 from paceline.adapters.scheduler.process import SchedulerProcess
-from paceline.ports import daemon_protocol as wire
 
 __all__ = ["node"]
 
@@ -65,24 +63,5 @@ def test_a_configuration_needs_a_trial_plan_and_an_agents_attributes_do_not(
         changed = state.configuration.decode().replace('"kept"', '"other"')
         ask = {"do": "configure", "configuration": changed, "based_on": state.version}
         assert "cannot compute a plan" in str(DaemonClient().ask(ask)["message"])
-
-    node.run(story)
-
-
-def test_agent_works_cautiously_under_a_daemon_that_lacks_its_requests(
-    node: Node, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    older = msgspec.json.Decoder(wire.AskState | wire.AskChange | wire.AskWait)
-    parser = Mock(decode=lambda line: older.decode(line.replace(b"conditions_of", b"unknown")))
-    monkeypatch.setattr(wire, "_DECODER", parser)
-
-    def story() -> None:
-        configure(node, BEFORE)
-        make_link().store(VALUES)
-        view = make_link().read()
-        assert view.attributes == {("worker1", "kept"): "2", ("worker1", "new"): "x=1"}
-        assert (view.is_managed, view.has_majority, view.is_settled) == (True, False, False)
-        tool("crm_attribute -t rsc_defaults -n is-managed -v false", node.folder)
-        assert not make_link().read().is_managed
 
     node.run(story)

@@ -196,6 +196,8 @@ class Prompt(CommandLine, Daemon):
             read = self.read()
             status = to_builtins(read.status)
             return {"ok": True, "configuration": read.document.decode(), "status": status}
+        if request["do"] == "identify":
+            return {"ok": True, "node": self._node, "pid": 4711, "stamp": "9f3a1c22"}
         if request["do"] != "fence":
             return {"ok": True}
         wish = FenceNode(target=request["node"], task=request["task"], client=request["client"])

@@ -52,9 +52,7 @@ def install_old_agent(lab: CheckedLab, commit: str, name: str) -> None:
 
 
 @pytest.mark.parametrize("mode", ["true", "false"])
-def test_service_of_the_previous_release_is_upgraded_node_by_node_without_a_restart(
-    mode: str,
-) -> None:
+def test_service_of_the_first_agent_goes_on_after_stop_upgrade_and_start(mode: str) -> None:
     need_programs(*paf_guide.PROGRAMS)
     with CheckedLab("pgu", nodes=2, disk_mib=DISK_MIB) as lab:
         database = Database(lab)
@@ -64,27 +62,15 @@ def test_service_of_the_previous_release_is_upgraded_node_by_node_without_a_rest
         option = "synchronous=yes " * (mode == "true")
         values = {"bin": paf_guide.BIN, "data": DATA, "address": ADDRESS, "option": option}
         database.shell("worker1", ADD.format(nodes=nodes, mode=mode, **values))
-        wait_for(
-            "a standby",
-            lambda: "streaming;" in database.shell("worker1", "paceline service show db"),
-        )
+        streams = "select state from pg_stat_replication"
+        wait_for("a standby", lambda: database.administer("worker1", streams) == "streaming")
         database.create_schema("worker1")
+        database.shell("worker1", "pcs resource disable db-clone --wait=300")
+        lab.shell_everywhere(f"rm -rf {AGENTS}/paceline")
+        database.shell("worker1", "pcs resource enable db-clone --wait=300")
+        assert database.wait_until_whole() == "worker1"
         with database.clients():
             before = database.postmasters()
-            for node in ("worker2", "worker1"):
-                database.shell(node, f"rm -r {AGENTS}/paceline")
-                wait_for(
-                    "a report",
-                    lambda n=node: (
-                        "paceline-database-db"
-                        in database.shell(n, f"attrd_updater -Q -n paceline-database-db -N {n}")
-                    ),
-                )
-                database.wait_for_commits()
-                database.wait_until_whole()
-                if node == "worker2":
-                    refusal = lab.node(node).shell("paceline service set db work_mem=9MB")
-                    assert "worker1 is of an older release" in refusal.err
             # A service that never chose a mode becomes adaptive.
             wait_for("commits that wait", lambda: database.ask("show synchronous_standby_names"))
             wait_for("their guarantee", lambda: "copies=2" in database.shell("worker1", GUARANTEE))

@@ -29,8 +29,6 @@ from paceline.model.postgresql.report import (
     Report,
     Slot,
     Standby,
-    format_standbys,
-    parse_standbys,
 )
 from paceline.model.postgresql.slots import (
     SlotChanges,
@@ -305,9 +303,6 @@ def test_attributes_are_read_back_and_the_highest_timeline_is_the_last_election(
     values = {"a": str(last), "b": str(replace(last, timeline=9, time_s=5)), "c": "damaged"}
     assert find_last_election(values) == last
     assert parse_guarantees({"a": str(WITHIN), "b": "damaged"}) == {"a": WITHIN}
-    row = Standby(node="a-1.example", state="streaming", lag_bytes=3, lag_ms=4)
-    assert parse_standbys(format_standbys([row])) == (row,)
-    assert parse_standbys(format_standbys([])) == ()
 
 
 def posted(node: str, lsn: int, **more: object) -> list[Vote]:

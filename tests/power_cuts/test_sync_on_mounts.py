@@ -139,10 +139,10 @@ def test_shared_configuration_is_reloaded_everywhere_and_not_restored(cluster):
         a.write(MAIN, text)
         cluster.sync("a")
     bind(a.root / "etc/site", b.root / "etc/site")
-    dry_run = Restore(number=1, activation=ACTIVATION, is_dry_run=True)
+    dry_run = Restore(number=1, activation=ACTIVATION, is_dry_run=True, is_active=False)
     observe_one(cluster.site(), "b", cluster.site().nodes.ask("b", dry_run).planned)
     with pytest.raises(InvalidRequestError, match="which the nodes share"):
-        cluster.site().nodes.ask("b", Restore(number=1, activation=ACTIVATION))
+        cluster.site().nodes.ask("b", Restore(number=1, activation=ACTIVATION, is_active=False))
     a.write(MAIN, "3")
     cluster.log.clear()
     cluster.sync("a")

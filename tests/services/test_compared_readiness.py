@@ -48,10 +48,6 @@ def test_closed_https_port_is_named():
     assert "port 443 of a" in find_hints(results, "web")["a"][0].text
 
 
-def test_rules_that_0_4_0_has_read_mark_no_node():
-    assert not find_avoided([result("b", firewall=((80, Firewall.BLOCKED),))], "web")
-
-
 @pytest.mark.parametrize(
     ("is_serving", "has_page", "is_hint"),
     [(True, True, True), (False, False, True), (False, True, False)],

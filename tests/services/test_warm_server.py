@@ -60,7 +60,7 @@ def test_busy_server_keeps_the_address_until_the_late_one_answers(snapshot):
     assert moves(still.wait(3))
 
 
-def test_node_of_an_older_release_needs_no_proof(snapshot):
+def test_node_whose_server_cannot_be_asked_needs_no_proof(snapshot):
     still = watch(snapshot, {"node1": Outcome.SERVED, "node2": Outcome.REFUSED})
     del still.watches["node2"], still.attributes["node2"]["#answers-web-server"]
     assert moves(still.wait(1))

@@ -88,21 +88,6 @@ def test_a_primary_stays_while_all_are_full_and_gets_time_to_be_freed_last(start
     assert world.find_primary() is server
 
 
-def test_a_primary_stays_if_its_standby_is_too_old_to_report_a_full_disk(start, monkeypatch):
-    publish = ModelLink.publish
-
-    def publish_as_before(link, report):
-        old = replace(report, faults=(), reports_full_disk=False)
-        publish(link, old if report.node == "n2" else report)
-
-    monkeypatch.setattr(ModelLink, "publish", publish_as_before)
-    world = start(2, Mode.ADAPTIVE)
-    server = world.find_primary()
-    fill(world, Full.WAL, "n1", "n2", then_s=100)
-    assert world.find_primary() is server
-    assert "no standby could take over" in fault_of(world, "n1").advice
-
-
 def test_the_only_standby_with_room_takes_over_with_the_vote_of_a_full_one(start):
     world = start(3, Mode.ADAPTIVE)
     fill(world, Full.DATA, "n2")

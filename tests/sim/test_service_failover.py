@@ -290,7 +290,7 @@ def test_answer_of_the_former_active_node_does_not_count():
     seen = Sighting(check="key", outcome=Outcome.ERROR, streak=streak)
     for holder, expected in (("node1", seen), ("node2", None)):
         observations = {"node1": Observation(sent_ms=0, holder=holder, sightings=(seen,))}
-        evidence = Evidence(watched=watched, standing=standing, observations=observations, older={})
+        evidence = Evidence(watched=watched, standing=standing, observations=observations)
         assert evidence.find_sighting("node1", "key") == expected
 
 

@@ -6,7 +6,6 @@ import time
 from collections.abc import Sequence
 
 from paceline.adapters.clients.command_socket import (
-    PONG,
     SILENCE_S_MAX,
     connect,
     ping,
@@ -70,10 +69,9 @@ def _open(timeout_s: float | None, *, ping_s: float | None) -> RawSocket | None:
         link = connect(os.environ, ping_s or timeout_s)
     except OSError:
         return None
-    if ping_s and (answer := ping(link)) != PONG:
+    if ping_s and not ping(link):
         link.close()
-        # An older service sends no signs of life, so it gets only calls without a limit.
-        return _open(None, ping_s=None) if answer and timeout_s is None else None
+        return None
     link.settimeout(timeout_s)
     return link
 

@@ -225,11 +225,7 @@ def _status_as_json(request: Request, ports: Ports, sites: Sites, wanted: ReadSt
             found = json.loads(text)
         except ValueError:
             found = None
-            why = (
-                "its release does not support JSON output"
-                if text
-                else "none of its nodes responded"
-            )
+            why = "its answer is not JSON" if text else "none of its nodes responded"
             request.findings.error(
                 "no-status", f"Unable to get the status of the {role.shown} site: {why}"
             )

@@ -375,7 +375,6 @@ COMMANDS = (
         right=Right.READ,
         arguments="<service>|<resource id> [<node>] | <node>",
         options=("full", "scores", AT, JSON),
-        later_options=("full",),
         help="Explain why a service or resource runs where it does, why it does not run on a given "
         "node, or why it is stopped.",
         details="Given only a node, explain why it is being fenced, or was last fenced. For a "

@@ -2,7 +2,7 @@
 
 A daemon checks the processes of its own node. The changes of another node end when that node is
 known to be down, or has lost its daemon: a command waits only for a planned restart. Every daemon
-does this, because the coordinator may be of an older release; only one of their changes is taken.
+does this, and only one of their changes is taken.
 
 A stateless service waits neither for fencing nor, in a pair, for quorum. So its restart or move
 ends as soon as the command's node is absent, and a lone node of a pair forces that change.

@@ -6,13 +6,11 @@ errors that the running configuration has not. An old error is no reason to refu
 
 from paceline.cib.access.acl import new_unenforceable
 from paceline.cib.access.own_values import new_invalid_values
-from paceline.cib.features.service_releases import read_new_features, why_unknown
 from paceline.cib.parse.document import read_configuration
 from paceline.cib.tree import parse_cib
 from paceline.cib.validate import new_errors
 from paceline.model.corosync.watchdog_times import why_too_short
 from paceline.model.errors import InvalidRequestError
-from paceline.model.service.user_commands import LEVEL_MIN
 from paceline.replica.member.settings import read_settings
 
 
@@ -32,17 +30,6 @@ def check_configuration(running: bytes, submitted: bytes, *, is_forced: bool) ->
     except ValueError as problem:
         return f"the configuration cannot be read: {problem}"
     return "\n".join((*(each.message for each in found), *(each.fault for each in broken), *own))
-
-
-def check_services_known(running: bytes, submitted: bytes, level: int) -> str:
-    """Return what a change gives to services that older nodes would ignore; empty if nothing."""
-    new = read_new_features(read_configuration(submitted)) if level < LEVEL_MIN else {}
-    old = read_new_features(read_configuration(running)) if any(new.values()) else {}
-    return "\n".join(
-        f"service '{name}': {why}. Upgrade all nodes first"
-        for name, features in new.items()
-        for why in why_unknown(features, old.get(name, {}))
-    )
 
 
 def check_watchdog_timeout(

@@ -63,7 +63,6 @@ from paceline.daemon.announcement import make_announcement
 from paceline.daemon.answers import Answerer, Checker, PlanTrial
 from paceline.daemon.checking import (
     check_configuration,
-    check_services_known,
     check_watchdog_timeout,
 )
 from paceline.daemon.database_mode import keep_default_mode
@@ -276,16 +275,14 @@ class Daemon:
                 }
 
             def check(running: bytes, submitted: bytes, *, is_forced: bool) -> str:
-                return (
-                    check_configuration(running, submitted, is_forced=is_forced)
-                    or check_services_known(running, submitted, replica.level)
-                    or check_watchdog_timeout(
-                        running,
-                        submitted,
-                        ring_ms=engine.ring_ms(),
-                        reset_ms=self._reset_ms,
-                        now_ms=self._clock.wall_ms(),
-                    )
+                return check_configuration(
+                    running, submitted, is_forced=is_forced
+                ) or check_watchdog_timeout(
+                    running,
+                    submitted,
+                    ring_ms=engine.ring_ms(),
+                    reset_ms=self._reset_ms,
+                    now_ms=self._clock.wall_ms(),
                 )
 
             devices = DeviceChecks(executor.check_device, self._clock.wall_ms)

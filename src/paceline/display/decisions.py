@@ -22,8 +22,7 @@ _REASONS = {
     Reason.NO_TROUBLE: "It stays until the nodes have confirmed a fault that a move can end.",
     Reason.TURNED_OFF: "Failover by the check is off, so the cluster does not move it.",
     Reason.UNMANAGED: "It is unmanaged or in maintenance, so the cluster does not move it.",
-    Reason.UNOBSERVED: "The API service of {holder} reports no observations. If it is down, "
-    "no primary moves; if it is of an earlier release, it decides by itself.",
+    Reason.UNOBSERVED: "The primary stays while the API service of {holder} reports nothing.",
     Reason.NEEDS_DOWN: "It stays, because it needs {needs}, which is down.",
     Reason.TOO_EARLY: "The cluster moves it if this lasts and another node may do better.",
     Reason.NO_BETTER_NODE: "It stays until another node could serve the clients.",
@@ -39,7 +38,6 @@ _LOAD = (
     f"{DEADLINE_MS // 1000} seconds."
 )
 _PROSPECTS = {
-    Prospect.FAILED_EARLIER: "The service has failed on {} before.",
     Prospect.DOUBTFUL: "{} is not ready, or cannot be asked.",
     Prospect.UNASKED: "The server on {} has not been asked yet.",
     Prospect.FAILS: "The server on {} fails the check too.",

@@ -1,8 +1,7 @@
 """The meta attribute that lets the monitor of a virtual IP rest while the kernel shows the address.
 
 The monitor keeps its configured `interval`, and a node leaves out only the runs whose result it
-knows. So whatever does not know the attribute, such as an older release or Pacemaker, notices a
-fault as soon as ever.
+knows. So Pacemaker, which does not know the attribute, notices a fault as soon as ever.
 """
 
 from paceline.model.values.durations import parse_duration_ms

@@ -4,8 +4,7 @@ Such a change only adds elements, and the id of each names its purpose and its o
 
     paceline-temporary-restart-web.pid4711-9f3a1c22.worker1
 
-So a change and its owner are stored in one step, and need no permission of their own. To an older
-release they are ordinary constraints and attributes.
+So a change and its owner are stored in one step, and need no permission of their own.
 """
 
 import re

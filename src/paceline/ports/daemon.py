@@ -89,7 +89,7 @@ class InternalsAnswer(DaemonAnswer):
 
 
 class IdentityAnswer(DaemonAnswer):
-    """The asking process as the daemon knows it. `stamp` is empty if the daemon cannot tell."""
+    """The asking process as the daemon knows it."""
 
     def __init__(self, record: JsonRecord) -> None:
         """Read the answer."""

@@ -16,7 +16,7 @@ a status, may be left out.
 
 With `"conditions_of": "RESOURCE"`, root and hacluster also get `conditions` for its agent:
 `is_managed` and `barred` (`daemon.managed`); `has_majority`, `is_settled`, `is_vote_needed` and
-`era` (`replica.driven`). Daemons up to 0.4.0 leave them out, and refuse store-attributes.
+`era` (`replica.driven`).
 
     {"do": "configure", "configuration": "<cib ...>", "based_on": "VERSION", "user": "",
      "client": "cibadmin", "force": false, "request_id": "", "repeated": false, "durable": false}
@@ -68,13 +68,12 @@ The mark is another one whenever the state may have changed. The answer comes as
 
     {"do": "identify"}  -> {"ok": true, "node": "NAME", "pid": 4711, "stamp": "9f3a1c22"}
 
-That is the asking process, as the owner of a temporary change. Daemons up to 0.4.0 refuse it.
+That is the asking process, as the owner of a temporary change.
 
     {"do": "hear", "address": "192.0.2.10"}  -> {"ok": true, "hearing": {Hearing}}
 
 The daemon probes the network of that virtual IP, which can take seconds. `hearing` is
-`model.service.observation.Hearing`, or null if that network cannot be asked. Daemons up to 0.6.0
-refuse the request.
+`model.service.observation.Hearing`, or null if that network cannot be asked.
 
     {"do": "internals"}          -> {"ok": true, "internals": {"name": "value", ...}}
     {"do": "subscribe", "level": "notice"}
@@ -143,7 +142,7 @@ class AskConfigure(Struct, frozen=True, kw_only=True, tag_field="do", tag="confi
 
 
 class AskTryConfigure(AskConfigure, frozen=True, kw_only=True, tag_field="do", tag="try-configure"):
-    """Only ask whether the user may make this change. Daemons before 0.2.0 refuse the question."""
+    """Only ask whether the user may make this change."""
 
 
 class AskSetAttributes(Struct, frozen=True, kw_only=True, tag_field="do", tag="set-attributes"):

@@ -72,7 +72,7 @@ class Activation(Struct, frozen=True, kw_only=True):
     workers: RunProgram | None = None
     """Prints process ids. A reload that adds none to them has failed."""
     examination: Examination | None = None
-    """It counts as a part of the test. Release 0.5.0 ignores it."""
+    """It counts as a part of the test."""
 
 
 class Usage(Struct, frozen=True, kw_only=True):
@@ -141,8 +141,7 @@ class Propose(Struct, frozen=True, kw_only=True, tag="propose"):
     activation: Activation
     only: tuple[bytes, ...] = ()
     overwrites: bool = False
-    usage: Usage | None = None
-    """None from 0.5.0, whose command would not name the files that are skipped."""
+    usage: Usage
     is_active: bool = False
     watches: bool = False
     """Take a moment to see which files keep changing."""
@@ -158,7 +157,7 @@ class Prepare(Struct, frozen=True, kw_only=True, tag="prepare"):
     replaces_older: bool = False
     """A user leads this sync, and can be asked. Otherwise harmful steps are postponed."""
     without: tuple[bytes, ...] = ()
-    usage: Usage | None = None
+    usage: Usage
     is_active: bool = False
 
 
@@ -253,8 +252,7 @@ class Apply(Struct, frozen=True, kw_only=True, tag="apply"):
     activation: Activation
     is_for_all: bool = False
     """All nodes take part, so only a few files are kept for one that may fail yet."""
-    is_active: bool | None = None
-    """None from 0.5.0."""
+    is_active: bool
     has_consent: bool = False
     """The user has agreed to the harm that the plan has named."""
 
@@ -286,7 +284,7 @@ class Restore(Struct, frozen=True, kw_only=True, tag="restore"):
     only: tuple[bytes, ...] = ()
     is_dry_run: bool = False
     usage: Usage = Usage()
-    is_active: bool | None = None
+    is_active: bool
     consent: str = ""
     """The `harm_code` of a dry run to which the user has agreed."""
 
@@ -375,7 +373,7 @@ class FilesHandled(Struct, frozen=True, kw_only=True, omit_defaults=True):
     is_reloaded: bool = False
     backups: tuple[BackupListed, ...] = ()
     has_protection: bool = False
-    """The node heeds `is_active` and knows markers, which 0.5.0 does not."""
+    """Only the commands of 0.7.0 read this. Without it, they distrust the node's plan."""
     mounts: tuple[bytes, ...] = ()
     """The mount points that may be shared, and the folders that are known to be."""
     missing_mounts: tuple[bytes, ...] = ()

@@ -144,13 +144,12 @@ class HostInspected(Struct, frozen=True, kw_only=True):
     `family` is `debian`, `redhat`, `suse` or "". `addresses` (`192.168.222.31/24`) and `listeners`
     are set with `with_network`, and so is the interface of each address. `neighbors` has the
     hardware address of each one that answered, and `certificates` when each expires. `sites` has
-    what is wrong with each site, or "". Releases before 0.4.0 leave the last three empty.
-    `answers` has each site's answer, and `handshakes` each connection's; 0.4.0 leaves both empty.
+    what is wrong with each site, or "", `answers` its answer, and `handshakes` each connection's.
     """
 
     family: str = ""
     distribution: str = ""
-    """Such as `ubuntu 24.04`; 0.4.0 does not say."""
+    """Such as `ubuntu 24.04`."""
     programs: dict[str, str] = {}
     units: dict[str, UnitState] = {}
     paths: dict[str, PathState] = {}
@@ -164,7 +163,7 @@ class HostInspected(Struct, frozen=True, kw_only=True):
     answers: tuple[Answer, ...] = ()
     handshakes: tuple[Handshake, ...] = ()
     commands: tuple[str, ...] = ()
-    """Why each could not be run, or "". 0.5.0 leaves this empty."""
+    """Why each could not be run, or ""."""
 
 
 class WriteFile(Struct, frozen=True, kw_only=True, tag="write-file"):
@@ -202,7 +201,7 @@ class RunProgram(Struct, frozen=True, kw_only=True, tag="run-program"):
     stdin: str = ""
     timeout_ms: int = 120_000
     variables: tuple[tuple[str, str], ...] = ()
-    """Further environment variables. 0.4.0 ignores them."""
+    """Further environment variables."""
     is_user_command: bool = False
     """It is refused if others than root can change it. The end of all its output is in `err`."""
 

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Protocol
 
 from paceline.cib.access.authorize import Reading
 from paceline.model.corosync.missing_vote import NoVote
-from paceline.model.errors import refusal
 from paceline.model.rights import Right
 from paceline.model.secrecy.web_certificate import WebCertificate
 from paceline.ports.booth import BoothTools
@@ -284,10 +283,6 @@ class RandomBytes(Protocol):
         ...
 
 
-def _no_service_files() -> ServiceFiles:
-    raise refusal("unknown-call", "this host has no files of services")
-
-
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Node:
     """This node, all of it."""
@@ -308,4 +303,4 @@ class Node:
     read_logs: Callable[[ReadLogs], LogsRead]
     open_setup: Callable[[], MachineSetup]
     system: HostSystem
-    open_service_files: Callable[[], ServiceFiles] = _no_service_files
+    open_service_files: Callable[[], ServiceFiles]

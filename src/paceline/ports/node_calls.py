@@ -61,9 +61,9 @@ class FileName(StrEnum):
     RESOURCE_SECRET = "resource secret"
     """Has instances: see `secret_instance`."""
     DAEMON_SETTINGS = "daemon settings"
-    """/etc/paceline/paceline.conf. Releases before 0.2.0 refuse a request that names it."""
+    """/etc/paceline/paceline.conf."""
     WEB_CERTIFICATE = "web certificate"
-    """The user's, with its chain and key. Only for nodes whose facts have `web_certificate`."""
+    """The user's, with its chain and key."""
 
 
 def secret_instance(resource: str, parameter: str) -> str:
@@ -84,7 +84,7 @@ class Service(StrEnum):
     BOOTH = "booth"
     """Has instances: `booth@NAME`."""
     WATCHDOG_DRIVER = "paceline-watchdog"
-    """Has instances: it loads the kernel module of that name. Releases up to 0.6.0 refuse it."""
+    """Has instances: it loads the kernel module of that name."""
 
 
 CLUSTER_SERVICES = (Service.COROSYNC, Service.PACELINE, Service.NODE_SERVICE)
@@ -100,7 +100,7 @@ class ServiceAction(StrEnum):
     DISABLE = "disable"
     KILL = "kill"
     RESTART_IN_PLACE = "restart-in-place"
-    """Ask the daemon to restart while its resources run on. Releases up to 0.6.0 refuse it."""
+    """Ask the daemon to restart while its resources run on."""
 
 
 class ServiceState(Struct, frozen=True, kw_only=True):
@@ -246,7 +246,7 @@ class NodeFacts(Struct, frozen=True, kw_only=True):
     system: str = ""
     family: str = ""
     distribution: str = ""
-    """Both as in `model.host.packages.System`; 0.4.0 says neither."""
+    """Both as in `model.host.packages.System`."""
     missing: tuple[str, ...] = ()
     interfaces: tuple[Interface, ...] = ()
     services: tuple[ServiceState, ...] = ()
@@ -268,19 +268,19 @@ class NodeFacts(Struct, frozen=True, kw_only=True):
     firewall: str = ""
     """`firewalld`, `ufw`, `nft`, or "" where none was found."""
     log_folders: tuple[str, ...] = (COROSYNC_LOG_FOLDERS[0],)
-    """Which of COROSYNC_LOG_FOLDERS are there; older releases do not say."""
+    """Which of COROSYNC_LOG_FOLDERS are there."""
     quorum: str = ""
     """The output of `corosync-quorumtool -s`, where Corosync runs."""
     platform: str = ""
-    """What the node runs on (`model.corosync.platforms`); older releases do not say."""
-    remote_key: str | None = None
-    """The digest of the key for remote nodes, "" if it is missing; older releases do not say."""
-    web_certificate: WebCertificate | None = None
-    """The user's certificate for the web UI; older releases do not say."""
+    """What the node runs on (`model.corosync.platforms`)."""
+    remote_key: str = ""
+    """The digest of the key for remote nodes, "" if it is missing."""
+    web_certificate: WebCertificate = WebCertificate()
+    """The user's certificate for the web UI."""
     watchdog_ms: int = 0
     """The timeout of the watchdog that the daemon feeds, or is configured to; 0 if unknown."""
     watchdog_devices: tuple[WatchdogFacts, ...] = ()
-    """Those that the kernel describes; older releases do not say."""
+    """Those that the kernel describes; 0.7.0 does not say."""
     fed_watchdog: str = ""
     """PACELINE_WATCHDOG."""
     watchdog_fencing_ms: int = 0
@@ -292,7 +292,7 @@ class NodeFacts(Struct, frozen=True, kw_only=True):
     ignored_settings: tuple[tuple[str, str], ...] = ()
     """Settings for Pacemaker without effect here: file and variable, or a drop-in and ""."""
     setting_mistakes: tuple[str, ...] = ()
-    """What in paceline.conf is probably not read as it was meant; older releases do not say."""
+    """What in paceline.conf is probably not read as it was meant; 0.7.0 does not say."""
 
     def is_active(self, service: Service) -> bool:
         """Say whether a service runs."""
@@ -399,7 +399,7 @@ class DeviceStep(StrEnum):
     FORGET = "forget"
     """At the node: remove key and certificates."""
     SET_UP = "set-up"
-    """At the arbiter: make the authority, unless there is one. 0.6.0 refuses this and the next."""
+    """At the arbiter: make the authority, unless there is one."""
     CLIENTS = "clients"
     """At the arbiter: list the clusters that are connected, and since 0.8.0 all it signed for."""
 
@@ -434,7 +434,7 @@ class SbdRead(Struct, frozen=True, kw_only=True):
     watchdog_is_missing: bool = False
     missing_devices: tuple[str, ...] = ()
     device_count: int = 0
-    """How many devices its settings name; older releases do not say."""
+    """How many devices its settings name."""
 
 
 class ReadStatus(Struct, frozen=True, kw_only=True):
@@ -447,7 +447,7 @@ class ReadStatus(Struct, frozen=True, kw_only=True):
 
 
 class StatusRead(Struct, frozen=True, kw_only=True):
-    """The text; JSON where that was asked for, and the release has it."""
+    """The text; JSON where that was asked for."""
 
     text: str
 

@@ -29,7 +29,7 @@ from paceline.model.service.check_settings import (
     ServiceCheck,
     parse_target,
 )
-from paceline.model.service.decision import DOUBTS, NETWORK_TROUBLES, Condition, find_decision
+from paceline.model.service.decision import NETWORK_TROUBLES, Condition, find_decision
 from paceline.model.service.observation import Outcome
 from paceline.model.service.services import Service
 from paceline.problems.known import Known
@@ -83,7 +83,7 @@ def _of_service(known: Known, checks: Sequence[ServiceCheck]) -> Iterator[Proble
         check = check_of(checks, seen)
         if check.command:
             found, evidence = failing_command(known, seen, nodes[0]), ()
-        elif doubt := _find_doubt(known, seen):
+        elif doubt := _find_doubt(seen):
             found = _doubted(check, seen, doubt, nodes[0])
         elif verdict.problem:
             found = _failed(known, check, service, nodes, verdict)
@@ -94,16 +94,10 @@ def _of_service(known: Known, checks: Sequence[ServiceCheck]) -> Iterator[Proble
         yield _moved_away(name, service, node, database_in(known.snapshot.configuration, service))
 
 
-def _find_doubt(known: Known, result: CheckResult) -> Condition | None:
-    """The result speaks for itself, unless it is from a node of 0.4.0, which cannot tell."""
+def _find_doubt(result: CheckResult) -> Condition | None:
     if result.is_cut_off:
         return None
-    if result.outcome is Outcome.CHECKER:
-        return Condition.CHECKER_FAILS
-    decision = find_decision(known.snapshot.status.decisions, result.resource)
-    if decision and decision.condition in DOUBTS and result.outcome is None:
-        return decision.condition
-    return result.doubt
+    return Condition.CHECKER_FAILS if result.outcome is Outcome.CHECKER else result.doubt
 
 
 def _doubted(check: ServiceCheck, seen: CheckResult, doubt: Condition, place: str) -> Problem:
@@ -229,8 +223,6 @@ def _cures(known: Known, check: ServiceCheck, seen: CheckResult, place: str) -> 
             return log, restart
         case Outcome.NO_ANSWER:
             return (restart,)
-        case None:  # A node of 0.4.0 does not say how the request has failed.
-            return log, listening_remedy(check, place), restart
         case _:
             return listening_remedy(check, place), restart
 

@@ -26,7 +26,7 @@ def what_follows(known: Known, name: str) -> tuple[str, tuple[Remedy, ...]]:
         if why_check_cannot_move(configuration, name):
             return "The cluster does not act on this check.", ()
         return reason_text(Reason.TURNED_OFF), _moves_by_hand(known, name)
-    if decision is None:  # Nodes of 0.4.0 publish none.
+    if decision is None:  # Another node is taking over the decision.
         commits = " and can get all commits" if database_in(configuration, name) else ""
         return f"The cluster moves it if this lasts, and another node is usable{commits}.", ()
     stuck = Remedy(text="If it stays, see what keeps it there", command=why)

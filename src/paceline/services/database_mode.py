@@ -80,10 +80,10 @@ def find_due(configuration: Configuration, status: ClusterStatus) -> list[str]:
 
 
 def _why_not_ready(database: Database) -> str:
-    """The agents must know the mode, and no commit must have to wait for a standby's backlog."""
+    """The agents must have reported, and no commit must have to wait for a standby's backlog."""
     asked = database.running or frozenset(database.policy.nodes)  # One may be starting.
-    if silent := sorted({*asked - database.reports.keys(), *database.with_older_agent}):
-        return f"the agent on {silent[0]} is of an older release, or has not reported yet"
+    if silent := sorted(asked - database.reports.keys()):
+        return f"the agent on {silent[0]} has not reported yet"
     streaming = filter(database.is_streaming, database.standbys)
     lagging = [each for each in streaming if each not in database.guarantee.nodes]
     return f"the standby on {lagging[0]} lags" if lagging else ""

@@ -70,10 +70,9 @@ def parameter_value(option: str, value: str) -> str:
 class Database:
     """One database. `name` is its resource, and `top` the clone around that.
 
-    `running` are the nodes on which the cluster has started it. A node of release 0.3.0 has no
-    report. `rivals` are its unfenced nodes that may have quorum in another partition. They would
-    elect by the guarantee that they last received, not by this one. `split_brain` are the elections
-    among which an administrator must choose.
+    `running` are the nodes on which the cluster has started it. `rivals` are its unfenced nodes
+    that may have quorum in another partition. They would elect by the guarantee that they last
+    received, not by this one. `split_brain` are the elections among which a user must choose.
     """
 
     name: str
@@ -108,11 +107,6 @@ class Database:
     def is_observed(self) -> bool:
         """Whether there is a primary that has reported."""
         return self.primary in self.reports
-
-    @property
-    def with_older_agent(self) -> list[str]:
-        """The nodes whose agent has not shown that it knows today's parameters."""
-        return sorted(node for node, report in self.reports.items() if not report.since_s)
 
     def row(self, node: str) -> Standby:
         """Return a standby as the primary saw it at its last check."""

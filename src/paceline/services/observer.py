@@ -374,10 +374,8 @@ class Observer:
         if traffic.is_crowded:
             self._crowded_ms = now_ms
         elif before and any(each.streak.last_ms <= self._crowded_ms for each in own):
-            traffic = structs.replace(traffic, working=before.working)
-        right = (each for each in self._sightings.values() if each.place == LAST_RIGHT)
-        ages_ms = (now_ms - each.streak.ended_ms for each in right)
-        return structs.replace(traffic, awaited_age_ms=min(ages_ms, default=None))
+            return structs.replace(traffic, working=before.working)
+        return traffic
 
     def _take_late_answer(self, check: str, late: LateAnswer, now_ms: int) -> None:
         asked_ms = now_ms - late.took_ms

@@ -11,7 +11,6 @@ from paceline.model.service.decision import (
     Condition,
     Decision,
     State,
-    decision_json,
 )
 from paceline.model.service.observation import (
     AT_SERVICE,
@@ -29,7 +28,6 @@ from paceline.services.failover.diagnosis import address_of, diagnose_check, dia
 from paceline.services.failover.evidence import Evidence
 from paceline.services.inbox import Inbox
 from paceline.services.observer import Attention, Observer
-from paceline.services.older_nodes import OlderWitnesses
 from paceline.services.questions import AskServer, Question, Reply
 from paceline.services.survey import Survey, Watched
 from paceline.services.warm_server import WarmServer
@@ -68,7 +66,6 @@ class ServiceWatch:
         """When `look` and `ask` are due."""
         self._standing = survey.standing_of(watched)
         self._inbox = Inbox(self._node)
-        self._older = OlderWitnesses(watched.checks)
         self._alarms: frozenset[object] = frozenset()
         self._alarm_ms: int | None = None
         self._reporter: Reporter | None = None
@@ -99,7 +96,6 @@ class ServiceWatch:
         self._survey, self._standing = survey, standing
         self._decision = standing.decision or self._decision
         self.observer.follow_holder(standing.holder if standing.is_up else "", now_ms)
-        self.observer.learn(self._older.passes(standing))
         for seen in self._inbox.observations.values():
             self.observer.learn(seen.passes)
 
@@ -149,12 +145,15 @@ class ServiceWatch:
             self.look_ms = min(self.look_ms, now_ms + LOOK_MS)
         observation = self._choose_observation(evidence, condition, now_ms)
         values = {
-            OBSERVATION_PREFIX: msgspec.json.encode(observation).decode(),
-            RESULT_PREFIX: msgspec.json.encode(result).decode() if result else None,
-            DECISION_PREFIX: decision_json(self._verdict.decision) if self._verdict else None,
+            OBSERVATION_PREFIX: observation,
+            RESULT_PREFIX: result,
+            DECISION_PREFIX: self._verdict.decision if self._verdict else None,
         }
         return Wanted(
-            attributes={prefix + self.watched.resource: each for prefix, each in values.items()},
+            attributes={
+                prefix + self.watched.resource: msgspec.json.encode(each).decode() if each else None
+                for prefix, each in values.items()
+            },
             marks=marks,
             failback=str(failback) if failback else None,
             silent=sorted(self._inbox.silent) if self._verdict else [],
@@ -168,9 +167,8 @@ class ServiceWatch:
             watched=self.watched,
             standing=self._standing,
             observations=dict(sorted(observations.items())),
-            older=self._older.sightings(self._standing, now_ms),
         )
-        alarms = _find_failing(evidence) | _find_lost_networks(evidence) | set(evidence.older)
+        alarms = _find_failing(evidence) | _find_lost_networks(evidence)
         if (decision := self._standing.decision) and decision.state is not State.STAYING:
             alarms |= {decision.condition}
         if not alarms <= self._alarms or not alarms:
@@ -205,12 +203,10 @@ class ServiceWatch:
         is_cut_off = False if is_local or not self._alarms else _is_cut_off(evidence, node)
         if is_cut_off is None:
             return published
-        seen = None if is_local else evidence.find_sighting(node, checks[0].key)
         result = self._reporter.result(
             lambda check: diagnose_check(evidence, check).condition,
             is_local=is_local,
             is_cut_off=is_cut_off,
-            reaches_node=bool(seen and evidence.reaches_holder(node, seen.streak)),
             now_ms=wall_ms,
         )
         return (result or published) if self.watched.requests else result
@@ -240,7 +236,7 @@ class ServiceWatch:
                 return 3 if marks[node] else 0
             return 1 if marks[node] else 2
 
-        own = (x for x in marks if x in standing.marks and not evidence.is_older_release(x))
+        own = (each for each in marks if each in standing.marks)
         return {node: marks[node] for node in sorted(own, key=turn)}
 
     def _choose_observation(

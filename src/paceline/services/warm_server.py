@@ -4,8 +4,8 @@ The answers are the observer's. The result is a public attribute (`model.service
 and each change of it costs a plan. So it is left alone while the server does not run: the next
 start outdates it anyway.
 
-A node that watches the service without having the attribute runs 0.5.0, and could never prove an
-answer. The others then claim no points, so that a finished start is enough.
+A node without an own address in the service's network has no such attribute, and could never prove
+an answer. The others then claim no points, so that a finished start is enough.
 """
 
 from paceline.model.service.observation import Outcome, Sighting
@@ -34,7 +34,7 @@ class WarmServer:
         self.attribute = ANSWER_PREFIX + watched.server
         self._points = {each.key: 0 for each in watched.checks}
         self._call_id: int | None = None
-        self._has_older_node = False
+        self._has_mute_node = False
         self._changed_ms = 0
         """When the server started or stopped."""
         self.awaited = frozenset[str]()
@@ -45,7 +45,7 @@ class WarmServer:
     @property
     def value(self) -> str:
         """The attribute as it should be. Until there is a result, it stays as it is."""
-        return _NO_ANSWER if self._has_older_node else self._text or self._published or _NO_ANSWER
+        return _NO_ANSWER if self._has_mute_node else self._text or self._published or _NO_ANSWER
 
     def follow(self, survey: Survey, standing: Standing, now_ms: int) -> None:
         """Take a new state of the cluster."""
@@ -56,7 +56,7 @@ class WarmServer:
         texts = {name: each.get(self.attribute, "") for name, each in survey.attributes.items()}
         self._published = texts.pop(self._node, "")
         self._best = max((parse_server_answer(each).points for each in texts.values()), default=0)
-        self._has_older_node = any(standing.published.get(x) and not texts[x] for x in texts)
+        self._has_mute_node = any(standing.published.get(x) and not texts[x] for x in texts)
 
     def score(self, evidence: Evidence, now_ms: int) -> int | None:
         """Read the answers. While the server runs, return the longest pause between requests."""

@@ -16,20 +16,16 @@ from paceline.model.identifiers import NodeId
 from paceline.replica.events import GroupChanged, MemberAddress
 
 ONE, TWO = (MemberAddress(node_id=NodeId(number), pid=1) for number in (1, 2))
-FLAGS_AT, DIGEST = 3, slice(20, 28)
+DIGEST = slice(20, 28)
 
 
-def as_older_release(frame: bytes) -> bytes:
-    return frame[:FLAGS_AT] + b"\0" + frame[FLAGS_AT + 1 :]
-
-
-def test_frame_has_the_digest_that_older_releases_check(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_frame_has_blake2_also_in_fips_mode(monkeypatch: pytest.MonkeyPatch) -> None:
     expected = hashlib.blake2b(b"entry", digest_size=8).digest()
     enter_fips_mode(monkeypatch)
     assert pack(b"entry").frame(1, 0)[DIGEST] == expected
 
 
-def test_sha256_is_sent_only_while_one_member_needs_it_and_all_read_it(
+def test_sha256_is_sent_only_while_one_member_needs_it(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     usual = pack(b"entry").frame(1, 0)
@@ -41,15 +37,14 @@ def test_sha256_is_sent_only_while_one_member_needs_it_and_all_read_it(
         (ONE, usual, False),
         (TWO, usual, False),
         (ONE, in_fips_mode, True),
-        (TWO, as_older_release(usual), False),
         (TWO, usual, True),
     ):
         choice.hear(sender, frame)
         assert choice.is_sha256 is is_sha256
     choice.group_changed((ONE, TWO), (TWO,))
-    assert not choice.is_sha256
-    choice.group_changed((ONE,), ())
     assert choice.is_sha256
+    choice.group_changed((TWO,), ())
+    assert not choice.is_sha256
 
 
 def test_members_in_fips_mode_change_to_sha256_and_deliver_everything(

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 from msgspec.structs import replace
 from tests.commands.examples.example_cluster import NODES, RESOURCES, ExampleCluster
-from tests.commands.service.hosts_with_postgresql import install_postgresql, publish
+from tests.commands.service.hosts_with_postgresql import install_postgresql
 
 from paceline.cib.parse.document import read_configuration
 from paceline.daemon.database_mode import look
@@ -106,14 +106,11 @@ def test_other_records_are_left_alone(cluster):
         assert with_adaptive_mode(stored.replace(old, new), ["pg"]) is None, new
 
 
-def test_change_waits_for_a_node_that_is_away_or_has_an_older_agent(cluster):
+def test_change_waits_for_a_node_that_is_away_or_has_not_reported(cluster):
     status = read_status(cluster)
     away = replace(status.nodes[-1], is_online=False)
     assert due(cluster, replace(status, nodes=(*status.nodes[:-1], away))) == []
     assert due(cluster, replace(status, databases=status.databases[:-1])) == []
-    publish(cluster, NODES[1], "pg", since_s=0)
-    cluster.replicas.settle()
-    assert due(cluster) == []
 
 
 def test_change_waits_for_reports_also_while_nothing_runs(cluster):

@@ -5,7 +5,6 @@ import shlex
 from pathlib import Path
 
 import pytest
-from tests.commands.service.hosts_with_postgresql import run_program
 from tests.commands.service.test_postgresql import ADD, Cluster
 
 from paceline.adapters.executor.results import Answer, operation_result
@@ -16,7 +15,7 @@ from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.secrecy.masking import masked_output
 from paceline.model.service_identity import fingerprint_of
 from paceline.model.status import OperationOutcome
-from paceline.ports.host_calls import HostChanged, RunProgram
+from paceline.ports.host_calls import RunProgram
 
 SETTINGS = {
     "archive_command": "PGPASSWORD=qqa sshpass -p qqb-Long-1 rsync %p backup:%f",
@@ -54,19 +53,6 @@ def test_passwords_reach_no_arguments_and_no_web_session(cluster: Cluster) -> No
     mask_document(root, secrets)
     assert "qq" not in text + record + serialize(root).decode()
     assert RULES[-1] in text and "rsync %p backup:%f" in record
-
-
-def test_older_node_checks_only_values_without_a_password(cluster: Cluster) -> None:
-    def as_released(program: RunProgram) -> HostChanged:
-        if "--env-option=settings" in program.argv:
-            return HostChanged(status=64, err="crm_resource: Unknown option --env-option=settings")
-        return run_program(program)
-
-    cluster.systems["node2"].run = as_released
-    cluster.run("paceline service set pg work_mem=8MB")
-    assert '--option=settings={"work_mem":"8MB"}' in cluster.systems["node2"].changes[-1].argv
-    said = cluster.refused(f"paceline service set pg --hba {shlex.quote(RULES[1])}")
-    assert "node2 has an older release" in said
 
 
 @pytest.mark.parametrize(

@@ -3,12 +3,11 @@
 from pathlib import Path
 
 import pytest
-from tests.commands.service.hosts_with_postgresql import on_copy_request, publish, run_program
+from tests.commands.service.hosts_with_postgresql import on_copy_request, publish
 from tests.commands.service.test_postgresql import ADD, MAIN, Cluster
 
 from paceline.model.operation import Operation
 from paceline.model.postgresql.report import Fault, Phase
-from paceline.ports.host_calls import HostChanged
 from paceline.replica.requests import SetAttributes
 
 FORCE = "paceline service switchover pg node2 --accept-data-loss"
@@ -81,18 +80,13 @@ def test_timeouts_are_stored_as_seconds_and_only_if_given(tmp_path: Path) -> Non
     assert cluster.shown()["timeouts_s"]["recovery"] is None
 
 
-def test_bad_timeouts_and_locales_and_older_agents_are_refused(tmp_path: Path) -> None:
+def test_bad_timeouts_and_locales_are_refused(tmp_path: Path) -> None:
     cluster = Cluster(tmp_path)
     for option in ("disk-timeout 4", "disk-timeout 5500ms", "vote-timeout none", "vote-timeout 1h"):
         assert "whole seconds from" in cluster.refused(f"{ADD} --{option}")
     assert "not installed on node3" in cluster.refused(f"{ADD} --locale de_DE.UTF-8")
     assert "not with --from" in cluster.refused(f"{ADD} --locale C --from node1")
-    cluster.systems["node2"].run = lambda program: HostChanged(
-        out=run_program(program).out.replace("_timeout", "")
-    )
-    assert "node2 is of an older release" in cluster.refused(f"{ADD} --disk-timeout 9")
     cluster.run(ADD)
-    assert "older release" in cluster.refused("paceline service update pg --vote-timeout 9")
     assert "whole seconds" in cluster.refused("paceline service update pg --vote-timeout soon")
 
 

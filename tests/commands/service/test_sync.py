@@ -111,7 +111,7 @@ def test_conflict_is_settled_by_the_user_and_can_be_restored(cluster: FolderClus
     assert texts(cluster, PAGE) == ["a", "a", "a"]
     nodes = cluster.site().nodes
     newest = nodes.ask("b", ListBackups()).backups[0]
-    nodes.ask("b", Restore(number=newest.number, activation=ACTIVATION))
+    nodes.ask("b", Restore(number=newest.number, activation=ACTIVATION, is_active=False))
     cluster.sync("b")
     assert texts(cluster, PAGE) == ["b", "b", "b"]
 

@@ -97,7 +97,7 @@ def test_empty_source_needs_force(cluster):
     assert not page(cluster, "node2").exists()
 
 
-def test_bad_requests_and_an_older_node_are_refused(cluster):
+def test_bad_requests_are_refused(cluster):
     for line, error in {
         f"{SYNC} /srv/other": "/srv/other is not one of the service's files",
         f"{SYNC} --from node9": "node9 is not a node of service 'web'",
@@ -108,8 +108,6 @@ def test_bad_requests_and_an_older_node_are_refused(cluster):
         "paceline service files restore web 7": "it has no backup 7",
     }.items():
         assert error in cluster.run(line, 1)
-    cluster.system("node2").folder = None
-    assert "node2 runs an older release" in cluster.run(SYNC, 1)
 
 
 def test_certificate_below_the_document_root_needs_a_reload(cluster):

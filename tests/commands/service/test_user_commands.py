@@ -5,19 +5,17 @@ import shlex
 from itertools import cycle
 
 import pytest
-from tests.commands.service.test_add import NODES, WEB, Cluster
+from tests.commands.service.test_add import NODES, Cluster
 from tests.commands.service.test_own_answers import publish_watched
 from tests.services.still_cluster import StillCluster
 
 from paceline.api.web.commands import find_action
 from paceline.commands.request.snapshots import cluster_of
-from paceline.daemon.checking import check_services_known
 from paceline.model.service.observation import Answer, Outcome
 from paceline.model.service.user_commands import parse_command
 from paceline.model.snapshot import Snapshot
 from paceline.ports.host_calls import HostChanged, RunProgram
 from paceline.problems.finder import find_problems, known_from
-from paceline.replica import Replica
 from paceline.services.questions import Publish
 
 ADDRESS = "paceline service add address vip --address 192.168.222.30/24 --stateless"
@@ -108,46 +106,6 @@ def test_commands_are_changed_removed_and_survive_an_export(cluster):
     by_hand = "pcs resource meta vip paceline-service-options=on-active=./x"
     assert "invalid --on-active" in cluster.refused(by_hand)
     assert find_action(["service", "update", "--on-active=tell", "vip"])
-
-
-@pytest.mark.parametrize(
-    ("line", "what"),
-    [
-        (f"{WEB} {CHECK}", "--check-command"),
-        (f"{WEB} --prefer node1", "--prefer"),
-        (ADDRESS, "the kind 'address'"),
-        (UNIT, "--warm for a unit"),
-    ],
-)
-def test_daemon_of_a_mixed_cluster_refuses_new_features_by_any_route(
-    cluster, monkeypatch, line, what
-):
-    before = cluster.replicas.pcs.read().document
-    cluster.run(line)
-    after = cluster.replicas.pcs.read().document
-    for accepted in ((before, after, 7), (after, after, 6), (after, before, 6)):
-        assert not check_services_known(*accepted)
-    changed = after.replace(b"prefer=node1", b"prefer=node2")
-    assert bool(check_services_known(after, changed, 6)) == (what == "--prefer")
-    cluster.run("paceline cluster export > saved.yaml")
-    cluster.run("cibadmin -Q -o configuration > saved.xml")
-    cluster.run(f"paceline service remove {'web' if line.startswith(WEB) else 'vip'} --yes")
-    monkeypatch.setattr(
-        "tests.commands.examples.example_cluster.check_configuration",
-        lambda running, submitted, **_: check_services_known(running, submitted, 6),
-    )
-    assert f"{what} cannot be used yet" in cluster.run("paceline cluster apply saved.yaml --yes", 1)
-    assert f"{what} cannot be used yet" in cluster.run(
-        "cibadmin -R -o configuration -x saved.xml", 1
-    )
-
-
-def test_mixed_cluster_refuses_a_command_before_it_changes_a_node(cluster, monkeypatch):
-    usual = Replica.internals
-    monkeypatch.setattr(Replica, "internals", lambda self: usual(self) | {"feature-level": "6"})
-    assert "upgrade status" in cluster.refused(f"{WEB} {TEST}")
-    cluster.run(f"{WEB} --warm")
-    assert "upgrade status" in cluster.refused(f"paceline service update web {TEST}")
 
 
 @pytest.mark.parametrize("add", [ADDRESS, f"{UNIT} --stateless"])

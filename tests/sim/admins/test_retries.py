@@ -94,7 +94,7 @@ def test_resource_made_by_hand_or_told_to_stay_stopped_is_not_retried(changes):
         assert (trouble.runs, cluster.nodes_of("w")) == (0, [])
 
 
-def test_node_of_an_older_release_is_retried_once_a_minute(monkeypatch):
+def test_node_without_a_streak_is_retried_once_a_minute(monkeypatch):
     monkeypatch.setattr(execution, "send_streak", lambda *_: None)
     with web(2, RECORD) as cluster:
         assert len(times_of_failures_s(cluster, last_node(cluster, 99), 90)) == 2

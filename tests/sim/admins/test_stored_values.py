@@ -46,7 +46,7 @@ def test_service_with_two_records_is_not_acted_on(cluster):
 def test_secret_in_the_url_of_a_check_is_in_no_output(cluster):
     url = "http://192.0.2.1/health?token=CANARY&deep=1"
     cluster.do(f"paceline service check add web '{url}'")
-    # As a node of 0.3.0 publishes it.
+    # A node of an earlier release may mask less.
     result = {"resource": "web", "node": "node1", "url": url, "since_ms": 1, "problem": "503"}
     cluster.change(f"attrd_updater -p -n paceline-check-web -U '{json.dumps(result)}'")
     for line in ("service show web", "service list", "problem list", "monitoring troubles"):

@@ -48,16 +48,13 @@ def connect(environment: Mapping[str, str], timeout_s: float | None) -> RawSocke
     return link
 
 
-def ping(link: RawSocket) -> bytes:
-    """Return `PONG` if a process of the service waits for the command, and b"" if none answers.
-
-    An older service refuses the question, and closes the connection.
-    """
+def ping(link: RawSocket) -> bool:
+    """Say whether a process of the service answers, and waits for the command."""
     try:
         link.sendall(PING)
-        return link.recv(len(PONG))
+        return link.recv(len(PONG)) == PONG
     except OSError:
-        return b""
+        return False
 
 
 def run_command(

@@ -1,13 +1,9 @@
 """Choose the checksum of the entries that this member sends.
 
-It is BLAKE2b, which every release reads. It is SHA-256 only while some member lacks BLAKE2 (FIPS
-mode) and every member has shown that it reads SHA-256. Both are flags in each frame.
-
-An older daemon that joins may still get entries that were queued before, and drops them. They
-belong to the view or group before its join, so the other members refuse them too.
+It is BLAKE2b, or SHA-256 while some member lacks BLAKE2 (FIPS mode). Its frames say so.
 """
 
-from paceline.adapters.corosync.framing import FLAG_LACKS_BLAKE2, FLAG_READS_SHA256, flags_of
+from paceline.adapters.corosync.framing import FLAG_LACKS_BLAKE2, flags_of
 from paceline.replica.events import MemberAddress
 
 
@@ -21,7 +17,7 @@ class ChecksumChoice:
     def group_changed(
         self, members: tuple[MemberAddress, ...], joined: tuple[MemberAddress, ...]
     ) -> None:
-        """Follow the group. Nothing is known of a member that joins: it may be of any release."""
+        """Follow the group. Nothing is known of a member that joins."""
         self._flags = {each: 0 if each in joined else self._flags.get(each, 0) for each in members}
 
     def hear(self, sender: MemberAddress, frame: bytes) -> None:
@@ -32,6 +28,4 @@ class ChecksumChoice:
     @property
     def is_sha256(self) -> bool:
         """Say whether the next entry gets SHA-256."""
-        said = self._flags.values()
-        is_wanted = any(flags & FLAG_LACKS_BLAKE2 for flags in said)
-        return is_wanted and all(flags & FLAG_READS_SHA256 for flags in said)
+        return any(flags & FLAG_LACKS_BLAKE2 for flags in self._flags.values())

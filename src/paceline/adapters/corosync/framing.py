@@ -26,7 +26,7 @@ _FLAG_COMPRESSED = 0x01
 _FLAG_SHA256 = 0x04
 FLAG_READS_SHA256 = 0x08
 FLAG_LACKS_BLAKE2 = 0x10
-"""The last two describe the sender (`checksum_choice`); older releases ignore them."""
+"""The last two describe the sender (`checksum_choice`). Only 0.7.0 reads the first of them."""
 PART_BYTES_MAX = FRAME_BYTES_MAX - _HEADER.size
 
 

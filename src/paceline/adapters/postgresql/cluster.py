@@ -1,8 +1,4 @@
-"""The agent's link to the cluster, through the socket of this node's daemon.
-
-After a package upgrade, a daemon of release 0.4.0 runs this agent until its operations have ended
-(`daemon.upgrade`). Two functions at the end stand in for what that daemon lacks.
-"""
+"""The agent's link to the cluster, through the socket of this node's daemon."""
 
 import contextlib
 import json
@@ -14,21 +10,19 @@ from xml.etree import ElementTree
 
 from paceline.adapters.clients.daemon import DaemonClient
 from paceline.model.errors import UnreachableError
-from paceline.model.postgresql.attributes import FIRST_START, PROBLEM, STANDBYS
+from paceline.model.postgresql.attributes import FIRST_START
 from paceline.model.postgresql.report import (
     Fault,
     Phase,
     Report,
     Slot,
     Standby,
-    format_standbys,
 )
 from paceline.model.service.databases import REPORT_PREFIX
 from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import AnswerLostError, ChangeAnswer
 from paceline.ports.postgresql.node import View
 from paceline.ports.postgresql.settings import (
-    PASSWORD_VARIABLE,
     AgentError,
     OwnJournalError,
     Settings,
@@ -51,7 +45,6 @@ class DaemonLink:
     def __init__(self, settings: Settings, environment: Mapping[str, str]) -> None:
         """Open nothing yet."""
         self._resource, self._node = settings.resource, settings.node
-        self._environment = environment
         self._daemon = DaemonClient(environment)
         self._joined: dict[str, str] = {}
         self._has_plain_server = False
@@ -76,14 +69,14 @@ class DaemonLink:
         online = {str(x["name"]): _attributes_of(x) for x in answer.nodes if x.get("is_member")}
         texts = {node: each.get(REPORT_PREFIX + self._resource) for node, each in online.items()}
         reports = {node: found for node, x in texts.items() if x and (found := _find_report(x))}
-        # The agent of release 0.3.0 has only this attribute.
-        started = (node for node, each in online.items() if f"{self._resource}-{PROBLEM}" in each)
-        self._has_plain_server = any(node not in reports for node in started) or any(
+        self._has_plain_server = any(
             not each.has_tls and each.phase is not Phase.STOPPED for each in reports.values()
         )
         locations = {each.get("id") for each in root.iter("rsc_location")}
-        conditions = answer.conditions or _assume_conditions(root)
+        conditions = answer.conditions
         barred, era = conditions.get("barred"), conditions.get("era")
+        if not (isinstance(barred, list) and isinstance(era, int)):
+            raise AgentError("cannot read the cluster's state: run the agent as root")
         return View(
             attributes={
                 (node.get("uname", ""), pair.get("name", "")): pair.get("value", "")
@@ -101,9 +94,9 @@ class DaemonLink:
             has_majority=conditions["has_majority"] is True,
             is_settled=conditions["is_settled"] is True,
             is_managed=conditions["is_managed"] is True,
-            barred=frozenset(map(str, barred if isinstance(barred, list) else ())),
-            is_vote_needed=conditions.get("is_vote_needed") is not False,
-            era=era if isinstance(era, int) else None,
+            barred=frozenset(map(str, barred)),
+            is_vote_needed=conditions["is_vote_needed"] is True,
+            era=era,
             is_being_added=f"{self._resource}-{FIRST_START}" in locations,
         )
 
@@ -113,9 +106,7 @@ class DaemonLink:
             answer = self._submit(values)
             if answer.code != "version-moved":
                 break
-        if answer.code == "bad-request" and "'store-attributes'" in answer.message:
-            _store_one_by_one(self._node, values, self._environment)
-        elif not answer.is_ok:
+        if not answer.is_ok:
             is_own = answer.waits_for == f"the disk of {self._node}"
             reason = f"cannot change the attribute {', '.join(values)}: {answer.message}"
             raise OwnJournalError(reason) if is_own else AgentError(reason)
@@ -140,11 +131,7 @@ class DaemonLink:
 
     def publish(self, report: Report) -> None:
         """Replace this node's report."""
-        values = {
-            REPORT_PREFIX + self._resource: json.dumps(asdict(report), separators=(",", ":")),
-            f"{self._resource}-{STANDBYS}": format_standbys(report.standbys),
-            f"{self._resource}-{PROBLEM}": next((each.text for each in report.faults), "none"),
-        }
+        values = {REPORT_PREFIX + self._resource: json.dumps(asdict(report), separators=(",", ":"))}
         self._set_private(self._node, values, "publish the state of the database")
 
     def _set_private(self, node: str, values: Mapping[str, str | None], purpose: str) -> None:
@@ -177,25 +164,3 @@ def _load(kind: type[_Record], values: JsonRecord) -> _Record:
     known = ((each.name, values[each.name]) for each in fields(kind) if each.name in values)
     frozen = {name: tuple(value) if isinstance(value, list) else value for name, value in known}
     return kind(**frozen)  # type: ignore[arg-type]  # The daemon has checked the types.
-
-
-def _assume_conditions(root: ElementTree.Element) -> JsonRecord:
-    """Return the cautious answers, with which the agent at worst waits for the new daemon."""
-    pairs = root.iterfind(".//nvpair[@name='is-managed']")
-    may_be_unmanaged = any(each.get("value") != "true" for each in pairs)
-    return {"has_majority": False, "is_settled": False, "is_managed": not may_be_unmanaged}
-
-
-def _store_one_by_one(
-    node: str, values: Mapping[str, str | None], environment: Mapping[str, str]
-) -> None:
-    """Store the values in their order, as the agent of release 0.4.0 did."""
-    import subprocess  # It is slow to load.
-
-    passed = {name: value for name, value in environment.items() if name != PASSWORD_VARIABLE}
-    for name, value in values.items():
-        change = "--delete" if value is None else f"--update={value}"
-        command = ("crm_attribute", "--node", node, "--lifetime", "forever", "--name", name, change)
-        done = subprocess.run(command, env=passed, capture_output=True, text=True, check=False)
-        if done.returncode:
-            raise AgentError(f"cannot change the attribute {name}: {done.stderr.strip()}")

@@ -42,22 +42,19 @@ def find_harm_now(
     tree: Tree, store: Store, usage: Usage, merged: Merge, request: Apply | Restore
 ) -> dict[bytes, Harm]:
     """Return the steps of a request that need the user's consent."""
-    # The command of 0.5.0 does not say which node is active, but gives excuses only to standbys.
-    is_active = not request.activation.excuses if request.is_active is None else request.is_active
-    if not (merged.steps and is_active):
+    if not (merged.steps and request.is_active):
         return {}
     return assess(tree, usage, merged.steps, merged.unsynced, _listing(store))
 
 
-def refuse_harm(paths: Collection[bytes], request: Apply | Restore) -> None:
+def refuse_harm(paths: Collection[bytes]) -> None:
     """Raise InvalidRequestError if there are such paths."""
     if paths:
         more = f" and {len(paths) - 1:,} more" * (len(paths) > 1)
-        where = " on this node, which has a newer release" * (request.is_active is None)
         raise refusal(
             PROTECTED,
             f"changing {path_text(min(paths))}{more} could harm the running service, and you have "
-            f"not confirmed that; repeat the command{where}",
+            "not confirmed that; repeat the command",
         )
 
 

@@ -145,8 +145,6 @@ def _find_changing(
     tree: Tree, base: Base, listing: Listing, request: Propose, shared: Regions
 ) -> set[bytes]:
     """Return the changed content that is still being written. A copy of it could be torn."""
-    if request.usage is None:
-        return set()
     configuration, choice = find_configuration(tree, request.usage), Choice(only=request.only)
     paths = [
         path
@@ -200,8 +198,6 @@ def _protect(
     tree: Tree, plan: Plan, listing: Listing, choice: Choice, request: Propose | Prepare
 ) -> tuple[Plan, list[bytes]]:
     """Note what the user must be asked about. Postpone, and return, what nobody has asked for."""
-    if request.usage is None:
-        return plan, []
     steps, configuration = plan.merge.steps, find_configuration(tree, request.usage)
     unsynced = plan.merge.unsynced
     harm = assess(tree, request.usage, steps, unsynced, listing) if request.is_active else {}

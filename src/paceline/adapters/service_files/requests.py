@@ -271,7 +271,7 @@ class _Service:
             self._replacement.check_mounts(steps, plan.mounts_written, "repeat it")
             check_unshared(self._tree, self._store, steps)
             harm = find_harm_now(self._tree, self._store, usage, plan.merge, request)
-            refuse_harm(harm.keys() - (plan.harm if request.has_consent else ()), request)
+            refuse_harm(harm.keys() - (plan.harm if request.has_consent else ()))
             return self._apply_skipping(plan, request)
         except (OSError, InvalidRequestError):
             self._prune_after_failure()
@@ -444,7 +444,7 @@ class _Service:
         harm = find_harm_now(self._tree, self._store, request.usage, merged, request)
         planned = planning.describe_steps(steps, harm)
         if steps and not request.is_dry_run:
-            refuse_harm(() if request.consent == planned.harm_code else harm, request)
+            refuse_harm(() if request.consent == planned.harm_code else harm)
             state = self._state()
             failure = self._replace(steps, trial, replace(state, serial=state.serial + 1))
             self._prune(is_everywhere=False)

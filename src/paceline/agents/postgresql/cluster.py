@@ -132,7 +132,7 @@ class Cluster:
         return {} if self._has_vouched(self._settings.node) else {ERA: str(era)}
 
     def _has_vouched(self, node: str) -> bool:
-        return self.view.era is None or self._stored(ERA).get(node, "0") == str(self.view.era)
+        return self._stored(ERA).get(node, "0") == str(self.view.era)
 
     @property
     def is_informed(self) -> bool:
@@ -175,7 +175,7 @@ class Cluster:
         last = None if self.rivals else self.last_election()
         if last is None or last.node not in self.view.online - {self._settings.node}:
             return ""
-        report = self.view.reports.get(last.node)  # A node of release 0.3.0 has none.
+        report = self.view.reports.get(last.node)  # It may just have joined.
         return last.node if report is None or report.phase is Phase.PRIMARY else ""
 
     def publish(self, report: Report) -> None:

@@ -266,9 +266,7 @@ class Health:
         cluster = self._cluster
         if not cluster.view.is_managed:
             return "it is unmanaged"
-        barred, failure, standbys = cluster.view.barred, self.find_write_failure(), self._peers()
-        if since is Topic.UNWRITABLE:  # The disks of all nodes often fill together.
-            barred |= {each.node for each in self._peers() if not each.reports_full_disk}
+        failure, standbys = self.find_write_failure(), self._peers()
         if since is Topic.UNWRITABLE and failure and failure.is_tablespace:
             standbys = [_with_disk_error(each) for each in standbys]
         known = Succession(
@@ -276,7 +274,7 @@ class Health:
             guarantee=cluster.guarantee(),
             written=cluster.find_written(),
             standbys=standbys,
-            barred=barred,
+            barred=cluster.view.barred,
             is_vote_needed=cluster.view.is_vote_needed,
         )
         is_stalled = since in (Topic.WRITE_BEGUN, Topic.UNFLUSHED)

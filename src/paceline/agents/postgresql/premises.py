@@ -19,7 +19,7 @@ _TERMINATE = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE"
 def recall_sessions(node: Node) -> Lowered:
     """Return what the last check has found. If its note is damaged, any session may be lowered.
 
-    A check of release 0.5.0 or older, or one with a full `/run`, leaves only its report.
+    A check with a full `/run` leaves only its report.
     """
     try:
         note = node.ports.jobs.find_note(Topic.SESSIONS)

@@ -104,7 +104,7 @@ class PrimaryCheck:
         )
 
     def _positions(self, verified: Verified) -> dict[str, Position]:
-        """Return how far each node's WAL goes. A standby of release 0.3.0 must be asked."""
+        """Return how far each node's WAL goes. A standby without a report must be asked."""
         view = self._cluster.view
         if self._cluster.rivals:  # Equal positions may stand for different WAL.
             return {self._node.name: self._seen.server.position}

@@ -137,7 +137,6 @@ class Promotion:
         values: dict[str, str | None] = {}
         is_known = ballot.former and ballot.is_informed
         if not is_known or (ballot.guarantee.needs_waiting and not keeps):
-            # It comes first, because an older daemon stores the values one by one.
             values[GUARANTEE] = str(alone(election.node, election.timeline))
         # A former primary still has this score, and would take the role back when it returns.
         values |= {ELECTION: str(election), MAY_LOSE: None, SCORE: str(PRIMARY_SCORE)}

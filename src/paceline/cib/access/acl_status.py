@@ -104,7 +104,7 @@ class StatusView:
                 return self._is_denied(attribute.removeprefix(prefix))
         if resource := resource_of(attribute):
             return self._is_denied(resource)
-        # The second search is slow, and only tells `db-2-problem` from `db-problem`.
+        # The second search is slow, and only tells `db-2-era` from `db-era`.
         is_like = find_sharing_clone(attribute, self._denied) is not None
         return is_like and find_sharing_clone(attribute, sorted(self._resources)) in self._denied
 

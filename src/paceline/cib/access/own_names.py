@@ -194,9 +194,8 @@ FEATURES = (
     ),
     Feature(
         write="change a database's node attribute `NAME-election`, `-guarantee`, `-rejoined`, "
-        "`-election-era`, `-election-call`, `-election-vote`, `-primary-position`, `-standbys` "
-        "or `-problem`",
-        effect="decides which copy of the data counts as the newest, and what is reported of it",
+        "`-election-era`, `-election-call`, `-election-vote` or `-primary-position`",
+        effect="decides which copy of the data counts as the newest",
         need=Need.ITS_RESOURCE,
         agents=postgresql.AGENTS,
         names=(
@@ -204,8 +203,6 @@ FEATURES = (
             OwnName(Place.NODE, f"*-{postgresql.GUARANTEE}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.REJOINED}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.ERA}", WORD),
-            OwnName(Place.NODE, f"*-{postgresql.STANDBYS}", LINE),
-            OwnName(Place.NODE, f"*-{postgresql.PROBLEM}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.CALL}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.VOTE}", LINE),
             OwnName(Place.NODE, f"*-{postgresql.PRIMARY_POSITION}", LINE),

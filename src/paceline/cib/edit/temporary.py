@@ -35,7 +35,7 @@ def add_stop(root: Element, resource: Element, change: TemporaryChange) -> None:
             set_id = change._replace(subject=each.get("id", "")).id
             if each.find(f"{META}[@id='{set_id}']") is not None:
                 continue
-            # Older releases and other tools write to the first set, which must outlast this one.
+            # Other tools write to the first set, which must outlast this one.
             if each.find(META) is None and change.purpose is not Purpose.DELETE:
                 add_set(root, each, META, (), position=0)
             nvset = add_element(each, META, (("id", set_id), ("score", "INFINITY")))

@@ -106,7 +106,7 @@ def mark(
 ) -> None:
     """Replace the marks of a node; without a problem and a time none is left.
 
-    The standby ends with its `owner`. The timeout is for nodes of an older release.
+    The standby ends with its `owner`, or at the latest at that time.
     """
     for node in (each for each in nodes(root) if each.get("uname") == name):
         standby = _standby_id(node.get("id", ""))

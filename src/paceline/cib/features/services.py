@@ -80,7 +80,7 @@ def parse_check_duration(text: str, what: str = "value") -> int:
         duration_ms = parse_duration_ms(text)
     except ValueError:
         duration_ms = 0
-        if (whole := without_fraction(text)) != text:  # An older node could not read it.
+        if (whole := without_fraction(text)) != text:
             raise ValueError(f"the {what} '{text}' has a fraction; write {whole}") from None
     if not DURATION_MS_MIN <= duration_ms <= DURATION_MS_MAX:
         raise ValueError(f"the {what} '{text}' is not a duration from 100ms to 1h")

@@ -30,7 +30,7 @@ class CheckMeta(NamedTuple):
 
 
 def check_attributes(name: str = "") -> CheckMeta:
-    """Return the attributes of the check with this name. 0.4.0 knows only the one without."""
+    """Return the attributes of the check with this name."""
     if name:
         return CheckMeta(*(f"{CHECK}.{name}.{each}" for each in CheckMeta._fields))
     return CheckMeta(CHECK, *(f"{CHECK}-{each}" for each in CheckMeta._fields[1:]))

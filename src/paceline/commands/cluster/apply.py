@@ -412,7 +412,6 @@ COMMANDS = (
         is_in_place=True,
         arguments="[<file>] [--output-format cmd|yaml|json]",
         options=("force", "overwrite", "output-format", "with-secrets"),
-        later_options=("with-secrets",),
         help="Export the configuration as commands, YAML or JSON.",
         details="A file name that ends in .yaml or .yml also selects YAML. Passwords, tokens and "
         f"webhook URLs are written as {PLACEHOLDER}, for which 'cluster apply' keeps the present "

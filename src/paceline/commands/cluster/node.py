@@ -407,7 +407,6 @@ COMMANDS = (
             "no-watchdog-validation",
             "skip-qdevice",
         ),
-        later_options=("skip-qdevice",),
         help="Add a node to the cluster. Authenticate it first with 'host auth'.",
         details="If sbd is enabled, it is also configured on the new node, with the given watchdog "
         "and devices or else with those of this node. With --skip-qdevice it gets no "

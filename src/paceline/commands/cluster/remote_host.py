@@ -10,8 +10,9 @@ from paceline.commands.peers.checks import check_not_in_cluster, read_facts
 from paceline.commands.peers.dry_run import deed
 from paceline.commands.peers.introducing import revoke_tokens_of_remote
 from paceline.commands.peers.members import cluster_names
+from paceline.commands.peers.trouble import report_problem
 from paceline.commands.request.contract import Ports, Request
-from paceline.model.errors import refusal
+from paceline.model.errors import InvalidRequestError, refusal
 from paceline.model.findings import Findings
 from paceline.model.values.node_name import find_name, is_host_name_of
 from paceline.ports.node_calls import (
@@ -85,11 +86,8 @@ def check_host(request: Request, ports: Ports, name: str, address: str, facts: N
     asked = [(name, ReadServices(others=(Service.REMOTE,)))]
     for _, answer in peers.ask(asked, ServicesRead, wait_ms_max=ASK_MS_MAX):
         if isinstance(answer, PeerProblem):
-            findings.error(
-                "release-too-old",
-                f"{name}: its Paceline release is too old to run as a remote node; upgrade it",
-            )
-        elif answer.is_active(Service.REMOTE):
+            raise InvalidRequestError(report_problem(name, answer))
+        if answer.is_active(Service.REMOTE):
             message = (
                 f"{name}: '{Service.REMOTE}' is running, the host seems to be in a cluster already"
             )

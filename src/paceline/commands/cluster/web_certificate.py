@@ -71,9 +71,7 @@ def _install(request: Request, ports: Ports, pem: bytes) -> Outcome:
     findings.stop_if_errors()
     nodes = _chosen_nodes(request, ports)
     for name, facts in nodes.items():
-        if facts.web_certificate is None:
-            findings.error("release-too-old", f"{name} needs a newer release of Paceline for this")
-        elif not _hosts(certificate, name, facts):
+        if not _hosts(certificate, name, facts):
             findings.warn(
                 "certificate-names",
                 f"the certificate is not valid for {name}: browsers accept it only at "
@@ -126,11 +124,7 @@ def remove(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError()
     nodes = _chosen_nodes(request, ports)
-    having = [
-        name
-        for name, facts in nodes.items()
-        if facts.web_certificate not in (None, WebCertificate())
-    ]
+    having = [name for name, facts in nodes.items() if facts.web_certificate != WebCertificate()]
     removal = RemoveFiles(names=(FileName.WEB_CERTIFICATE,))
     ask_all(request, ports.open_peers(), [(name, removal) for name in having])
     lines = (f"{name}: {'removed' if name in having else 'none is installed'}" for name in nodes)

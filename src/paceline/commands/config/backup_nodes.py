@@ -100,7 +100,7 @@ def fetch_node_backups(
 
 
 def _fetch_files(request: Request, ports: Ports, name: str) -> Iterator[File]:
-    # One request for each, because an older release refuses a request with a name unknown to it.
+    # One request for each, so that an unreadable file costs only itself.
     for kind in NODE_FILES.values():
         asked: list[tuple[str, NodeRequest]] = [(name, GetFiles(names=(kind,)))]
         for _, answer in ports.open_peers().ask(asked, FilesRead, wait_ms_max=ANSWER_MS_MAX):

@@ -76,7 +76,7 @@ def _read_for(route: Route | None, argv: Sequence[str]) -> tuple[ParsedWords, Ro
         return None
     command = route.command
     try:
-        parsed = parse_words(argv, own_options(command), later=command.later_options)
+        parsed = parse_words(argv, own_options(command))
     except UsageError:
         return None
     again = _route(parsed)

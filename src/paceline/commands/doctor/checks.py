@@ -343,15 +343,14 @@ def _file_problems(file: str, found: Examined) -> list[Problem]:
     since_ms = {n: maxsize for n, x in found.facts.items() if not x.is_active(Service.COROSYNC)}
     since_ms |= {name: x.since_ms for name, x in reported_copies(file, found.reports).items()}
     copies = {
-        name: SharedFile(name=file, digest=digest, since_ms=since_ms.get(name, 0))
+        name: SharedFile(name=file, digest=_digest(facts, file), since_ms=since_ms.get(name, 0))
         for name, facts in found.facts.items()
-        if (digest := _digest(facts, file)) is not None
     }
     return list(file_problems(copies)) if any(each.digest for each in copies.values()) else []
 
 
-def _digest(facts: NodeFacts, file: str) -> str | None:
-    """Return "" for a file that is missing, and None if the node's release does not say."""
+def _digest(facts: NodeFacts, file: str) -> str:
+    """Return "" for a file that is missing."""
     if file == REMOTE_KEY:
         return facts.remote_key
     stored = FileName.COROSYNC_CONF if file == COROSYNC_CONF else FileName.COROSYNC_AUTHKEY

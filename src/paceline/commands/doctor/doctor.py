@@ -179,7 +179,7 @@ def _check_members(ports: Ports, found: Examined, conf: Section) -> dict[str, li
 def _check_web_certificate(name: str, facts: NodeFacts, now_ms: int) -> list[Check]:
     """Report the user's own certificate for the web UI, if the node has one."""
     found = facts.web_certificate
-    if found is None or not (found.fingerprint or found.problem):
+    if not (found.fingerprint or found.problem):
         return []
     if trouble := find_trouble(found, now_ms):
         detail, fix = f"the web UI's certificate {trouble}", f"on {name}:  {INSTALL}"

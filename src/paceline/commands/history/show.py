@@ -218,7 +218,6 @@ COMMANDS = (
         needs=Needs.CLUSTER,
         right=Right.READ,
         options=(SINCE, "full", JSON),
-        later_options=("full",),
         help="List incidents, newest last: the cause, what became of each service, and the "
         "downtime.",
         details=f"Shows the last {LINES} incidents, or all since a given time: 03:12, 'yesterday "

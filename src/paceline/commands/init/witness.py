@@ -144,12 +144,8 @@ class PacelineWitness:
     def read_clusters(self) -> Mapping[str, Sequence[str]]:
         """Return the connected clusters, and those for which it has ever signed a certificate."""
         found = self._ask(DeviceStep.CLIENTS)
-        if isinstance(found, PeerProblem):  # Releases up to 0.6.0 do not know the step.
-            self._request.progress(
-                f"{self.name} does not list its clusters. Check there that none has this one's "
-                "name:  pcs qdevice status net"
-            )
-            return {}
+        if isinstance(found, PeerProblem):
+            raise InvalidRequestError(report_problem(self.name, found))
         return read_arbiter_clients(found.content.decode(errors="replace"))
 
     def handle_keys(self, step: HandleDeviceKeys) -> bytes:

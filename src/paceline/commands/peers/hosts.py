@@ -73,7 +73,7 @@ class Hosts:
 
     def _report(self, node: str, problem: PeerProblem) -> Report:
         """Advice about firewalls does not help with a node that the cluster has lost too."""
-        report = report_call_problem(node, problem)
+        report = report_problem(node, problem)
         with suppress(UnreachableError):
             if report.code == "node-unreachable" and is_lost(self._ports, node, or_fenced=True):
                 advice = (
@@ -89,7 +89,7 @@ class Hosts:
         asked = [(node, ChangeHost(change=change))]
         ((_, answer),) = self._peers.ask(asked, HostChanged, wait_ms_max=wait_ms)
         if isinstance(answer, PeerProblem):
-            raise InvalidRequestError(report_call_problem(node, answer))
+            raise InvalidRequestError(report_problem(node, answer))
         return answer
 
 
@@ -107,11 +107,3 @@ def describe(change: HostChange) -> str:
             return shlex.join((*as_user, *change.argv))
         case _:
             assert_never(change)
-
-
-def report_call_problem(node: str, problem: PeerProblem) -> Report:
-    """Return the error for a call that an older release may not know."""
-    if problem.code == "unknown-call":
-        message = f"{node} runs an older release of Paceline; upgrade it first"
-        return Report(code="old-release", message=message)
-    return report_problem(node, problem)

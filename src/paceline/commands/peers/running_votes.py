@@ -90,7 +90,7 @@ def _ask_peers(ports: Ports, configured: Votes, conf: Section) -> Votes:
     reports = [v for each in facts.values() if (v := find_running(configured, conf, each.quorum))]
     if reports:
         best = max(reports, key=lambda each: each.has_quorum)
-    else:  # Older releases do not report votes. Do not count on a device that cannot be seen.
+    else:  # No node reports its votes. Do not count on a device that cannot be seen.
         members = tuple(name for name in facts if facts[name].is_active(Service.COROSYNC))
         best = replace(configured, members=members, without_device=members)
     idle = [name for name, each in facts.items() if not each.is_active(Service.PACELINE)]

@@ -43,7 +43,7 @@ def share_web_certificate(request: Request, ports: Ports, names: Sequence[str]) 
     for name, facts in tuple(peers.ask(others, NodeFacts)):
         if isinstance(facts, PeerProblem):
             why = report_problem(name, facts).message
-        elif facts.web_certificate and facts.web_certificate.fingerprint == own.fingerprint:
+        elif facts.web_certificate.fingerprint == own.fingerprint:
             continue
         elif not (why := _why_unsuited(own, peers.local_name(), name, facts.web_certificate)):
             request.progress(f"Sending the web certificate to '{name}'")
@@ -55,9 +55,7 @@ def share_web_certificate(request: Request, ports: Ports, names: Sequence[str]) 
             )
 
 
-def _why_unsuited(own: WebCertificate, local: str, name: str, has: WebCertificate | None) -> str:
-    if has is None:
-        return "its release of Paceline is too old"
+def _why_unsuited(own: WebCertificate, local: str, name: str, has: WebCertificate) -> str:
     if has.fingerprint and not (set(has.names) <= set(own.names) and has.ends_ms <= own.ends_ms):
         return "it keeps its own, which has other names or expires later"
     # One that names no node is for a virtual address, which can move to any of them.

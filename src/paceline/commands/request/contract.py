@@ -325,8 +325,6 @@ class Command:
     options: tuple[str, ...] = ()
     unlisted_options: tuple[str, ...] = ()
     keyword_options: tuple[str, ...] = ()
-    later_options: tuple[str, ...] = ()
-    """The names of options that came after a release. Older ones keep their abbreviations."""
     details: str = ""
     option_help: tuple[tuple[str, str], ...] = ()
     """Declared options and what they mean. Help lists them, in place of those in the usage line."""

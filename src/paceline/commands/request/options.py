@@ -6,7 +6,7 @@ like negative numbers (`-5`, `-INFINITY`) are arguments, and `--` ends the optio
 """
 
 import re
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 
@@ -92,15 +92,10 @@ class ParsedWords:
 
 
 def parse_words(
-    argv: Sequence[str],
-    known: Mapping[str, Takes],
-    *,
-    later: Collection[str] = (),
-    keeps_unknown: bool = False,
+    argv: Sequence[str], known: Mapping[str, Takes], *, keeps_unknown: bool = False
 ) -> ParsedWords:
     """Tell words and options apart; an option may be shortened as long as it is the only such one.
 
-    The options in `later` count for an abbreviation only if it fits no other option.
     Raises UsageError for an unknown option or a missing value. With `keeps_unknown` an option that
     is not known is taken for one without a value, under the name that was typed.
     """
@@ -126,7 +121,7 @@ def parse_words(
             negatives.append(word)
         elif keeps_unknown and _split_option(word)[0] not in known:
             options[_split_option(word)[0]] = ""
-        elif known[name := _full_name(word, known, later)] is Takes.PLACE:
+        elif known[name := _full_name(word, known)] is Takes.PLACE:
             words.append(name)
         else:
             following = argv[position : position + 1]
@@ -187,7 +182,7 @@ def _read_option(
     return 1
 
 
-def _full_name(word: str, known: Mapping[str, Takes], later: Collection[str]) -> str:
+def _full_name(word: str, known: Mapping[str, Takes]) -> str:
     """Return the option that `word` names or begins uniquely. Raises UsageError."""
     given = _split_option(word)[0]
     if not word.startswith("--"):
@@ -197,7 +192,6 @@ def _full_name(word: str, known: Mapping[str, Takes], later: Collection[str]) ->
     if given in known and len(given) > 1:
         return given
     matches = [name for name in known if len(name) > 1 and name.startswith(given)]
-    matches = [name for name in matches if name not in later] or matches
     if len(matches) == 1 and given:
         return matches[0]
     if matches and given:

@@ -21,10 +21,9 @@ from paceline.commands.request.unfenced import (
     may_need_fencing,
 )
 from paceline.commands.request.waiting import wait_limit_ms
-from paceline.model.errors import InvalidRequestError, PacelineError
+from paceline.model.errors import InvalidRequestError, PacelineError, UnreachableError
 from paceline.model.findings import Findings
 from paceline.model.temporary_change import DRY_RUN, Owner, Purpose, TemporaryChange, spelled
-from paceline.ports.cib_store import CibStore
 from paceline.ports.daemon import Daemon
 from paceline.ports.interrupts import Interrupts
 from paceline.ports.waits import Waits
@@ -75,13 +74,12 @@ def check_can_end(ports: ClusterPorts, waits: Waits, change: Temporary, limit_ms
     check_can_finish(ports, waits, steps, subjects, limit_ms=limit_ms)
 
 
-def find_owner(daemon: Daemon, cib: CibStore) -> Owner:
-    """Return this process as the daemon sees it. A daemon of an older release cannot tell."""
+def find_owner(daemon: Daemon) -> Owner:
+    """Return this process as the daemon sees it. Raises UnreachableError."""
     said = daemon.identify()
-    if said.stamp:
-        return Owner(said.node, said.pid, said.stamp)
-    status = cib.read().status
-    return Owner((status.local_node if status else "") or "unknown")
+    if not said.stamp:
+        raise UnreachableError(f"the daemon cannot identify this command: {said.message}")
+    return Owner(said.node, said.pid, said.stamp)
 
 
 def temporarily(
@@ -108,7 +106,7 @@ def temporarily(
         request.findings.keep(report)
     return keeping(
         change,
-        find_owner(ports.daemon, ports.cib),
+        find_owner(ports.daemon),
         Editor(begin=begin, end=edit, interrupts=ports.interrupts, warn=warning_at_once(request)),
         outlasts_block=outlasts_block,
     )

@@ -41,7 +41,6 @@ from paceline.commands.service.preflight import check_nodes
 from paceline.commands.service.preparing import disable_units, prepare_nodes
 from paceline.commands.service.preview import describe_result
 from paceline.commands.service.recipe import Check, Job, Plan, Recipe, addresses_in
-from paceline.commands.service.releases import check_known
 from paceline.commands.service.repeating import (
     UPDATE,
     already_exists,
@@ -110,7 +109,6 @@ def _add(recipe: Recipe, job: Job) -> str:
     request, ports, job = job.request, job.ports, for_adding(recipe, job)
     if not job.is_configured:
         check_needs(job)
-        check_known(recipe, job)
         check_preference(recipe, job)
         check_needs_run(request, ports, job.answers[NEEDS.name].split(","), job.name)
         job = with_interfaces(job, addresses_in(job.answers))
@@ -324,7 +322,6 @@ def _command(recipe: Recipe, *hidden: Recipe) -> Command:
         arguments="[<name>]",
         options=(*declared, *(each for each, _ in common)),
         unlisted_options=tuple(x.name for x in others if not has_options(recipe, (x.name,))),
-        later_options=(*(x for x in (UPDATE, "force") if x not in own), "timer", "without-fencing"),
         help=recipe.help,
         details="All nodes are checked before anything is changed. The command waits until the "
         "service runs, and can be repeated after an interruption. With --update, an option that "

@@ -10,7 +10,7 @@ from paceline.commands.service.recipe import Job
 from paceline.ports.host_calls import HostInspected, InspectHost, Listener
 
 NEIGHBORS_MAX = 32
-"""How many addresses a node is asked about at once. Release 0.6.0 needs 1.2 s for each."""
+"""How many addresses a node is asked about at once."""
 _ADVICE = "Choose another address."
 _parse_own = lru_cache(maxsize=1024)(ip_interface)
 """A node has an address for each service, and each service's examination reads them all."""

@@ -171,7 +171,7 @@ def _with_connections(
 
 
 def _try(hosts: Hosts, node: str, places: tuple[tuple[str, int], ...]) -> Iterator[Handshake]:
-    """A node that is lost meanwhile, or that has release 0.4.0, gives no answers."""
+    """A node that is lost meanwhile gives no answers."""
     with suppress(InvalidRequestError):
         for start in range(0, len(places), ITEMS_MAX):
             wanted = InspectHost(connections=places[start : start + ITEMS_MAX])

@@ -14,7 +14,7 @@ from paceline.commands.service.addresses import find_own_address, is_reached_at
 from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.recipe import Check, Job, Plan
 from paceline.display.services import serving_nodes
-from paceline.model.service.check_settings import PAGE_MISSING, parse_target
+from paceline.model.service.check_settings import parse_target
 from paceline.model.service.observation import Answer, Outcome, Sighting
 from paceline.model.service.readiness import SERVER_SILENT, Setup
 from paceline.model.service.server_answer import points_of
@@ -91,9 +91,4 @@ def _ask(job: Job, node: str, check: Check, address: str) -> Answer:
     url = parts._replace(netloc=place).geturl()
     # The virtual IP selects the site, as it does for clients. An IPv6 address is no valid name.
     name = check.host or (str(parts.hostname) if url.startswith("http") and not is_ipv6 else "")
-    found = job.hosts.inspect((node,), InspectHost(sites=((url, name),)))[node]
-    if found.answers:
-        return found.answers[0]
-    # A node of 0.4.0 gives only the text.
-    problem = next((each for each in found.sites if each not in PAGE_MISSING), "")
-    return Answer(outcome=Outcome.ERROR if problem else Outcome.SHALLOW, text=problem)
+    return job.hosts.inspect((node,), InspectHost(sites=((url, name),)))[node].answers[0]

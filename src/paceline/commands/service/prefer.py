@@ -17,7 +17,7 @@ from paceline.services.preference import preference_commands
 
 
 def _normalize_wait(text: str) -> str:
-    """Record 0 as the shortest wait. Release 0.6.0 would take 0 for the default."""
+    """Record 0 as the shortest wait. `read_preferences` would take 0 for the default."""
     text = without_fraction(text)
     with suppress(ValueError):
         if parse_duration_ms(text) == 0:

@@ -94,7 +94,6 @@ COMMANDS = (
         right=Right.EVERYTHING,
         arguments="<name>",
         options=(HAND_BACK, "dry-run", "yes"),
-        later_options=(HAND_BACK,),
         help="Stop a service and delete its resources. Its data is kept.",
         details="On a terminal it asks first, unless --yes is given. The software stays stopped "
         "and disabled. With --hand-back, its units are enabled and started as they were before "

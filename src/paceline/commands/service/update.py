@@ -79,7 +79,6 @@ from paceline.commands.service.recipe import (
     address_of,
     addresses_in,
 )
-from paceline.commands.service.releases import check_known
 from paceline.commands.service.settings import bans, correct_check, failover, planned_check, record
 from paceline.commands.service.shared_options import (
     has_options,
@@ -121,7 +120,6 @@ def update(request: Request, ports: Ports, *, announces_outage: bool = False) ->
     answers = read_answers(request, all_options(recipe), cluster_names(ports), before.answers)
     job = make_job(request, ports, service.name, answers, is_configured=True)
     _check_needs(job, service)
-    check_known(recipe, job)
     check_preference(recipe, job)
     job = for_updating(recipe, job, before, _changed_options(request))
     had = {each.partition("/")[0] for each in addresses_in(before.answers)}
@@ -394,7 +392,6 @@ def _command(recipes: Iterable[Recipe]) -> Command:
         right=Right.EVERYTHING,
         arguments="<name>",
         options=(*options, *_COMMON),
-        later_options=("clients",),
         help="Change the addresses, port, nodes, check or other options of a service.",
         details="All that depends on the change follows in the same step, such as the checks and "
         "the address that a database's standbys connect to. --more-addresses replaces the list of "

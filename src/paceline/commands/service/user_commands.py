@@ -155,10 +155,7 @@ def find_refused(job: Job, options: Sequence[str]) -> Iterator[Report]:
     programs = {x: program for x in options if (program := _find_program(job, x))}
     wanted = InspectHost(commands=tuple((each.user, each.argv) for each in programs.values()))
     for node, host in job.inspect(wanted).items() if programs else ():
-        if len(host.commands) != len(programs):
-            message = f"{node} runs an older release of Paceline; upgrade it first"
-            yield Report(code="old-release", message=message)
-        for option, why in zip(programs, host.commands, strict=False):
+        for option, why in zip(programs, host.commands, strict=True):
             if why:
                 yield Report(
                     code="command-refused",

@@ -151,7 +151,7 @@ def _prepare(
     for other in under_test(now.configuration, now_ms):
         advice = f"  if that test was interrupted:  pcs stonith test {quote(other)} --cancel"
         raise refusal("test-under-way", f"a fencing test of {other} is in progress", advice=advice)
-    until_ms, owner = now_ms + 2 * wait_ms + FENCE_MS_MAX, find_owner(ports.daemon, ports.cib)
+    until_ms, owner = now_ms + 2 * wait_ms + FENCE_MS_MAX, find_owner(ports.daemon)
     mark(root, name, problem=NOT_OVER, standby_until_ms=until_ms, owner=owner)
     emptied = with_configuration(now, root)
     found = [*objections_to_fencing(now, node), *objections_before(now, emptied, node)]

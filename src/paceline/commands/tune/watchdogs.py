@@ -27,7 +27,6 @@ from paceline.model.corosync.watchdog_times import (
 )
 from paceline.model.errors import InvalidRequestError, refusal
 from paceline.ports.node_calls import (
-    ControlServices,
     Done,
     File,
     FileName,
@@ -35,7 +34,6 @@ from paceline.ports.node_calls import (
     GetFiles,
     NodeRequest,
     PutFiles,
-    ServiceAction,
 )
 from paceline.ports.peers import PeerProblem
 
@@ -67,8 +65,6 @@ def change_times(
             message = f"the watchdog of {node} cannot wait {times.watchdog_s} s"
             raise refusal("watchdog-not-changed", message, advice="  choose a shorter --stop-time")
 
-    for node in () if steps.is_dry_run else watchdogs_s:
-        _check_can_restart(ports, node)
     longest_s = max(times.watchdog_s, *watchdogs_s.values())
     wait_s = max(guard.wait_s, *(fit_wait_s(each, longest_s) for each in (guard.conf, new)))
     if wait_s > guard.wait_s:
@@ -112,19 +108,6 @@ def _change_corosync(
     else:
         change_token(old, with_quorum_of(new, old))
         change_device(new)
-
-
-def _check_can_restart(ports: Ports, node: str) -> None:
-    """Without a service the call does nothing, and release 0.6.0 refuses it."""
-    try:
-        _ask(ports, node, ControlServices(action=ServiceAction.RESTART_IN_PLACE, services=()), Done)
-    except InvalidRequestError as problem:
-        raise refusal(
-            "watchdog-not-changed",
-            f"the daemon on {node} cannot be given a new watchdog timeout: "
-            f"{problem.reports[0].message}",
-            advice="  it must have the same release:  paceline upgrade status",
-        ) from problem
 
 
 def _set_watchdog(ports: Ports, node: str, seconds: int) -> None:

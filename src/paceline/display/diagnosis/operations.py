@@ -85,7 +85,7 @@ def main_failure(failures: Sequence[FailedOperation]) -> FailedOperation:
 
 
 def _lines(failure: FailedOperation) -> tuple[str, ...]:
-    """A file, or a node with an earlier release, has only the exit reason."""
+    """A file has only the exit reason."""
     reason = cleaned(failure.exit_reason)
     is_kept = any(line[:100] in reason or reason in line for line in failure.evidence)
     return failure.evidence if is_kept or not reason else (*failure.evidence, reason)

@@ -24,7 +24,6 @@ from paceline.display.overview.records import (
 )
 from paceline.display.paragraphs import columns as aligned
 from paceline.display.problems import summary_text
-from paceline.model.health.problem import Remedy
 from paceline.model.text.plain_text import one_line
 from paceline.model.values.scores import INFINITY, format_score
 
@@ -92,13 +91,11 @@ def headline_lines(overview: Overview, width: int, now_ms: int) -> list[Line]:
 
 
 def _in_headline(overview: Overview) -> Concern | None:
-    """An older release's headline is a count, and its concerns have no title."""
-    return next((c for c in overview.concerns[:1] if c.title and not c.acknowledged), None)
+    return next((c for c in overview.concerns[:1] if not c.acknowledged), None)
 
 
 def _summary(concern: Concern, now_ms: int) -> str:
-    title = concern.title or concern.what
-    return summary_text(concern.impact, title, concern.down_since_ms, now_ms)
+    return summary_text(concern.impact, concern.title, concern.down_since_ms, now_ms)
 
 
 def overview_lines(
@@ -235,9 +232,8 @@ def _explained(concern: Concern, width: int) -> Iterator[Line]:
         yield from _cut(wrapped(f"    {cause}", width), CAUSE_LINES_MAX)
     for line in concern.evidence[:EVIDENCE_MAX]:
         yield from _cut(wrapped(f"    | {line}", width), 2)
-    older = (Remedy(text="Run", command=concern.command),) if concern.command else ()
-    for number, remedy in enumerate(remedies := concern.remedies or older, start=1):
-        mark = f"{number}. " if len(remedies) > 1 else ""
+    for number, remedy in enumerate(concern.remedies, start=1):
+        mark = f"{number}. " if len(concern.remedies) > 1 else ""
         if remedy.warning:
             yield from wrapped(
                 f"    {mark}DANGER: {remedy.warning.rstrip('.')}.", width, Level.BROKEN

@@ -129,7 +129,7 @@ class HookFault(Struct, frozen=True, kw_only=True):
 
 
 class NodeReport(Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """What one member found on its own host. A member of an earlier release has no report."""
+    """What one member found on its own host."""
 
     node: str
     incarnation: int = 0

@@ -40,7 +40,7 @@ _OTHER_NAMES: Mapping[str, Mapping[str, str]] = {
 
 
 class System(Protocol):
-    """What a node reports about its operating system. Older releases leave both empty."""
+    """What a node reports about its operating system."""
 
     @property
     def family(self) -> str:

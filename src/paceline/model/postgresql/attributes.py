@@ -32,9 +32,6 @@ PERMANENT = (ELECTION, GUARANTEE, REJOINED, ERA, *PERMISSIONS)
 FIRST_START = "first-start"
 """Not an attribute, but the constraint that exists while `service add` starts the first primary."""
 
-STANDBYS, PROBLEM = "standbys", "problem"
-"""Private attributes with parts of the `Report`. Release 0.3.0 reads and writes only these."""
-
 CALL, VOTE = "election-call", "election-vote"
 """Private attributes: a candidate's request for votes, and a node's `Vote`."""
 PRIMARY_POSITION = "primary-position"

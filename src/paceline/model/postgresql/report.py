@@ -4,8 +4,6 @@ The commands show it. The agent reads the other nodes' reports, and its own as i
 ends when the node leaves the cluster. Later releases may add fields; unknown ones are ignored.
 """
 
-import re
-from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum
 
@@ -34,7 +32,6 @@ RECOVERS_TOO_LONG = "PostgreSQL's crash recovery takes too long"
 FAILOVER_REASONS = (HANGS, DISK_STALLS, CANNOT_WRITE, RECOVERS_TOO_LONG)
 """After a monitor with such an exit reason, a restart in place would not help."""
 DEPOSED = "PostgreSQL still runs as a primary, and another node has been elected since"
-_STANDBY = re.compile(r"([^\s,]+),(\w+),(\d{1,20}),(\d{1,20})")
 
 
 class Phase(StrEnum):
@@ -115,7 +112,7 @@ class Report:
     """When it was last found stopped, its data was from a primary that a cluster had elected."""
     faults: tuple[Fault, ...] = ()
     reports_full_disk: bool = False
-    """The agents of release 0.6.0 and before have no fault `DISK_UNWRITABLE`."""
+    """Only the agent of 0.7.0 reads this. With a full disk, it hands over only to such a node."""
     has_tls: bool | None = None
     """Its server requires TLS for replication, or will when it starts. 0.7.0 does not say."""
     pending_restart: tuple[str, ...] = ()
@@ -171,17 +168,3 @@ class Report:
         is_unfit = self.has_fault(NEEDS_REJOIN) or self.disk_fault is not None
         is_unfit |= self.has_fault(NO_REPLAY) and not self.is_paused
         return self.phase is Phase.STANDBY and not is_unfit
-
-
-def format_standbys(standbys: Iterable[Standby]) -> str:
-    """Return the value of the attribute `STANDBYS`."""
-    rows = (f"{x.node},{x.state},{x.lag_bytes},{x.lag_ms}" for x in standbys if x.state)
-    return " ".join(rows) or "none"
-
-
-def parse_standbys(value: str) -> tuple[Standby, ...]:
-    """Return the standbys in the attribute `STANDBYS`."""
-    return tuple(
-        Standby(node=node, state=state, lag_bytes=int(lag_bytes), lag_ms=int(lag_ms))
-        for node, state, lag_bytes, lag_ms in _STANDBY.findall(value)
-    )

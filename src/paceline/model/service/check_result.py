@@ -5,6 +5,7 @@ releases may add fields; unknown ones are ignored.
 """
 
 from collections.abc import Iterable
+from contextlib import suppress
 
 import msgspec
 
@@ -36,12 +37,9 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
     problem: str = ""
     is_local: bool = False
     is_cut_off: bool = False
-    reaches_node: bool = False
-    """A database that fails the check answers at its primary's own address. 0.4.0 acts on it."""
     check: str = ""
     """The name of the check that does worst, which the other fields describe."""
     outcome: Outcome | None = None
-    """A node of 0.4.0 does not say."""
     caveat: str = ""
     """What a check got that passes without reaching the application."""
     doubt: Condition | None = None
@@ -58,12 +56,9 @@ def results_in(attributes: Iterable[tuple[str, str]]) -> list[CheckResult]:
     found = []
     for name, value in attributes:
         if name.startswith(RESULT_PREFIX):
-            try:
-                result = parse_stored(value, CheckResult)
-            except ValueError:
-                continue
-            # A node of 0.3.0 publishes the URL with its secrets.
-            found.append(msgspec.structs.replace(result, url=masked_url(result.url)))
+            with suppress(ValueError):
+                result = parse_stored(value, CheckResult)  # A node of 0.7.0 masks less.
+                found.append(msgspec.structs.replace(result, url=masked_url(result.url)))
     return found
 
 

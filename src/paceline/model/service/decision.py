@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from enum import StrEnum
 
-from msgspec import Struct, json
+from msgspec import Struct
 from msgspec.structs import replace
 
 from paceline.model.values.stored_json import parse_stored
@@ -74,7 +74,7 @@ class Reason(StrEnum):
     TURNED_OFF = "turned-off"
     UNMANAGED = "unmanaged"
     UNOBSERVED = "unobserved"
-    """The active node publishes no observations, and is older or has a database's primary."""
+    """The active node has a database's primary, and publishes no observations."""
     NEEDS_DOWN = "needs-down"
     """A service that it needs is down. That explains a failing server."""
     TOO_EARLY = "too-early"
@@ -95,8 +95,6 @@ class Prospect(StrEnum):
     """Its warm server has just passed the check."""
     READY = "ready"
     """Nothing speaks against it, and only a move can tell."""
-    FAILED_EARLIER = "failed-earlier"
-    """The service has failed there. Only a deciding node of 0.5.0 says this."""
     DOUBTFUL = "doubtful"
     """It is not ready, or it lacked the network when it last reported."""
     UNASKED = "unasked"
@@ -140,22 +138,13 @@ class Decision(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The services that `NEEDS_DOWN` is about; empty with any other reason."""
 
 
-def decision_json(decision: Decision) -> str:
-    """Return a decision as it is published.
-
-    A node cannot read one with a reason that it does not know. So `needs` stands for its reason.
-    """
-    known = replace(decision, reason=Reason.TOO_EARLY) if decision.needs else decision
-    return json.encode(known).decode()
-
-
 def decisions_in(attributes: Iterable[tuple[str, str]]) -> list[Decision]:
     """Return the decisions among a node's attributes. Unreadable ones are left out."""
     found = []
     for name, value in attributes:
         if name.startswith(DECISION_PREFIX):
             with suppress(ValueError):
-                read = parse_stored(value, Decision)
+                read = parse_stored(value, Decision)  # 0.7.0 gives `needs` with another reason.
                 found.append(replace(read, reason=Reason.NEEDS_DOWN) if read.needs else read)
     return found
 

@@ -39,8 +39,6 @@ class Harm(StrEnum):
     OPEN = "open"
     WRITTEN = "written"
     MANY = "many"
-    UNKNOWN = "unknown"
-    """The node runs a release that cannot tell."""
 
 
 class Entry(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False):

@@ -13,9 +13,7 @@ OBSERVATION_PREFIX = "paceline-observed-"
 AT_SERVICE = ""
 """The place of a request that goes to the check's own URL."""
 LAST_RIGHT = "(patiently)"
-"""The `place` of the last right answer, early or late, before a check's latest failure.
-
-A node of 0.5.0 publishes a request with a long timeout under this name, which may have failed."""
+"""The `place` of the last right answer, early or late, before a check's latest failure."""
 CROWD = 10
 """With this many requests in progress or queued, load may be the cause of a failing check."""
 
@@ -133,8 +131,6 @@ class NewClient(Struct, frozen=True, kw_only=True):
 class Traffic(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What the kernel knows of a server's connections."""
 
-    awaited_age_ms: int | None = None
-    """The age of this node's `LAST_RIGHT`. By this, a deciding node of 0.5.0 knows a full queue."""
     new_clients: tuple[NewClient, ...] = ()
     working: int = 0
     """Requests that the server has read and not yet answered."""

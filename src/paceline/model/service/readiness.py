@@ -111,7 +111,7 @@ class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
     unchecked: str = ""
     setup: Setup | None = None
     firewall: tuple[tuple[int, Firewall], ...] = ()
-    """By port, in the output of `service verify`. What 0.4.0 publishes here is ignored."""
+    """By port, in the output of `service verify`."""
     has_default_route: bool | None = None
     """For the IP version of the service's address; None without one, or with a Route resource."""
     failed: str = ""
@@ -133,7 +133,7 @@ class Readiness(Struct, frozen=True, kw_only=True, omit_defaults=True):
     connections: tuple[Connection, ...] = ()
     """From this node to the others."""
     seen: tuple[int, ...] | None = None
-    """A checksum of each difference from other nodes that this examination saw. None from 0.4.0."""
+    """A checksum of each difference from other nodes that this examination saw (`with_seen`)."""
     files: FileState | None = None
     """Those that `service sync` copies. None if there are none, or while a sync changes them."""
     unit_timeouts: tuple[UnitTimeout, ...] = ()

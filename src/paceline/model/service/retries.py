@@ -45,7 +45,7 @@ class Streak(NamedTuple):
 def read_streak(text: str) -> Streak:
     """Return the streak in an attribute's value.
 
-    A node with an older release keeps none. It gets the longest pause, as its pause cannot grow.
+    A node that has none gets the longest pause.
     """
     numbers = text.split()
     if len(numbers) != len(Streak._fields) or not all(map(str.isdecimal, numbers)):

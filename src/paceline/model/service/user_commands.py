@@ -19,8 +19,6 @@ CHECK_USER, CHECK_INTERVAL, CHECK_TIMEOUT = "check-user", "check-interval", "che
 HOOK_TIMEOUT = "hook-timeout"
 KINDS = (ADDRESS_KIND, "unit", "web")
 """The kind of another package may have options of these names, with its own meaning."""
-LEVEL_MIN = 7
-"""The feature level from which all members know the kinds and options that came after 0.5.0."""
 UNPRIVILEGED_USER = "nobody"
 HOOK_TIMEOUT_MS = 60_000
 TEST_TIMEOUT_MS = 20_000

@@ -43,7 +43,7 @@ def parse_duration_ms(text: str) -> int:
 
 
 def without_fraction(text: str) -> str:
-    """Return `1.5s` as `1500ms`, which all releases can read. Other text stays as it is."""
+    """Return `1.5s` as `1500ms`, which `parse_duration_ms` reads. Other text stays as it is."""
     found = _DECIMAL.fullmatch(text)
     if not found or found[3].lower() not in _UNITS_MS:
         return text

@@ -17,7 +17,7 @@ class View:
     `attributes` are permanent, and `posted` are the transient ones of the nodes that are online,
     both by node and name. `is_settled` means that the configuration is durable, and that every
     absent node is known to be off. `barred` and `is_vote_needed` are as for `Succession`. The
-    `era` grows when a configuration may have replaced a newer one; an older daemon does not say it.
+    `era` grows when a configuration may have replaced a newer one.
     """
 
     attributes: dict[tuple[str, str], str]
@@ -29,7 +29,7 @@ class View:
     is_managed: bool
     barred: frozenset[str]
     is_vote_needed: bool
-    era: int | None
+    era: int
     is_being_added: bool
 
 

@@ -46,7 +46,6 @@ class Reporter:
         *,
         is_local: bool,
         is_cut_off: bool,
-        reaches_node: bool,
         now_ms: int,
     ) -> CheckResult | None:
         """Return the result of the check that does worst; None before the first one is known."""
@@ -77,7 +76,6 @@ class Reporter:
             doubt=doubt,
             is_local=is_local,
             is_cut_off=is_cut_off,
-            reaches_node=reaches_node and bool(failing),
         )
         return self._last
 

@@ -30,11 +30,6 @@ def standby_marks(memory: Memory, evidence: Evidence, now_ms: int) -> dict[str, 
     """Return each member's mark while the service is to stay. The active node has none."""
     marks = {node: _mark_of(memory, evidence, node, now_ms) for node in evidence.standbys}
     marks |= dict.fromkeys(_avoided_for_files(evidence, marks), Mark.NOT_READY)
-    holder = evidence.holder
-    if evidence.is_older_release(holder) and evidence.standing.marks[holder]:
-        # It has decided by itself to give the service away.
-        usable = [node for node, mark in marks.items() if mark not in NETWORK_MARKS]
-        marks |= dict.fromkeys(usable if all(marks.values()) else (), "")
     return dict.fromkeys(evidence.standing.marks, "") | marks
 
 

@@ -217,11 +217,10 @@ def _find_veto(evidence: Evidence, source: str) -> Reason | None:
         return Reason.TURNED_OFF
     if not evidence.is_managed:
         return Reason.UNMANAGED
-    if not source or source in evidence.observations:
-        return None
-    # The standbys alone can move a plain service, unless its node decides by itself.
-    needs_source = evidence.standing.database or evidence.is_older_release(source)
-    return Reason.UNOBSERVED if needs_source else None
+    # The standbys alone can move a plain service.
+    if evidence.standing.database and source and source not in evidence.observations:
+        return Reason.UNOBSERVED
+    return None
 
 
 def _weigh(

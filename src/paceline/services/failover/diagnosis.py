@@ -14,7 +14,6 @@ from paceline.model.service.check_settings import DEADLINE_MS, ServiceCheck
 from paceline.model.service.decision import TROUBLES, Condition
 from paceline.model.service.observation import LAST_RIGHT, Link, Outcome, Sighting, Streak, Traffic
 from paceline.services.failover.evidence import TRANSIT_MS, Evidence, overlap
-from paceline.services.older_nodes import passes_on_older_node
 
 NEW_CLIENT_MS = 15_000
 """For this long, a client that has connected shows that the port is open."""
@@ -107,8 +106,7 @@ def diagnose_check(evidence: Evidence, check: ServiceCheck) -> Finding:
     if not able and own and not (own.outcome.passes and (standbys or is_awaited)):
         able = {evidence.holder: own}
     if not evidence.standing.is_up or not (able or standbys):
-        is_serving = evidence.standing.is_up and passes_on_older_node(evidence.standing)
-        return Finding(condition=Condition.SERVING if is_serving else Condition.UNCONFIRMED)
+        return Finding(condition=Condition.UNCONFIRMED)
     outcomes = {each.outcome for each in able.values()}
     if any(each.passes for each in outcomes):
         return Finding(condition=Condition.SERVING)
@@ -161,7 +159,7 @@ def _explain_failure(
         is_frozen=condition is Condition.HUNG and _accepts_nothing(evidence.traffic),
         may_be_standby=is_unverified,
     )
-    if condition is Condition.BLOCKED and address and standby not in (holder, *evidence.older):
+    if condition is Condition.BLOCKED and address and standby != holder:
         return _confirm_block(finding, evidence.link(standby, address))
     return finding
 
@@ -169,7 +167,7 @@ def _explain_failure(
 def _last_right_ms(evidence: Evidence, seen: Sighting, nodes: Iterable[str]) -> int:
     """Return when one of these nodes last got a right answer, or else when the failure began."""
     found = (evidence.find_sighting(node, seen.check, LAST_RIGHT) for node in nodes)
-    times_ms = (each.streak.ended_ms for each in found if each and each.outcome.passes)
+    times_ms = (each.streak.ended_ms for each in found if each)
     return max(times_ms, default=seen.streak.first_ms)
 
 

@@ -28,8 +28,6 @@ class Evidence:
     watched: Watched
     standing: Standing
     observations: Mapping[str, Observation]
-    older: Mapping[str, tuple[Sighting, ...]]
-    """What the nodes of 0.4.0 report."""
     is_managed: bool = True
 
     @cached_property
@@ -48,10 +46,6 @@ class Evidence:
         seen = self.observations.get(self.holder)
         return seen.traffic if seen else None
 
-    def is_older_release(self, node: str) -> bool:
-        """Say whether a node runs checks and publishes no observation. It sets its own mark."""
-        return node in self.standing.published and node not in self.observations
-
     def has_ever_passed(self, check: str) -> bool:
         """Say whether any node remembers that a check has passed."""
         return any(check in each.passes.passed for each in self.observations.values())
@@ -59,10 +53,9 @@ class Evidence:
     def find_sighting(self, node: str, check: str, place: str = AT_SERVICE) -> Sighting | None:
         """Return what a node has seen. What it saw of the service on another node is left out."""
         seen = self.observations.get(node)
-        if seen is not None and place in (AT_SERVICE, LAST_RIGHT) and seen.holder != self.holder:
+        if seen is None or (place in (AT_SERVICE, LAST_RIGHT) and seen.holder != self.holder):
             return None
-        known = seen.sightings if seen else self.older.get(node, ())
-        return next((x for x in known if (x.check, x.place) == (check, place)), None)
+        return next((x for x in seen.sightings if (x.check, x.place) == (check, place)), None)
 
     def find_command_run(self, node: str) -> Sighting | None:
         """Return what the check command says on a node; None if it does not run there."""

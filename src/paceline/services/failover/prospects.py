@@ -12,7 +12,7 @@ from paceline.model.service.readiness import (
 )
 from paceline.services.failover.diagnosis import Finding
 from paceline.services.failover.evidence import Evidence, overlap
-from paceline.services.failover.marks import NETWORK_MARKS, Mark
+from paceline.services.failover.marks import NETWORK_MARKS
 
 ANSWER_MS_MAX = 4_000
 """How old a standby's answer may be when the service is sent there."""
@@ -26,8 +26,6 @@ def assess(evidence: Evidence, finding: Finding, node: str, now_ms: int) -> Pros
     """Return a standby's prospect."""
     if not _has_network(evidence, finding, node, now_ms):
         return Prospect.NO_NETWORK
-    if evidence.is_older_release(node) and evidence.standing.marks[node] == Mark.FAILED:
-        return Prospect.FAILS
     if evidence.fails_command(node):
         return Prospect.DOUBTFUL if _is_dead(finding) else Prospect.FAILS
     prospect = _ask_warm(evidence, finding, node, now_ms)

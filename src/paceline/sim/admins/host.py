@@ -6,10 +6,12 @@ from typing import Any, cast
 
 from paceline.model.corosync.corosync_conf import ClusterConf, ConfNode, build_corosync_conf
 from paceline.model.corosync.missing_vote import NoVote
+from paceline.model.errors import refusal
 from paceline.model.identifiers import RequestId
 from paceline.model.values.agent_name import AgentName
 from paceline.ports.checkpoints import Checkpoint
 from paceline.ports.cib_store import CibSnapshot, PushOutcome
+from paceline.ports.file_calls import Examine, FilesHandled, HandleFiles
 from paceline.ports.host_calls import HostInspected, InspectHost, UnitState
 from paceline.ports.node import Node
 from paceline.ports.node_calls import (
@@ -45,6 +47,16 @@ PARAMETERS = (
     "key", "ip", "state", "device", "directory", "action", "plug", "home", "server", "vgname",
     "vg_access_mode", "tag",
 )  # fmt: skip
+
+
+class NoServiceFiles:
+    """A node without a file system. An examination finds no files, and all else is refused."""
+
+    def handle(self, call: HandleFiles) -> FilesHandled:
+        """Do what is asked. Raises InvalidRequestError."""
+        if not isinstance(call.request, Examine):
+            raise refusal("no-files", "this host has no files of services")
+        return FilesHandled()
 
 
 class Host:
@@ -84,6 +96,7 @@ class Host:
             past=absent,
             read_logs=absent,
             open_setup=absent,
+            open_service_files=NoServiceFiles,
             system=cast(Any, _BareSystem()),
         )
 

@@ -7,7 +7,6 @@ from paceline.commands.request.questions import ask_yes_no, is_in_dialogue
 from paceline.commands.request.snapshots import status_of
 from paceline.commands.service.lookup import read_configured
 from paceline.commands.service.recipe import Job, Option, OptionType, Plan, Recipe
-from paceline.commands.service.releases import check_upgraded
 from paceline.commands.service.sync.declared import declare
 from paceline.commands.service.sync.site import FileNodes
 from paceline.display.service_files import left_out_of, left_out_text
@@ -32,8 +31,6 @@ def is_turned_off(job: Job) -> bool:
     service = read_services(read_configured(job)).get(job.name)
     if service and service.is_of_plugin:  # Its option of that name has another meaning.
         return False
-    if job.request.value(SYNC_FILES.name) == "no":
-        check_upgraded(job, f"--{SYNC_FILES.name}=no")
     return job.answers[SYNC_FILES.name] == "no"
 
 
@@ -54,7 +51,7 @@ def agree_on_files(recipe: Recipe, job: Job, plan: Plan) -> Plan:
     preview = Preview(declared=declare(job, plan.resources[0], plan.synced))
     nodes = FileNodes(job.ports.open_peers(), job.name)
     answers, failures = nodes.ask_each(dict.fromkeys(job.nodes, preview))
-    if failures:  # A node of an older release would not obey the answer.
+    if failures:  # The list would be incomplete.
         return plan
     states = [each.state for each in answers.values() if each.state]
     left_out = left_out_of(states)

@@ -23,7 +23,6 @@ from paceline.commands.service.sync.command import absolute_paths, local_node
 from paceline.commands.service.sync.configured import open_site
 from paceline.commands.service.sync.consent import get_consent
 from paceline.commands.service.sync.lines import name_lines, plan_lines
-from paceline.commands.service.sync.older_nodes import judge_plan
 from paceline.commands.service.sync.shared import observe_one
 from paceline.commands.service.sync.site import FileNodes
 from paceline.display.dates import date_text
@@ -164,11 +163,9 @@ def restore(request: Request, ports: Ports) -> Outcome:
         is_active=node in site.active,
     )
     done = site.nodes.ask(node, wanted)
-    planned = done.planned if done.has_protection else judge_plan(site, node, done.planned, ())
-    consent = planned.harm_code if get_consent(request, {node: planned}) else ""
+    consent = done.planned.harm_code if get_consent(request, {node: done.planned}) else ""
     if not is_dry_run:
-        if done.has_protection:
-            observe_one(site, node, planned)
+        observe_one(site, node, done.planned)
         wanted = msgspec.structs.replace(wanted, is_dry_run=False, consent=consent)
         done = site.nodes.ask(node, wanted)
     if done.failure:

@@ -12,7 +12,6 @@ _HARM = {
     Harm.OPEN: "files that a program has open for writing",
     Harm.WRITTEN: "databases, or unsynced files that the application can write",
     Harm.MANY: "all files of a folder, or unsynced ones in a large part of it",
-    Harm.UNKNOWN: "files that may be in use (its older release cannot tell)",
 }
 
 

@@ -13,7 +13,7 @@ from paceline.ports.file_calls import FindPackages
 def find_package_conflicts(
     nodes: FileNodes, prepared: Prepared, only: tuple[bytes, ...]
 ) -> Iterator[Report]:
-    """Yield an error for each such package and node. Releases up to 0.6.0 do not answer."""
+    """Yield an error for each such package and node."""
     source = prepared.source
     requests = {
         node: FindPackages(plan=each.planned.id, only=only, is_source=node == source)

@@ -35,9 +35,8 @@ def observe_all(
 ) -> Observed:
     """Observe for the plans of a sync."""
     mounts = _touched(scans.values(), [each.planned for each in plans.values()])
-    nodes = [node for node in plans if scans[node].has_protection]
     missing = {mount for each in scans.values() for mount in each.missing_mounts}
-    return _observe(site, nodes, mounts, missing if len(nodes) == len(site.online) else None)
+    return _observe(site, plans, mounts, missing if len(plans) == len(site.online) else None)
 
 
 def observe_one(site: Site, node: str, planned: Planned) -> bool:

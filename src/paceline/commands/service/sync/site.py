@@ -3,7 +3,7 @@
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 
-from paceline.commands.peers.hosts import report_call_problem
+from paceline.commands.peers.trouble import report_problem
 from paceline.model.errors import InvalidRequestError
 from paceline.model.reports import Report
 from paceline.model.service.file_state import Generation
@@ -45,7 +45,7 @@ class FileNodes:
             calls, FilesHandled, wait_ms_max=CALL_MS_MAX, meanwhile=meanwhile
         ):
             if isinstance(answer, PeerProblem):
-                failures[node] = report_call_problem(node, answer)
+                failures[node] = report_problem(node, answer)
             else:
                 answers[node] = answer
         return answers, failures

@@ -15,7 +15,6 @@ from dataclasses import dataclass, field
 from msgspec.structs import replace
 
 from paceline.commands.service.sync.lines import SHARED, omissions
-from paceline.commands.service.sync.older_nodes import judge_plan
 from paceline.commands.service.sync.shared import observe_all, observe_one
 from paceline.commands.service.sync.site import Site
 from paceline.commands.service.sync.transfer import CONTENT_MISSING, send_contents, send_manifest
@@ -41,7 +40,7 @@ from paceline.services.files.unsynced_parts import parts_of
 
 SCANS_MAX = 10_000
 """Each reads for five seconds."""
-_REFUSING = ("old-release", "no-user", OVERTAKEN)
+_REFUSING = ("no-user", OVERTAKEN)
 """These stop a sync before it changes anything. After other errors it goes on without that node."""
 
 
@@ -90,9 +89,6 @@ def prepare(
         prepared = _plan(site, source, choice, scans, failures, watches=watches)
     for node, plan in prepared.plans.items():
         _show_omitted(site, node, plan.planned, observed.shared[source])
-        if not scans[node].has_protection:
-            judged = judge_plan(site, node, plan.planned, observed.shared[node])
-            prepared.plans[node] = replace(plan, planned=judged)
     return prepared
 
 
@@ -186,7 +182,7 @@ def carry_out(site: Site, prepared: Prepared) -> dict[str, Report]:
         if failure := answers[node].failure:
             raise _undo(site, prepared, applied, _rejection(node, failure))
         applied[node] = plan_ids[node]
-        _show_applied(site, node, prepared.plans[node].planned, answers[node])
+        _show_applied(site, node, answers[node])
     if not applied:
         raise InvalidRequestError(*failures.values())
     if not site.record(prepared.generation):
@@ -217,9 +213,6 @@ def catch_up(site: Site, node: str) -> Planned | None:
         return None
     others = sorted((x for x in site.online if x != node), key=lambda x: x != current.source)
     send_manifest(site, current, (*others, node), node)
-    if not scan.has_protection:
-        message = f"{node} runs an older release of Paceline; wait until it has caught up by itself"
-        raise refusal("old-release", message)
     request = Prepare(
         generation=current,
         excludes=site.declared.excludes,
@@ -239,7 +232,7 @@ def catch_up(site: Site, node: str) -> Planned | None:
     if done.failure:
         raise InvalidRequestError(_rejection(node, done.failure))
     _show_omitted(site, node, plan.planned)
-    _show_applied(site, node, plan.planned, done)
+    _show_applied(site, node, done)
     answers, _ = site.nodes.ask_each(dict.fromkeys(site.online, Adopt(generation=current)))
     is_everywhere = not any(is_behind(each.generation, current) for each in answers.values())
     if is_everywhere and not site.away and len(answers) == len(site.online):
@@ -326,9 +319,9 @@ def _show_omitted(site: Site, node: str, planned: Planned, shared: Collection[by
         (site.warn if code == SHARED and has_arrived else site.omit)(code, message)
 
 
-def _show_applied(site: Site, node: str, planned: Planned, done: FilesHandled) -> None:
+def _show_applied(site: Site, node: str, done: FilesHandled) -> None:
     _show_omitted(site, node, done.planned)
-    count = (done.planned if done.planned.id else planned).step_count  # 0.5.0 does not say.
+    count = done.planned.step_count
     said = [f"changed {count:,} {'file' if count == 1 else 'files'}"] * bool(count)
     if said := said + ["reloaded the server"] * done.is_reloaded:
         site.progress(f"{node}: {', and '.join(said)}")

@@ -53,8 +53,7 @@ def examine_files(
         )
         return FileState(error=f"{why}; 'paceline service verify {job.name}' waits longer"), []
     if failures:
-        is_older = failures[node].code == "old-release"
-        return None if is_older else FileState(error=failures[node].message), []
+        return FileState(error=failures[node].message), []
     if (found := answers[node]).state is None:
         return None, []
     current = read_generations(read_configured(job).options).get(job.name)
@@ -179,7 +178,7 @@ def _compare(
 def _assess(
     nodes: FileNodes, node: str, difference: Difference, steps: Sequence[Step], usage: Usage
 ) -> Difference:
-    """Add what the advice depends on. A node with 0.5.0 does not answer, and is not harmless."""
+    """Add what the advice depends on. A node that does not answer is not harmless."""
     if not steps:
         return difference
     forth = tuple(steps[:: (len(steps) - 1) // ASSESSED_MAX + 1])

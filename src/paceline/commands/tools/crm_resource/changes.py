@@ -348,7 +348,7 @@ def restart(given: Given, ports: ToolPorts) -> Answer:
         check_can_end(ports, ports.waits, stop, limit_ms)
     except InvalidRequestError as error:  # The exit status is that of the wait that it replaces.
         raise failed(EXIT_TIMEOUT, f"{error}\n{error.reports[0].advice}") from error
-    with keeping(stop, find_owner(ports.daemon, ports.cib), editor):
+    with keeping(stop, find_owner(ports.daemon), editor):
         has_stopped = _settle(
             ports, limit_ms, [wanted], lambda: not _is_running(wanted, node, ports)
         )

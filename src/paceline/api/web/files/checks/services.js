@@ -243,7 +243,7 @@ const checkSetting = ({ name, kind, check }) =>
 function factsOf(service) {
   const { kind, check, checks, notes, resources, options } = service;
   const level = levelOf(service);
-  const failover = live.overview?.failovers?.find((each) => each.service === service.name);
+  const failover = live.overview?.failovers.find((each) => each.service === service.name);
   const given = Object.entries(options).map(([name, value]) => `${name}=${value}`);
   /** @type {(term: string, ...value: Child[]) => Child} */
   const fact = (term, ...value) => [make("dt", term), make("dd", value)];

@@ -82,7 +82,7 @@
  * @property {Column[]} columns
  * @property {Item[]} inactive
  * @property {Happening[]} happenings
- * @property {{service: string, level: Level, text: string, caveat?: string}[]} [failovers] An older node sends none.
+ * @property {{service: string, level: Level, text: string, caveat?: string}[]} failovers
  * @property {ServiceRow[]} [services]
  * @property {string[]} [failover_warnings]
  * @property {string[]} [caveats]

@@ -127,8 +127,7 @@ def _find_obstacle(database: Database, view: StatusView, node: str) -> str:
             return f"it is banned; to end that, run 'pcs constraint delete {ban.constraint}'"
     if report := database.reports.get(node):
         is_empty = report.phase is Phase.STOPPED and not (report.timeline or report.has_database)
-        has_reported = bool(report.since_s)  # The agent of release 0.3.0 reports no data.
-        if report.phase in _WITHOUT_DATA or (is_empty and has_reported and database.election):
+        if report.phase in _WITHOUT_DATA or (is_empty and database.election):
             return "it has no usable copy of the database"
     return ""
 

@@ -31,8 +31,7 @@ from paceline.commands.service.builtin.postgresql.timeouts import (
 )
 from paceline.commands.service.builtin.postgresql.tuning import (
     as_json,
-    check_agents_know,
-    check_release,
+    check_agents_can_close,
     prepare_reload,
     restart,
 )
@@ -85,14 +84,14 @@ def plan(job: Job) -> Plan:
     """Check the nodes, and return the resources and constraints."""
     if not job.is_configured:
         _check_cluster(job)
-        _check_later_options(job)
     present = _without_offline_nodes(job)
     found = survey(present)
     job = job.on(*job.members)
     job, port = narrow_job(job, job.name, {**job.answers, "port": found.port}), found.port
     if not job.is_configured:
         check_selinux(job, found, job.nodes)
-        check_agents_know(job, ["closed"] * bool(found.closed), "a way to keep clients out")
+        if found.closed:
+            check_agents_can_close(job)
     planned = Plan(
         parts=_parts(job, found),
         check=Check(endpoint(job, "postgresql", port)),
@@ -206,21 +205,12 @@ def _check_mode(job: Job) -> None:
     _lag_bytes(job)
 
 
-def _check_later_options(job: Job) -> None:
-    """The agents of release 0.5.0 and before would ignore these."""
-    names = ("locale", *(each.name for each in TIMEOUT_OPTIONS))
-    check_agents_know(job, [name for name in names if job.answers[name]])
-
-
 def _adjust(job: Job, found: Survey) -> list[Words]:
     """Check an update against the running database, and return the commands for other nodes."""
     database, given = read_replication(job).database, job.request.has
     policy, nodes = database.policy, job.nodes if given("nodes") else database.policy.nodes
     if given("mode") or given("max-lag") or given("nodes"):
         _check_mode(job.on(*nodes))
-        check_release(job, database)
-    if given("nodes") or any(given(each.name) for each in TIMEOUT_OPTIONS):
-        _check_later_options(job.on(*nodes))
     added = [node for node in nodes if node not in policy.nodes]
     check_selinux(job, found, added)
     for node in added:

@@ -9,19 +9,15 @@ from paceline.commands.request.snapshots import cluster_of
 from paceline.commands.request.waiting import wait_for_resources
 from paceline.commands.service.builtin.postgresql.timeouts import timeouts_in, timeouts_text
 from paceline.commands.service.recipe import Details, Job
-from paceline.commands.tools.contract import pairs_of_json
 from paceline.display.databases import CUT_OFF_LOSS, activity_text, loss_text, split_brain_text
 from paceline.model.errors import refusal
-from paceline.model.postgresql.attributes import MAY_BEGIN, PERMANENT, PROBLEM, REJOINED, STANDBYS
+from paceline.model.postgresql.attributes import MAY_BEGIN, PERMANENT, REJOINED
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.own_settings import parse_rules, parse_settings
 from paceline.model.postgresql.report import (
     AT_WORK,
     NO_DATABASE,
-    Fault,
     Phase,
-    Report,
-    parse_standbys,
 )
 from paceline.model.values.json import Json
 from paceline.services.databases import Database, node_values, read_databases
@@ -79,31 +75,13 @@ def read_replication(job: Job) -> Replication:
     if not found:
         raise refusal("no-database", f"'{job.name}' is not a resource of the PostgreSQL agent")
     online = {each.name for each in cluster.status.nodes if each.is_online}
-    database = _with_older_reports(job, found[0])
+    database = found[0]
     rejoins = node_values(cluster.configuration, f"{job.name}-{REJOINED}")
     members = {
         node: replace(_member(database, node, node in online), last_rejoin=rejoins.get(node, ""))
         for node in database.policy.nodes
     }
     return Replication(database=database, members=members)
-
-
-def _with_older_reports(job: Job, database: Database) -> Database:
-    """Add what the nodes of release 0.3.0 have published, during a rolling upgrade."""
-    reports = dict(database.reports)
-    older = database.running - reports.keys()
-    for node in job.ports.daemon.state("status", with_private=True).nodes if older else ():
-        name, values = str(node["name"]), pairs_of_json(node.get("attributes"))
-        problem = values.get(f"{job.name}-{PROBLEM}", "none")
-        if name in older:
-            reports[name] = Report(
-                resource=job.name,
-                node=name,
-                faults=(Fault(code="older", text=problem),) * (problem != "none"),
-                standbys=parse_standbys(values.get(f"{job.name}-{STANDBYS}", "")),
-                standbys_per_commit=database.standbys_per_commit,
-            )
-    return replace(database, reports=reports)
 
 
 def _member(database: Database, node: str, is_online: bool) -> Member:
@@ -123,7 +101,6 @@ def _member(database: Database, node: str, is_online: bool) -> Member:
         return member
     if report is not None and report.phase in AT_WORK:
         return replace(member, role="standby", state=report.phase, activity=activity_text(report))
-    # A primary of release 0.3.0 also reports a standby that has diverged, in the state "startup".
     if row.state not in ("", "startup"):
         return replace(
             member, role="standby", state=row.state, lag_bytes=row.lag_bytes, lag_ms=row.lag_ms

@@ -158,7 +158,7 @@ def _rebuild(job: Job, before: Member, permission: str) -> None:
         return
     # A start that has begun does not see the permission.
     wait_for_resources(job.request, job.ports, START_WAIT_MS, [clone], lambda _: True)
-    # The agent stops a working standby only if the copy has room. Older agents need the restart.
+    # The agent stops a working standby only if the copy has room.
     what = f"Checking the free disk space on {node}."
     if not (is_left_to_agent and wait_for(job, what, MONITOR_WAIT_MS, has_begun)):
         _restart(job, node)

@@ -32,7 +32,6 @@ from paceline.model.postgresql.own_settings import (
     turns_tls_off,
 )
 from paceline.model.rights import Right
-from paceline.model.secrecy.secret_names import secret_values
 from paceline.model.temporary_change import Purpose
 from paceline.ports.host_calls import HostChanged, RunProgram
 from paceline.services.databases import Database, would_restart
@@ -105,7 +104,6 @@ def _check(job: Job, database: Database, values: Mapping[str, str]) -> None:
         raise refusal(
             "not-running", f"only a running {job.name} can check new values", advice=advice
         )
-    check_release(job, database)
     for node in sorted(database.running):
         job.request.progress(f"Checking the new values on {node}.")
         done = _validate(job, node, values)
@@ -120,40 +118,17 @@ def _validate(job: Job, node: str, values: Mapping[str, str]) -> HostChanged:
     words = ("crm_resource", "--validate", "--resource", job.name)
     variables = tuple((f"OCF_RESKEY_{name}", value) for name, value in values.items())
     options = (f"--env-option={name}" for name in values)
-    done = job.hosts.query(node, RunProgram(argv=(*words, *options), variables=variables))
-    if not done.status or "--env-option" not in done.err:  # 0.4.0 does not know the option.
-        return done
-    if any(secret_values(values.items())):
-        raise refusal(
-            "old-release",
-            f"{node} has an older release, which would show a password of these values in its "
-            "process list; upgrade it first. Nothing was changed",
-        )
-    options = (f"--option={name}={value}" for name, value in values.items())
-    return job.hosts.query(node, RunProgram(argv=(*words, *options)))
+    return job.hosts.query(node, RunProgram(argv=(*words, *options), variables=variables))
 
 
-def check_release(job: Job, database: Database) -> None:
-    """Raise InvalidRequestError if a node's agent would not know the new parameters."""
-    if older := database.with_older_agent:
-        raise refusal(
-            "old-release",
-            f"the agent on {', '.join(older)} is of an older release, or has not reported yet",
-            advice=f"  To see the nodes' releases: {job.request.program} upgrade status",
-        )
-
-
-def check_agents_know(job: Job, options: Sequence[str], purpose: str = "") -> None:
-    """Report each node whose agent lacks the parameter for one of these options, or a `purpose`."""
-    for node in job.nodes if options else ():
-        text = job.hosts.query(
-            node, RunProgram(argv=("crm_resource", "--show-metadata", AGENT))
-        ).out
-        if unknown := [f"--{x}" for x in options if f'name="{x.replace("-", "_")}"' not in text]:
+def check_agents_can_close(job: Job) -> None:
+    """Report each node with the agent of 0.7.0, which would ignore the parameter `closed`."""
+    metadata = RunProgram(argv=("crm_resource", "--show-metadata", AGENT))
+    for node in job.nodes:
+        if 'name="closed"' not in job.hosts.query(node, metadata).out:
             job.error(
                 "old-release",
-                f"the agent on {node} is of an older release, which lacks "
-                + (purpose or ", ".join(unknown)),
+                f"the agent on {node} is of an older release, which cannot keep clients out",
                 f"To see the nodes' releases: {job.request.program} upgrade status",
             )
 

@@ -22,8 +22,6 @@ CANDIDATES_MAX = 6
 """With its redirects, each costs a few requests, and a server may limit their rate."""
 NAMES_MAX = 2
 """Of one site. The others are mostly aliases."""
-_NOT_ASKED = Answer(outcome=Outcome.CHECKER)
-"""By a node that is older than 0.4.0."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -148,10 +146,7 @@ def _ask_all(
 def _ask(job: Job, node: str, address: str, candidate: _Candidate) -> Answer:
     host = f"[{address}]" if ":" in address else address
     site = f"{candidate.scheme}://{host}:{candidate.port}/", candidate.name
-    found = job.hosts.inspect((node,), InspectHost(sites=(site,)))[node]
-    # A node of 0.4.0 says only what is wrong.
-    older = (Answer(outcome=Outcome.ERROR if x else Outcome.SERVED, text=x) for x in found.sites)
-    return next(iter(found.answers or older), _NOT_ASKED)
+    return job.hosts.inspect((node,), InspectHost(sites=(site,)))[node].answers[0]
 
 
 def _has_status(answer: Answer) -> bool:
@@ -176,7 +171,7 @@ def _as_check(job: Job, ask: _Ask, proof: _Proof, candidate: _Candidate, answer:
     if proof is _Proof.PORT_ONLY:
         return Check(endpoint(job, "tcp", candidate.port))
     if answer.outcome is Outcome.SERVED and answer.destination and not job.answers["port"]:
-        # That saves a request each time, and a node of 0.4.0 follows no redirect.
+        # That saves a request each time.
         to = parse_target(answer.destination)
         name = "" if ":" in to.host or to.host.replace(".", "").isdigit() else to.host
         direct = _Candidate(port=to.port, is_tls=to.scheme == "https", name=name)

@@ -82,6 +82,7 @@ _DROP_IN = "/etc/systemd/system/{}.service.d/00-paceline.conf"
 """Later names win, such as the override.conf of `systemctl edit`."""
 _OLD_DROP_IN = "/etc/systemd/system/{}.service.d/paceline.conf"
 _MOVED = "# Replaced by 00-paceline.conf. Nodes of Paceline 0.4.0 expect this file to exist.\n"
+"""Nodes have this text on disk, and compare it with each other's."""
 _QUICK_STOP = """\
 # Written by 'paceline service add web'. A failover waits until a hung server has been killed.
 [Service]
@@ -249,7 +250,7 @@ def _examine(
         check_apache_files(job, node, files)
     check_keys_and_addresses(job, node, files)
     unit = read_unit(job, node, layout.unit) if job.answers["run-as"] == "unit" else {}
-    if unit.get(_DROP_IN.format(layout.unit)) == _QUICK_STOP:  # Compare it as 0.4.0 names it.
+    if unit.get(_DROP_IN.format(layout.unit)) == _QUICK_STOP:  # A node may have either name.
         quick_stop, old = unit.pop(_DROP_IN.format(layout.unit)), _OLD_DROP_IN.format(layout.unit)
         unit[old] = quick_stop + unit.get(old, "")
     setup = read_setup(
