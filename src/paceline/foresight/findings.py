@@ -7,7 +7,6 @@ from paceline.cib.options.set_conflicts import find_set_conflicts
 from paceline.cib.parse.document import has_watchdog_option, read_configuration, read_status
 from paceline.cib.tree import Element
 from paceline.foresight.invalid_values import find_invalid_values
-from paceline.model.plan import Finding
 from paceline.model.reports import Report, Severity
 from paceline.model.snapshot import Snapshot
 from paceline.model.status import ClusterStatus
@@ -54,11 +53,6 @@ def _sentence(report: Report) -> str:
     line = dict(report.facts).get("line")
     where = f" (line {line})" if line else ""
     return f"{report.message}{where}{f'; {report.advice}' if report.advice else ''}"
-
-
-def plan_findings(root: Element, *, has_watchdogs: bool | None = None) -> tuple[Finding, ...]:
-    """Return what the scheduler could not do or had to bend."""
-    return schedule(_snapshot(root, has_watchdogs)).findings
 
 
 def _snapshot(root: Element, has_watchdogs: bool | None) -> Snapshot:

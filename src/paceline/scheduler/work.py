@@ -92,8 +92,7 @@ class Node:
         "is_down",
         "is_expected", "is_online", "is_pending", "is_remote_fenced", "is_removed",
         "is_shutting_down", "is_standby", "is_standby_by_failure", "is_unclean", "is_unseen",
-        "kind", "name", "remote_maintenance", "remote_needs_reset", "remote_resource", "running",
-        "status",
+        "kind", "name", "remote_needs_reset", "remote_resource", "running", "status",
     )  # fmt: skip
 
     def __init__(self, name: NodeName, cib_id: str, kind: str) -> None:
@@ -122,7 +121,6 @@ class Node:
         """A remote node that is known to run nothing: nobody waits for it, or fences it."""
         self.is_removed = False
         """It is known from the history alone: nothing is placed here."""
-        self.remote_maintenance = False
         self.remote_needs_reset = False
         self.remote_resource: Resource | None = None
         self.health = 0

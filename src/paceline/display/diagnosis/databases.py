@@ -1,13 +1,7 @@
 """Recognize the failures that a database's agent has explained itself."""
 
-from paceline.model.postgresql.attributes import AGENTS
 from paceline.model.postgresql.report import REFUSED_PROMOTION
 from paceline.model.state import FailedOperation
-
-
-def is_database_agent(agent: str) -> bool:
-    """Say whether an agent's full name is that of a replicated database."""
-    return agent in AGENTS
 
 
 def is_refused_promotion(failure: FailedOperation) -> bool:

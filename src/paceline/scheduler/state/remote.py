@@ -28,7 +28,6 @@ def settle_remote_node(work: Work, node: Node) -> None:
     state = node.status
     if state is not None:
         node.is_remote_fenced = state.is_fenced
-        node.remote_maintenance = state.in_maintenance
     node.is_unseen = False
     if rsc is None:
         node.is_online = False
