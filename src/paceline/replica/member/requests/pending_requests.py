@@ -176,7 +176,7 @@ class PendingRequests:
                 answer = unknown("the request was sent and may still take effect")
             else:
                 no_view = refused("no-view", "the nodes have not agreed on a membership yet")
-                answer = refusal_of(pending.request, no_view, is_open=False)
+                answer = refusal_of(pending.request, no_view, is_final=False)
             found.append((request_id, answer))
         return tuple(found)
 
