@@ -125,7 +125,7 @@ class PendingRequests:
             return None
         if len(self._requests) >= REQUESTS_MAX:
             busy = refused("busy", f"too many requests: {REQUESTS_MAX} are already waiting")
-            return refusal_of(request, busy, is_open=False)
+            return refusal_of(request, busy, is_final=False)
         self._requests[request_id] = PendingRequest(
             request=request, until_ms=now_ms + REQUEST_WAIT_MS
         )
