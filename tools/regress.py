@@ -16,7 +16,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TypeVar
 
-from msgspec.structs import replace
 from regress_releases import CHECKOUT, CannotRunError, Release
 
 from paceline.lab.upgrade.history import RELEASES, HistoryError, unpack
@@ -67,9 +66,6 @@ def main(arguments: Sequence[str]) -> int:
     try:
         with _open(chosen.of, chosen.folder) as new, _open(chosen.against, chosen.folder) as old:
             print(f"Seeds {first}..{last}: {new.name} against {old.name}", flush=True)
-            if not (new.has_user_commands and old.has_user_commands):
-                print("Both play without check commands, hooks and --prefer, which one lacks.")
-                histories = {seed: _without_commands(each) for seed, each in histories.items()}
             both = Comparison(new=new, old=old, jobs=chosen.jobs, folder=chosen.folder)
             return 0 if _compare(both, histories, is_shrunk=not chosen.no_shrink) else 1
     except (CannotRunError, HistoryError) as error:
@@ -94,10 +90,6 @@ def _open(given: str | None, results: Path) -> Release:
         return Release("this checkout", CHECKOUT, results)
     is_folder = Path(given, "src/paceline").is_dir()
     return Release(given, Path(given).resolve() if is_folder else unpack(given).folder, results)
-
-
-def _without_commands(history: History) -> History:
-    return replace(history, setup=replace(history.setup, has_commands=False, preferred=""))
 
 
 def _compare(both: Comparison, histories: Mapping[int, History], *, is_shrunk: bool) -> bool:

@@ -23,17 +23,13 @@ CHECKOUT = Path(__file__).resolve().parent.parent
 
 
 def _earlier_situation(status: "ClusterStatus") -> object:
-    """Return the things whose change makes 0.6.0 examine a node. 0.5.0 has only the first two."""
+    """Return the things whose change makes 0.6.0 examine a node."""
     serving = import_module("paceline.model.serving").serving_in(status)
-    if find_spec(HOOKS_MODULE) is None:
-        return status.readiness, serving
     marked = [x.name for x in status.nodes if "check-fails" in dict(x.attributes).values()]
     failing = any(x.check == "--check-command" and x.problem for x in status.checks)
     return status.readiness, serving, marked, failing
 
 
-HOOKS_MODULE = "paceline.services.hooks"
-"""It came with 0.6.0, as did check commands, `--prefer` and `--sync-files`."""
 STALE_MODULE = "paceline.replica.log.stale_nodes"
 """It came with 0.8.0."""
 WORLD_PATHS = (
@@ -43,14 +39,9 @@ WORLD_PATHS = (
 )
 """The world's witness and watchdog use these modules of 0.8.0."""
 ADDED_NAMES = (
-    ("paceline.replica.effects", "HoldDeviceChecks"),
-    ("paceline.replica.effects", "LimitLifetimes"),
-    ("paceline.replica.effects", "ProbeNetwork"),
     ("paceline.replica.effects", "ReadDeviceConnection"),
     ("paceline.replica.effects", "ReconnectQuorumDevice"),
     ("paceline.replica.events", "DeviceConnectionRead"),
-    ("paceline.replica.events", "NetworkProbed"),
-    ("paceline.services.questions", "LateAnswer"),
 )
 """Effects that an earlier release never has, and their answers."""
 ADDED_FIELDS = (
@@ -59,10 +50,6 @@ ADDED_FIELDS = (
     ("paceline.replica.effects", "Leave", "is_stale", False),
     ("paceline.api.readiness_watch", "ReadinessWatch", "situation_in", _earlier_situation),
     ("paceline.api.readiness_watch", "ReadinessWatch", "VERIFY", ("service", "verify", "--local")),
-    ("paceline.model.address_probe", "AddressProbe", "is_held", False),
-    ("paceline.model.service.check_settings", "Target", "command", ""),
-    ("paceline.ports.host_calls", "InspectHost", "commands", ()),
-    ("paceline.services.questions", "AskServer", "overtime_ms", 0),
 )
 """Fields that the world reads and an earlier release lacks, with a value that says what it did."""
 ADDED_PARTS = (("paceline.replica.member.engine_crashes", "paceline.sim.pair.restarter"),)
@@ -125,40 +112,17 @@ def _import_with_todays_world(release: Path) -> None:
     for path in WORLD_PATHS if is_before_0_8 else ():
         _add_module(f"paceline.{path.replace('/', '.')}", f"{path}.py")
     _add_module("paceline.sim", "sim/__init__.py")
-    if find_spec(HOOKS_MODULE) is None:
-        _fit_world_to_0_5()
     if is_before_0_8:
         _drop_argument("paceline.sim.disk", "Stored", "connection")
 
 
-def _add_module(name: str, path: str) -> ModuleType:
+def _add_module(name: str, path: str) -> None:
     """Import one of this checkout's modules into the release."""
     spec = spec_from_file_location(name, CHECKOUT / "src/paceline" / path)
     if spec is None or spec.loader is None:
         raise ImportError(f"this checkout has no {name}")
     module = sys.modules[name] = module_from_spec(spec)
     spec.loader.exec_module(module)
-    return module
-
-
-def _fit_world_to_0_5() -> None:
-    """Take from the world what came with 0.6.0, and make it probe and watch links as 0.5.0 did."""
-    for name in ("paceline.sim.pair.hooks", "paceline.model.service.user_commands"):
-        sys.modules[name] = cast(ModuleType, _Idle())
-    probe = vars(import_module("paceline.model.address_probe"))
-    probe.update(REQUESTS_MAX=probe["REQUESTS"], LIFETIME_S=0)
-    _add_module("paceline.model.client_network", "model/client_network.py")
-    links = _add_module("paceline.model.corosync.silence", "model/corosync/silence.py").NodeLinks
-    count = links.count
-    # The world's link 0 works as long as any does.
-    links.count = lambda self, number, *x, **y: None if number else count(self, number, *x, **y)
-    sys.modules[HOOKS_MODULE] = cast(ModuleType, _Idle())
-    world = vars(import_module("paceline.sim.pair.world"))
-    del sys.modules[HOOKS_MODULE]
-    add_command = world["_add_command"]
-    world["_add_command"] = lambda setup: add_command(setup).replace(" --sync-files no", "")
-    _drop_argument("paceline.sim.pair.host", "HostInspected", "commands")
-    _drop_argument("paceline.sim.client_network", "AddressProbed", "is_heard")
 
 
 def _drop_argument(module: str, name: str, field: str) -> None:

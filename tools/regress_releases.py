@@ -53,11 +53,6 @@ class Release:
             process.kill()
             process.communicate()
 
-    @property
-    def has_user_commands(self) -> bool:
-        """Whether it has check commands, hooks and `--prefer`, which came with 0.6.0."""
-        return (self._folder / "src/paceline/services/hooks.py").exists()
-
     def harms_of(self, history: History) -> Played:
         """Return the result of a history without its timeline. Each is played only once."""
         if history not in self._known:

@@ -115,8 +115,8 @@ def test_release_that_lacks_a_part_is_refused_with_its_name(tmp_path, capsys):
 
 @pytest.mark.long
 def test_release_before_the_last_plays_all_set_ups(tmp_path, capsys):
-    old_release("8f639dd6")
-    regress(tmp_path, "--against", "8f639dd6", "--seeds", SAMPLE, "--no-shrink")
+    old_release(RELEASES[-2])
+    regress(tmp_path, "--against", RELEASES[-2], "--seeds", SAMPLE, "--no-shrink")
     report = capsys.readouterr().out
     assert re.search(r"(?m)^exceptions +0 +0$", report)
     assert "not compared" not in report
