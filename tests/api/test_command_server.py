@@ -17,13 +17,15 @@ from paceline.commands.request.contract import UsageError
 
 SERVER = """
 import os, socket, sys
-from paceline.api.command_server import serve_commands
+from paceline.api.command_server import CommandServer
+parent = os.getpid()
 if os.fork() == 0:
     listener = socket.socket(socket.AF_UNIX)
     listener.bind(sys.argv[1])
     listener.listen()
     print("ready", flush=True)
-    serve_commands(listener, {"PATH": "/usr/bin", "PACELINE_RUNTIME_DIR": "/nonexistent"})
+    environment = {"PATH": "/usr/bin", "PACELINE_RUNTIME_DIR": "/nonexistent"}
+    CommandServer(listener, environment, ()).serve(until=lambda: os.getppid() != parent)
 sys.stdin.read()
 """
 

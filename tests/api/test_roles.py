@@ -105,14 +105,16 @@ CIB = b"""<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epo
 
 SERVER = """
 import json, os, socket, sys
-from paceline.api.command_server import serve_commands
+from paceline.api.command_server import CommandServer
+parent = os.getpid()
 if os.fork() == 0:
     os.umask(0)
     listener = socket.socket(socket.AF_UNIX)
     listener.bind(sys.argv[1])
     listener.listen()
     print("ready", flush=True)
-    serve_commands(listener, json.loads(sys.argv[2]))
+    server = CommandServer(listener, json.loads(sys.argv[2]), ())
+    server.serve(until=lambda: os.getppid() != parent)
 sys.stdin.read()
 """
 

@@ -17,14 +17,16 @@ PATIENCE_S = 60
 """For what must happen; no test waits that long unless it fails."""
 SERVICE = """
 import os, socket, sys
-from paceline.api.command_server import serve_commands, warm_up
+from paceline.api.command_server import CommandServer, warm_up
+parent = os.getpid()
 if os.fork() == 0:
     listener = socket.socket(socket.AF_UNIX)
     listener.bind(os.environ["PACELINE_RUNTIME_DIR"] + "/api.sock")
     listener.listen()
     warm_up(os.environ)
     print("ready", flush=True)
-    serve_commands(listener, dict(os.environ))
+    server = CommandServer(listener, dict(os.environ), ())
+    server.serve(until=lambda: os.getppid() != parent)
 sys.stdin.read()
 """
 

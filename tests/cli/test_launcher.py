@@ -45,12 +45,14 @@ sys.exit({FELL_BACK})
 """
 SERVICE = """
 import os, socket, sys
-from paceline.api.command_server import serve_commands
+from paceline.api.command_server import CommandServer
+parent = os.getpid()
 if os.fork() == 0:
     listener = socket.socket(socket.AF_UNIX)
     listener.bind(os.environ["PACELINE_RUNTIME_DIR"] + "/api.sock")
     listener.listen()
-    serve_commands(listener, dict(os.environ))
+    server = CommandServer(listener, dict(os.environ), ())
+    server.serve(until=lambda: os.getppid() != parent)
 sys.stdin.read()
 """
 UPDATE = "attrd_updater -n x -U 4"

@@ -12,12 +12,12 @@ from places import find
 
 def main() -> None:
     """Serve in a child, which does not outlive us."""
-    serve = find("paceline.api", "serve_commands")
+    server, parent = find("paceline.api", "CommandServer"), os.getpid()
     listener = socket.socket(socket.AF_UNIX)
     listener.bind(sys.argv[1])
     listener.listen()
     if os.fork() == 0:
-        serve(listener, dict(os.environ))
+        server(listener, dict(os.environ), ()).serve(until=lambda: os.getppid() != parent)
     listener.close()
     print("ready", flush=True)
     sys.stdin.read()

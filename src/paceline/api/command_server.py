@@ -156,12 +156,6 @@ class _Newcomer:
     until_s: float
 
 
-def serve_commands(listener: socket.socket, environment: Mapping[str, str]) -> None:
-    """Serve commands alone, without the service's other parts, until the parent process ends."""
-    parent = os.getppid()
-    CommandServer(listener, environment, ()).serve(until=lambda: os.getppid() != parent)
-
-
 class CommandServer:
     """Forks for each connection once its user has a place, and for each part that is needed."""
 

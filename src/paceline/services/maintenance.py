@@ -1,6 +1,6 @@
 """The maintenance of a service: Pacemaker's `maintenance=true` on all its top-level resources.
 
-There is no other state, so `pcs` shows and changes the same thing, and older nodes obey it.
+There is no other state, so `pcs` shows and changes the same thing.
 """
 
 from paceline.model.configuration import Configuration

@@ -272,7 +272,7 @@ def test_options_of_another_package_are_checked_too(tmp_path):
     assert options(cluster, "cache")["interval"] == "10s"
 
 
-def test_fractions_and_no_wait_are_stored_as_older_nodes_read_them(cluster):
+def test_fractions_and_no_wait_are_stored_as_whole_durations(cluster):
     given = "--check-command note --check-interval 1.5s --check-timeout .25 --prefer-after 0"
     cluster.run(f"paceline service update vip {given}")
     stored = [options(cluster)[x] for x in ("check-interval", "check-timeout", "prefer-after")]

@@ -13,7 +13,6 @@ from paceline.model.postgresql.timeouts import NO_TIMEOUT, Timeouts, read_timeou
 
 SUCCESS, ERR_GENERIC, ERR_ARGS, ERR_UNIMPLEMENTED, ERR_INSTALLED = 0, 1, 2, 3, 5
 NOT_RUNNING, RUNNING_PROMOTED = 7, 8
-PASSWORD_VARIABLE = "OCF_RESKEY_replication_password"
 
 # These values are written into PostgreSQL's files and SQL, so they must need no quoting.
 _HOST = r"[\w.:-]+"
