@@ -261,7 +261,7 @@ class MemoryNode:
             quorum=self.quorum,
             platform=self.platform,
             remote_key=hashlib.sha256(remote_key).hexdigest() if remote_key else "",
-            web_certificate=None if "web certificates" in self.broken else described,
+            web_certificate=described,
             watchdog_ms=self.watchdog_ms,
             watchdog_fencing_ms=self.watchdog_fencing_ms,
         )

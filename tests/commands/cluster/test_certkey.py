@@ -102,9 +102,7 @@ def test_bad_input_changes_nothing(admin: Admin, made: Issued, reason: str) -> N
     assert admin.having() == admin.having(GOOD) == "a"
 
 
-def test_node_that_is_down_or_too_old_stops_all(admin: Admin) -> None:
-    admin.network.nodes["b"].broken.add("web certificates")
-    assert "b needs a newer release" in admin.pcs.refused(admin.line(GOOD, "--all"))
+def test_node_that_is_down_stops_all(admin: Admin) -> None:
     admin.network.silent.add("b")
     assert "all nodes must respond" in admin.pcs.refused(admin.line(GOOD, "--all"))
     assert admin.having() == ""

@@ -36,6 +36,15 @@ def test_move_lifts_its_constraint_when_the_resource_did_not_move() -> None:
     assert "<rsc_location" not in pcs.text
 
 
+def test_move_changes_nothing_if_the_daemon_does_not_identify_the_command(monkeypatch) -> None:
+    pcs = CommandLine(RUNNING, settles=True)
+    monkeypatch.setattr(pcs.daemon, "ask", lambda *_, **__: {"ok": False, "message": "too busy"})
+    status, _out, err = pcs("resource move A worker2")
+    assert status == 1
+    assert "cannot identify this command: too busy" in err
+    assert "<rsc_location" not in pcs.text
+
+
 def test_move_lifts_its_constraint_when_the_cluster_does_not_settle() -> None:
     pcs = CommandLine(RUNNING, settles=False)
     status, _out, err = pcs("resource move A worker2")
