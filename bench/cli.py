@@ -3,11 +3,10 @@
     ./dev bench cli [--runs N] [--without-live] [--without-files] [--no-record]
 
 On files: `pcs -f` and each low-level tool, ours and the installed one in turn, in one run. Live: a
-node with Paceline and one with Pacemaker, each with a real systemd, in turn. Ours runs as in the
-packages, with the launcher, and also without it. Each cell is the shortest of N runs, in
-milliseconds: CPU (user and system) and wall; what else runs on the machine can only add to it. The
-servers' CPU is what all services of the node used per call. The rows go to bench/results/cli.json
-and into their own section of bench/RESULTS.md.
+node with Paceline and one with Pacemaker, each with a real systemd, in turn. Each cell is the
+shortest of N runs, in milliseconds: CPU (user and system) and wall; what else runs on the machine
+can only add to it. The servers' CPU is what all services of the node used per call. The rows go to
+bench/results/cli.json and into their own section of bench/RESULTS.md.
 """
 
 import argparse
@@ -32,10 +31,6 @@ from origin import RESULTS, Origin, made_by, origin_now
 
 from paceline.api.quick_workers import LAST_IDLE_S_MAX
 from paceline.lab.systemd_node import SystemdNode, why_not
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tools"))
-
-from package_launcher import LauncherError, copy_with_launchers
 
 OURS = Path(sys.executable).parent
 THEIRS = Path("/usr/sbin")
@@ -143,8 +138,6 @@ class Call(msgspec.Struct, frozen=True):
     """What an empty Python takes in the same place (wall)."""
     server_ms: float = 0.0
     peer_server_ms: float = 0.0
-    plain_wall_ms: float = 0.0
-    """Without the launcher."""
 
 
 class Times(NamedTuple):
@@ -222,21 +215,15 @@ def measure_live(runs: int) -> list[Call]:
         print(f"Nothing live is measured: {reason}.")
         return []
     with ExitStack() as stack:
-        # The nodes see this machine's /var, but not its /tmp if that is a file system of its own.
-        folder = stack.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp"))
-        try:
-            packaged = copy_with_launchers(Path(folder))
-        except LauncherError as error:
-            raise SystemExit(f"The launcher cannot be built: {error}") from error
         ours = stack.enter_context(new_node("sdnode"))
         begin_cluster(ours)
-        sides = [(ours, packaged), (ours, OURS)]
+        sides = [(ours, OURS)]
         if (THEIRS / "pacemakerd").exists() and (THEIRS / "pcs").exists():
             sides.append((stack.enter_context(new_node("worker1")), THEIRS))
             begin_pacemaker(sides[-1][0])
         found = []
         for count in LIVE_RESOURCES:
-            for node, programs in sides[1:]:
+            for node, programs in sides:
                 configure(node, programs, count)
             for words in LIVE_CALLS:
                 found.append(measure_call(sides, words, runs, where=f"live, {count}"))
@@ -249,19 +236,16 @@ def measure_live(runs: int) -> list[Call]:
 
 
 def first_times(sides: Sequence[tuple[SystemdNode, Path]], words: str, case: str) -> list[Times]:
-    """Measure a single call after a rest. The side without the compiled launcher is left out."""
-    ours, _, *others = sides
-    run_checked(
-        ours[0], "systemctl restart paceline-api" if case == "new worker" else words, ours[1]
-    )
+    """Measure a single call after a rest."""
+    run_checked(sides[0][0], "systemctl restart paceline-api" if case == "new worker" else words)
     time.sleep(REST_S)
-    return [live_times(*ours, words, 1), NOT_RUN, *(live_times(*side, words, 1) for side in others)]
+    return [live_times(*side, words, 1) for side in sides]
 
 
 def measure_call(
     sides: Sequence[tuple[SystemdNode, Path]], words: str, runs: int, *, where: str
 ) -> Call:
-    """Measure one call with the launcher, without it, and with Pacemaker if that is a side."""
+    """Measure one call on each side."""
     for node, programs in sides:  # It must work, and its first run may start a worker.
         plain = [word for word in call_of(programs, words) if word != best_of.ON_TERMINAL]
         run_checked(node, shlex.join(best_of.with_new_value(plain)), programs)
@@ -271,14 +255,14 @@ def measure_call(
 
 def best_call(words: str, rounds: Sequence[Sequence[Times]], *, where: str) -> Call:
     """Return the least times of each side."""
-    ours, plain, *others = (
+    ours, *others = (
         Times(*map(min, zip(*times, strict=True))) for times in zip(*rounds, strict=True)
     )
     peer = others[0] if others else NOT_RUN
     return Call(
         words=words, where=where, cpu_ms=ours.cpu, wall_ms=ours.wall, server_ms=ours.server,
         peer_cpu_ms=peer.cpu, peer_wall_ms=peer.wall, peer_server_ms=peer.server,
-        python_ms=ours.python, plain_wall_ms=plain.wall,
+        python_ms=ours.python,
     )  # fmt: skip
 
 
@@ -402,7 +386,7 @@ def best(
 
 def row(call: Call) -> str:
     """Return a line of the table."""
-    ours = (call.cpu_ms, call.server_ms, call.wall_ms, call.plain_wall_ms)
+    ours = (call.cpu_ms, call.server_ms, call.wall_ms)
     times = (*ours, call.peer_cpu_ms, call.peer_server_ms, call.peer_wall_ms)
     cells = [f"{ms:.{1 if ms < 10 else 0}f}" if ms else "-" for ms in times]
     cpu, peer_cpu = call.cpu_ms + call.server_ms, call.peer_cpu_ms + call.peer_server_ms
@@ -442,17 +426,17 @@ def section() -> str:
         HEADING,
         "",
         f"Milliseconds, the best of several runs, on a CIB file with {RESOURCES} resources or on a",
-        "live cluster with the given number. Live calls use the packages' launcher and follow each",
-        "other, so they find a worker running. No result is cached. `NEW` is a new value in each",
+        "live cluster with the given number. Live calls follow each other, so they find a worker",
+        "running. No result is cached. `NEW` is a new value in each",
         f"call. *After a rest* is a single call after {REST_S} s, as an agent's monitor makes it.",
         f"*New worker* is the first call after {LAST_IDLE_S_MAX:g} s without any; it is measured",
         f"{REST_S} s after a restart of the API service. *Servers* is the CPU time of all the",
         "node's services per call. The ratios divide Paceline's time by that of pcs or Pacemaker's",
         "tool, so below 1 Paceline is faster.",
         "",
-        "| command | on | client CPU | servers | elapsed | elapsed without launcher "
+        "| command | on | client CPU | servers | elapsed "
         "| peer: client CPU | peer: servers | peer: elapsed | ratio, all CPU | ratio, elapsed |",
-        "|" + " --- |" * 11,
+        "|" + " --- |" * 10,
         *(row(each) for each in calls if each.words in SHOWN.get(each.where, ())),
         "",
         *(_summary(calls, where) for where in ("file", "live")),

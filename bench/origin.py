@@ -74,7 +74,7 @@ def code_now(checkout: Path = CHECKOUT) -> str:
     The lab and the simulators are left out: they are equipment, and may change after a freeze.
     """
     package = checkout / "src/paceline"
-    files = [checkout / "package-requirements.txt", *checkout.glob("tools/*.[ch]")]
+    files = [checkout / "package-requirements.txt"]
     files += (
         path
         for path in package.rglob("*")

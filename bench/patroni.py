@@ -48,7 +48,7 @@ column says otherwise.
 
 - Patroni has an etcd member on each node, and no watchdog. The client tries all its nodes directly,
   so a load balancer's delay is not included. For Paceline only commits through the virtual IP end
-  the downtime, and it fences with `fence_ipmilan` first. Its tools have the packages' launcher.
+  the downtime, and it fences with `fence_ipmilan` first.
 - Patroni's *tightest* settings are the minimums in its manual: `ttl` 20, `loop_wait` 1 and
   `retry_timeout` 3. It waits that long so that it needs no fence device.
 - Replication is asynchronous unless a row says otherwise. In synchronous mode both wait for one

@@ -75,10 +75,9 @@ missing_web_tools() {
     have npm || say npm npm "it installs the linter, the type checker and axe-core for the web UI"
 }
 
-# What builds the packages' launcher for the tools (`--compiler`). Without it, the packages use the Python programs.
 missing_compiler() {
-    have cc || say gcc gcc "it compiles the launcher in the packages"
-    [ -e /usr/include/stdio.h ] || say libc6-dev glibc-devel "the launcher's headers"
+    have cc || say gcc gcc "some tests compile small C programs"
+    [ -e /usr/include/stdio.h ] || say libc6-dev glibc-devel "their headers"
 }
 
 # What `./dev demo` needs for the README's commands (`--demo`).
@@ -192,14 +191,12 @@ missing_extra() {
     have virsh || say libvirt-clients - "fence_virsh calls it"
     have qemu-system-x86_64 || say qemu-system-x86 - "its guests"
     have qemu-system-aarch64 || say qemu-system-arm - "a node with an ARM64 kernel"
-    have aarch64-linux-gnu-gcc || say gcc-aarch64-linux-gnu - "it compiles the launcher in that node's package"
-    [ -e /usr/aarch64-linux-gnu/include/stdio.h ] || say libc6-dev-arm64-cross - "the launcher's headers for ARM64"
+    have aarch64-linux-gnu-strip || say binutils-aarch64-linux-gnu - "it strips the libraries in that node's package"
     have cpio || say cpio - "that node's initramfs"
 }
 
 # What `./dev bench failover`, `scale` and `cli` need.
 missing_pacemaker() {
-    missing_compiler
     [ -x /usr/lib/pacemaker/pacemaker-controld ] || say pacemaker - "the benchmarks compare with it"
     have crm_mon || say pacemaker-cli-utils - "its tools"
     [ -d /usr/lib/python3/dist-packages/pcs ] || say pcs - "its command line"
@@ -208,7 +205,6 @@ missing_pacemaker() {
 
 # What `./dev bench keepalived`, `resolver` and `patroni` need.
 missing_alternatives() {
-    missing_compiler
     ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || say postgresql - "the database that fails over"
     [ -d $alternatives ] || say alternatives - "keepalived, Patroni and etcd, unpacked in $alternatives"
     [ ! -d $alternatives ] || [ -d $alternatives-dns ] || say alternatives - "Unbound and dig, unpacked in $alternatives-dns"
@@ -398,7 +394,7 @@ case ${1:-} in
     --install-with-apt) shift; install_with_apt "$@" ;;
     *) while :; do
            case ${1:-} in
-               --demo | --tests | --browser | --web-tools | --large | --machines | --more-machines | --extra | --pacemaker | --alternatives | --compiler)
+               --demo | --tests | --browser | --web-tools | --large | --machines | --more-machines | --extra | --pacemaker | --alternatives)
                    lists="$lists missing_$(say "${1#--}" | tr - _)"; shift ;;
                *) break ;;
            esac

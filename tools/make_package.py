@@ -7,7 +7,7 @@ Everything is in /opt/paceline: a virtual environment for the system's Python, a
 libraries (`package_lock.py`) for each Python that the supported systems have. Compiled modules say
 in their names which Python they are for, so all lie side by side. One commit gives one package,
 byte for byte: every time in it is the commit's. The bytes also depend on the maintainer
-(`package_changelog.py`), the C compiler (`package_launcher.py`) and strip (`package_libraries.py`).
+(`package_changelog.py`) and strip (`package_libraries.py`).
 """
 
 import argparse
@@ -29,7 +29,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "src"))
 
 from package_changelog import Maintainer, deb_changelog, read_maintainer, rpm_changelog
 from package_documents import OWN_COPYRIGHT, copyright_text, write_manual
-from package_launcher import GLIBC_MINOR_MAX, LauncherError, add_launchers
 from package_libraries import LibraryError, bundled_text, strip_objects
 from package_lock import FIRST_UNSUPPORTED_PYTHON, PYTHONS, LockError, fetch_wheels
 from package_scripts import LAB_FOLDERS, deb_scripts, lab_deb_scripts, rpm_scripts
@@ -37,21 +36,25 @@ from package_scripts import LAB_FOLDERS, deb_scripts, lab_deb_scripts, rpm_scrip
 from paceline import PACEMAKER_RELEASE, __version__
 from paceline.adapters.host.own_build import STAMP, Commit, find_commit
 from paceline.model.host.packages import OsRelease, package_name
+from paceline.model.host.quick_programs import QUICK_PROGRAMS
 
 CHECKOUT = Path(__file__).resolve().parents[1]
 PREFIX = Path("opt/paceline")
 LIBRARIES = PREFIX / "libraries"
+LIBEXEC = PREFIX / "libexec"
+"""The compiled launchers of 0.7.0 start these copies of the programs, and one may be running while
+its package is replaced. The release after 0.8.0 does not need them."""
 MAN = PREFIX / "share/man/man8"
 DOCS = Path("usr/share/doc")
 RPM_LICENSES = Path("usr/share/licenses")
 MAIN, LAB = "paceline", "paceline-lab"
 BUNDLED = DOCS / MAIN / "bundled-libraries.txt"
 SYSTEM_LIBRARIES = {
-    f"libc6 (>= 2.{GLIBC_MINOR_MAX})": f"libc.so.6(GLIBC_2.{GLIBC_MINOR_MAX})(64bit)",
+    "libc6 (>= 2.34)": "libc.so.6(GLIBC_2.34)(64bit)",
     "libgcc-s1": "libgcc_s.so.1()(64bit)",
     "libstdc++6": "libstdc++.so.6()(64bit)",
 }
-"""What the launchers and the compiled libraries are linked with, as dpkg and as rpm name it."""
+"""What the compiled libraries are linked with, as dpkg and as rpm name it."""
 DEPENDS = (
     f"python3 (>= {PYTHONS[0]})",
     "corosync (>= 3.1)",
@@ -236,11 +239,7 @@ def main(words: list[str]) -> int:
 
 
 def finish_compiled_files(root: Path) -> None:
-    """Add the launchers, then strip the libraries and list them. Raises LibraryError."""
-    try:
-        add_launchers(root / PREFIX, "/" / PREFIX)
-    except LauncherError as error:
-        print(f"Warning: the package's tools will start more slowly: {error}", file=sys.stderr)
+    """Strip the libraries and list them. Raises LibraryError."""
     if shutil.which("strip"):
         strip_objects(root / LIBRARIES)
     else:
@@ -276,6 +275,9 @@ def lay_out(root: Path, project: dict, wheels: list[Path], commit: Commit | None
         program = programs / name
         program.write_text(PROGRAM.format(prefix=PREFIX, module=module, function=function))
         program.chmod(0o755)
+    (root / LIBEXEC).mkdir()
+    for name in QUICK_PROGRAMS:
+        shutil.copy(programs / name, root / LIBEXEC)
     for page in sorted((CHECKOUT / "docs/man").glob("*.8")):
         write_compressed(root / MAN / f"{page.name}.gz", page.read_bytes())
     write_manual(CHECKOUT, root / DOCS / MAIN)

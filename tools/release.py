@@ -21,7 +21,7 @@ from paceline.lab.upgrade.history import RELEASES
 
 PRODUCT = (
     "src/paceline", ":!src/paceline/lab", ":!src/paceline/sim", "package-requirements.txt",
-    "tools/launcher.c", "tools/make_package.py", "tools/package_*.py", "tools/stamp_wheel.py",
+    "tools/make_package.py", "tools/package_*.py", "tools/stamp_wheel.py",
 )  # fmt: skip
 """What users install, as git's pathspecs. Tests, documents and results may change meanwhile."""
 RECORDS, LOGS = Path("build/tests/progress/release"), Path("build/release")

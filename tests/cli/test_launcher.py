@@ -1,10 +1,9 @@
-"""The launchers: a call has the same result with and without one, and never runs twice."""
+"""The launcher: a call has the same result with and without one, and never runs twice."""
 
 import json
 import os
 import pty
 import re
-import shutil
 import signal
 import socket
 import socketserver
@@ -18,7 +17,6 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from package_launcher import SCRIPTS, LauncherError, copy_with_launchers
 from tests.cli.slow_node import PATIENCE_S
 from tests.commands.status_cib import CIB
 
@@ -28,20 +26,23 @@ from paceline.api.quick_calls import FRAME, LENGTH
 from paceline.api.quick_workers import WORKERS_MAX
 from paceline.cib.parse.document import read_status
 from paceline.cib.tree import parse_cib
-from paceline.model.host.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS, TRIED_VARIABLE
+from paceline.model.host.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS
 
-pytestmark = [
-    pytest.mark.skipif(os.geteuid() != 0, reason="the service runs tools for root only"),
-    pytest.mark.skipif(not shutil.which("cc"), reason="there is no C compiler"),
-]
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the service runs tools for root only")
 
-PYTHON = Path(sys.executable).parent
+INSTALLED = Path(sys.executable).parent
 FELL_BACK = 99
-PYTHON_LAUNCHER = f"""#!{sys.executable}
+ONLY_LAUNCHER = f"""#!{sys.executable}
 import os, sys
 from paceline.cli.launcher import hand_over
 hand_over(os.path.basename(sys.argv[0]), sys.argv[1:])
 sys.exit({FELL_BACK})
+"""
+WITHOUT_LAUNCHER = f"""#!{sys.executable}
+import os, sys
+from paceline.cli import main, tools
+main.hand_over = lambda program, words: None
+sys.exit(tools.main() if os.path.basename(sys.argv[0]) in tools.TOOLS else main.main())
 """
 SERVICE = """
 import os, socket, sys
@@ -130,8 +131,6 @@ class Node:
     def start(self, programs: Path, line: str, **more: int) -> "subprocess.Popen[bytes]":
         words = line.split(" ")
         own = dict([words.pop(0).split("=")]) if "=" in words[0] else {}
-        if programs == PYTHON:  # It shows what a call does without any launcher.
-            own[TRIED_VARIABLE] = "1"
         streams = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE) | more
         words[0] = str(programs / words[0])
         # Tests that run in the background have SIGINT ignored.
@@ -205,24 +204,23 @@ def running_node(folder: Path, *, is_served: bool = True) -> Iterator[Node]:
         yield node
 
 
+def write_programs(folder: Path, text: str) -> Path:
+    for name in QUICK_PROGRAMS:
+        (folder / name).write_text(text)
+        (folder / name).chmod(0o755)
+    return folder
+
+
 @pytest.fixture(scope="module")
-def launchers(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return copy_with_launchers(tmp_path_factory.mktemp("launchers"))
+def plain(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """Programs that never ask a worker."""
+    return write_programs(tmp_path_factory.mktemp("plain"), WITHOUT_LAUNCHER)
 
 
-@pytest.fixture(scope="module", params=["compiled", "python"])
-def alone(tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest) -> Path:
+@pytest.fixture(scope="module")
+def alone(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Launchers that exit with FELL_BACK where the tool would run without a worker."""
-    if request.param == "python":
-        programs = tmp_path_factory.mktemp("alone")
-        for name in QUICK_PROGRAMS:
-            (programs / name).write_text(PYTHON_LAUNCHER)
-            (programs / name).chmod(0o755)
-        return programs
-    programs = copy_with_launchers(tmp_path_factory.mktemp("alone"))
-    for script in (programs.parent / SCRIPTS).iterdir():
-        script.write_text(f"#!/bin/sh\nexit {FELL_BACK}\n")
-    return programs
+    return write_programs(tmp_path_factory.mktemp("alone"), ONLY_LAUNCHER)
 
 
 @pytest.fixture(scope="module")
@@ -240,58 +238,62 @@ def node(shared_node: Node) -> Iterator[Node]:
 
 
 @pytest.mark.parametrize("line", ANSWERED)
-def test_worker_does_what_the_python_program_does(node: Node, alone: Path, line: str) -> None:
-    expected, changes = node.run(PYTHON, line), list(node.changes)
+def test_worker_does_what_the_program_does(node: Node, alone: Path, line: str, plain: Path) -> None:
+    expected, changes = node.run(plain, line), list(node.changes)
     node.changes.clear()
     assert node.run_in_worker(alone, line) == expected
     assert node.changes == changes
 
 
 @pytest.mark.parametrize("line", DECLINED, ids=lambda line: ascii(line[:50]))
-def test_other_calls_are_left_to_python(
-    node: Node, alone: Path, launchers: Path, line: str
+def test_other_calls_are_left_to_the_caller(
+    node: Node, alone: Path, line: str, plain: Path
 ) -> None:
     assert node.run(alone, line) == (FELL_BACK, b"", b"")
     assert node.changes == []
-    expected, count = node.run(PYTHON, line), len(node.changes)
-    assert node.run(launchers, line) == expected
+    expected, count = node.run(plain, line), len(node.changes)
+    assert node.run(INSTALLED, line) == expected
     assert len(node.changes) == 2 * count
 
 
-def test_disabling_fencing_is_left_to_python(node: Node, alone: Path) -> None:
+def test_disabling_fencing_is_left_to_the_caller(node: Node, alone: Path) -> None:
     assert node.run_in_worker(alone, "crm_attribute -n stonith-enabled -v true")[0] == 0
     node.configuration = str(node.changes.pop()["configuration"])
     assert node.run(alone, "crm_attribute -n stonith-enabled -v false") == (FELL_BACK, b"", b"")
     assert node.changes == []
 
 
-def test_failure_is_noted_for_the_daemon(node: Node, alone: Path, tmp_path: Path) -> None:
+def test_failure_is_noted_for_the_daemon(
+    node: Node, alone: Path, tmp_path: Path, plain: Path
+) -> None:
     line = "crm_attribute -l reboot -n missing -G"
-    node.run(PYTHON, f"PACELINE_TOOL_ERRORS={tmp_path}/python {line}")
+    node.run(plain, f"PACELINE_TOOL_ERRORS={tmp_path}/python {line}")
     node.run_in_worker(alone, f"PACELINE_TOOL_ERRORS={tmp_path}/worker {line}")
     assert (tmp_path / "worker").read_text() == (tmp_path / "python").read_text()
 
 
-def test_agents_variables_count_for_its_own_call_only(node: Node, alone: Path) -> None:
+def test_agents_variables_count_for_its_own_call_only(node: Node, alone: Path, plain: Path) -> None:
     assert node.run_in_worker(alone, "OCF_RESKEY_CRM_meta_on_node=g crm_node -n")[1] == b"g\n"
-    assert node.run_in_worker(alone, "crm_node -n") == node.run(PYTHON, "crm_node -n")
+    assert node.run_in_worker(alone, "crm_node -n") == node.run(plain, "crm_node -n")
 
 
 @pytest.mark.parametrize("line", ["crm_mon -1", "pcs status"])
-def test_time_zone_counts_for_its_own_call_only(node: Node, alone: Path, line: str) -> None:
+def test_time_zone_counts_for_its_own_call_only(
+    node: Node, alone: Path, line: str, plain: Path
+) -> None:
     def times(programs: Path, variables: str) -> bytes:
         return node.shell(f"{variables} {programs}/{line} | sed -n 's/.*Last change: *//p'")[1]
 
     node.run_in_worker(alone, line)
     usual, east = times(alone, ""), times(alone, "TZ=AAA-9:17")
-    assert usual != east == times(PYTHON, f"{TRIED_VARIABLE}=1 TZ=AAA-9:17")
+    assert usual != east == times(plain, "TZ=AAA-9:17")
     assert times(alone, "") == usual
 
 
-def test_bare_value_is_escaped_on_a_terminal(node: Node, launchers: Path) -> None:
+def test_bare_value_is_escaped_on_a_terminal(node: Node) -> None:
     ours, theirs = pty.openpty()
     line = "crm_attribute -l reboot -n missing -G -q -d \x1b"
-    assert finish(node.start(launchers, line, stdout=theirs))[0] == 0
+    assert finish(node.start(INSTALLED, line, stdout=theirs))[0] == 0
     assert os.read(ours, 100) == b"\\x1b\r\n"
     os.close(ours)
     os.close(theirs)
@@ -299,57 +301,54 @@ def test_bare_value_is_escaped_on_a_terminal(node: Node, launchers: Path) -> Non
 
 @pytest.mark.parametrize("closed", ["<&-", ">&-", "2>&-", "<&- >&- 2>&-"])
 @pytest.mark.parametrize("line", ["crm_node -n", "cibadmin -Q", "pcs resource status"])
-def test_call_succeeds_with_closed_streams(
-    node: Node, launchers: Path, line: str, closed: str
-) -> None:
-    _, out, _ = node.run(PYTHON, line)
-    for programs in (PYTHON, launchers):
-        done = node.shell(f"{programs}/{line} {closed}")
-        assert done == (0, b"" if ">&-" in closed.split() else out, b"")
+def test_call_succeeds_with_closed_streams(node: Node, line: str, closed: str, plain: Path) -> None:
+    _, out, _ = node.run(plain, line)
+    done = node.shell(f"{INSTALLED}/{line} {closed}")
+    assert done == (0, b"" if ">&-" in closed.split() else out, b"")
 
 
 @pytest.mark.parametrize("line", ["cibadmin -Q", "cibadmin -B", "pcs resource status"])
 def test_call_succeeds_in_a_removed_folder(
-    node: Node, launchers: Path, line: str, tmp_path: Path
+    node: Node, line: str, tmp_path: Path, plain: Path
 ) -> None:
-    done = node.shell(f"cd {tmp_path} && rmdir {tmp_path} && {launchers}/{line}")
-    assert done == node.run(PYTHON, line)
+    done = node.shell(f"cd {tmp_path} && rmdir {tmp_path} && {INSTALLED}/{line}")
+    assert done == node.run(plain, line)
 
 
-def test_reader_that_has_gone_gives_the_same_status(node: Node, launchers: Path) -> None:
+def test_reader_that_has_gone_gives_the_same_status(node: Node, plain: Path) -> None:
     reading, writing = os.pipe()
     os.close(reading)
     for line in ("crm_node -n", "cibadmin -Q", "pcs status"):
-        for programs in (PYTHON, launchers):
+        for programs in (plain, INSTALLED):
             assert finish(node.start(programs, line, stdout=writing)) == (1, b"", b"")
     os.close(writing)
 
 
 @pytest.mark.parametrize("line", ["crm_node -n", "cibadmin -Q", "pcs status", "pcs resource"])
-def test_full_disk_is_reported(node: Node, launchers: Path, alone: Path, line: str) -> None:
+def test_full_disk_is_reported(node: Node, line: str, plain: Path) -> None:
     said = (1, b"", b"Error: cannot write the output: No space left on device\n")
-    for programs in (f"{TRIED_VARIABLE}=1 {PYTHON}", PYTHON, launchers):
+    for programs in (plain, INSTALLED):
         assert node.shell(f"{programs}/{line} >/dev/full") == said
 
 
 @pytest.mark.parametrize("line", ["cibadmin -Q", "pcs resource status"])
 def test_call_succeeds_with_bytes_that_are_not_utf8(
-    node: Node, launchers: Path, line: str, tmp_path: Path
+    node: Node, line: str, tmp_path: Path, plain: Path
 ) -> None:
     (folder := tmp_path / "\udcff").mkdir()
     for start in (f"cd {folder} &&", "OCF_RESKEY_x=\udcff PACELINE_X=\udcff"):
-        assert node.shell(f"{start} {launchers}/{line}") == node.run(PYTHON, line)
+        assert node.shell(f"{start} {INSTALLED}/{line}") == node.run(plain, line)
 
 
 def test_tool_under_another_name_says_so(node: Node, tmp_path: Path) -> None:
-    (tmp_path / "mon").symlink_to(PYTHON / "crm_mon")
+    (tmp_path / "mon").symlink_to(INSTALLED / "crm_mon")
     status, _, err = node.run(tmp_path, "mon -1")
     assert status == 64
     assert b"only under its own name" in err
 
 
-def test_input_is_left_for_the_caller(node: Node, launchers: Path) -> None:
-    line = f"echo rest | {{ {launchers}/crm_node -q >/dev/null; cat; }}"
+def test_input_is_left_for_the_caller(node: Node) -> None:
+    line = f"echo rest | {{ {INSTALLED}/crm_node -q >/dev/null; cat; }}"
     assert node.shell(line) == (0, b"rest\n", b"")
 
 
@@ -363,30 +362,19 @@ def test_other_commands_of_pcs_do_not_ask_for_a_worker(tmp_path: Path, alone: Pa
             listener.accept()
 
 
-def test_python_program_does_not_ask_again(tmp_path: Path, launchers: Path) -> None:
-    with socket.socket(socket.AF_UNIX) as listener:
-        listener.bind(str(tmp_path / "calls.sock"))
-        listener.listen()
-        listener.setblocking(False)
-        assert Node(tmp_path).run(launchers, "pacemakerd -$")[0] == 0
-        listener.accept()[0].close()
-        with pytest.raises(BlockingIOError):
-            listener.accept()
-
-
 def test_only_root_may_connect(node: Node) -> None:
     assert (node.folder / "calls.sock").stat().st_mode & 0o777 == 0o600
 
 
-def test_interrupt_ends_the_call_as_in_python(node: Node, alone: Path) -> None:
+def test_interrupt_ends_the_call(node: Node, alone: Path) -> None:
     process = node.start_change(alone)
     process.send_signal(signal.SIGINT)
     assert finish(process) == (130, b"", b"")
 
 
-def test_calls_go_on_while_every_worker_waits(node: Node, alone: Path, launchers: Path) -> None:
+def test_calls_go_on_while_every_worker_waits(node: Node, alone: Path) -> None:
     waiting = [node.start_change(alone) for _ in range(WORKERS_MAX)]
-    assert node.run(launchers, "crm_node -n")[0] == 0
+    assert node.run(INSTALLED, "crm_node -n")[0] == 0
     node.go.set()
     assert [finish(each)[0] for each in waiting] == [0] * WORKERS_MAX
     assert len(node.changes) == WORKERS_MAX
@@ -406,25 +394,21 @@ def test_no_change_is_made_for_a_launcher_that_gives_up(node: Node) -> None:
     assert node.changes == []
 
 
-def test_tools_work_without_the_service(tmp_path: Path, launchers: Path) -> None:
+def test_tools_work_without_the_service(tmp_path: Path) -> None:
     with running_node(tmp_path, is_served=False) as node:
-        assert node.run(launchers, UPDATE) == (0, b"", b"")
+        assert node.run(INSTALLED, UPDATE) == (0, b"", b"")
         assert len(node.changes) == 1
 
 
-def test_tools_work_once_while_the_service_hangs(
-    tmp_path: Path, launchers: Path, alone: Path
-) -> None:
+def test_tools_work_once_while_the_service_hangs(tmp_path: Path, alone: Path) -> None:
     with running_node(tmp_path) as node:
         node.environment["OCF_RESOURCE_INSTANCE"] = "A"
         os.killpg(node.service, signal.SIGSTOP)
-        for programs in (PYTHON, launchers):
-            assert node.run(programs, UPDATE)[0] == 0
-            assert node.run(programs, "crm_attribute -n cluster-name -v other")[0] == 0
-            assert node.run(programs, "cibadmin -Q")[0] == 0
+        for line in (UPDATE, "crm_attribute -n cluster-name -v other", "cibadmin -Q"):
+            assert node.run(INSTALLED, line)[0] == 0
         os.killpg(node.service, signal.SIGCONT)
         node.run_in_worker(alone, "crm_node -n")  # The abandoned calls come before this one.
-        assert [each["do"] for each in node.changes] == ["set-attributes", "configure"] * 2
+        assert [each["do"] for each in node.changes] == ["set-attributes", "configure"]
 
 
 def test_change_is_not_repeated_when_the_worker_dies(tmp_path: Path, alone: Path) -> None:
@@ -436,10 +420,12 @@ def test_change_is_not_repeated_when_the_worker_dies(tmp_path: Path, alone: Path
         assert b"whether it took effect is unknown" in err
 
 
-def test_served_tool_fails_as_not_connected_when_the_service_dies(tmp_path: Path) -> None:
+def test_served_tool_fails_as_not_connected_when_the_service_dies(
+    tmp_path: Path, plain: Path
+) -> None:
     with running_node(tmp_path) as node:
         node.go.clear()
-        process = node.start(PYTHON, "crm_attribute -n cluster-name -v other")
+        process = node.start(plain, "crm_attribute -n cluster-name -v other")
         wait_until(lambda: node.changes)
         os.killpg(node.service, signal.SIGKILL)
         status, _, err = finish(process)
@@ -465,10 +451,10 @@ sys.exit(run_tool("crm_attribute", "-n cluster-name -v other".split()))
             assert process.wait(PATIENCE_S) == 102
 
 
-def test_pcs_works_while_the_service_hangs(tmp_path: Path, launchers: Path) -> None:
+def test_pcs_works_while_the_service_hangs(tmp_path: Path) -> None:
     with running_node(tmp_path) as node:
         os.killpg(node.service, signal.SIGSTOP)
-        assert node.run(launchers, "pcs status")[0] == 0
+        assert node.run(INSTALLED, "pcs status")[0] == 0
 
 
 def test_change_finishes_when_the_service_is_stopped(tmp_path: Path, alone: Path) -> None:
@@ -479,24 +465,6 @@ def test_change_finishes_when_the_service_is_stopped(tmp_path: Path, alone: Path
         assert finish(process) == (0, b"", b"")
 
 
-def test_installation_links_the_launchers(launchers: Path) -> None:
-    assert {each.name for each in launchers.iterdir() if is_our_program(each)} == {*QUICK_PROGRAMS}
+def test_installation_links_the_programs() -> None:
+    assert all(is_our_program(INSTALLED / name) for name in QUICK_PROGRAMS)
     assert not is_our_program(Path("/bin/sh"))
-
-
-@pytest.mark.long
-def test_two_builds_give_the_same_launchers(tmp_path: Path) -> None:
-    first = (copy_with_launchers(tmp_path / "prefix") / "pcs").read_bytes()
-    shutil.rmtree(tmp_path / "prefix")
-    assert (copy_with_launchers(tmp_path / "prefix") / "pcs").read_bytes() == first
-
-
-@pytest.mark.parametrize("compiler", ["no-such-compiler", "false"])
-def test_python_programs_stay_without_a_working_compiler(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, compiler: str
-) -> None:
-    monkeypatch.setenv("CC", compiler)
-    with pytest.raises(LauncherError):
-        copy_with_launchers(tmp_path)
-    assert [each.name for each in tmp_path.iterdir()] == ["bin"]
-    assert (tmp_path / "bin/pcs").read_bytes() == (PYTHON / "pcs").read_bytes()

@@ -142,12 +142,9 @@ def cross_build_package(output: Path) -> Path:
     def answer_as_arm64(*words: str, time_s: int = 0) -> str:
         return "arm64" if "--print-architecture" in words else output_of(*words, time_s=time_s)
 
-    compiler = {
-        "CC": "aarch64-linux-gnu-gcc",
-        "PATH": f"/usr/aarch64-linux-gnu/bin:{os.environ['PATH']}",  # It has strip.
-    }
+    with_strip = f"/usr/aarch64-linux-gnu/bin:{os.environ['PATH']}"
     with (
-        patch.dict(os.environ, compiler),
+        patch.dict(os.environ, PATH=with_strip),
         patch.object(platform, "machine", return_value="aarch64"),
         patch.object(make_package, "output_of", answer_as_arm64),
         patch.object(make_package, "bundled_text", return_value=""),

@@ -21,9 +21,7 @@ ARM64_HEADER = r"\x7fELF\x02\x01\x01" + r"\x00" * 9 + r"\x02\x00\xb7\x00"
 HEADER_MASK = r"\xff" * 7 + r"\x00" + r"\xff" * 8 + r"\xfe\xff\xff\xff"
 """Any ABI, and both fixed and position-independent programs."""
 BINFMT = "/proc/sys/fs/binfmt_misc"
-PACKAGES = (
-    "python3,corosync,resource-agents,iproute2,kmod,procps,psmisc,python3-packaging,gcc,libc6-dev"
-)
+PACKAGES = "python3,corosync,resource-agents,iproute2,kmod,procps,psmisc,python3-packaging,binutils"
 """What the package depends on, and what builds it."""
 COMPILED = (
     "aiohttp._http_parser, _cffi_backend, cryptography.x509, dbus_fast.aio, fast_sugiyama, "
@@ -82,9 +80,8 @@ def run(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Run]:
         yield run_line
 
 
-def test_package_has_the_launcher_and_the_compiled_libraries_for_arm64(run: Run) -> None:
+def test_package_has_the_compiled_libraries_for_arm64(run: Run) -> None:
     assert run("uname -m; dpkg-query -W -f '${Architecture}' paceline") == "aarch64\narm64"
-    assert run("od -An -tx1 -j18 -N2 /opt/paceline/bin/crm_mon") == " b7 00\n"
     run(f"/opt/paceline/bin/python -c 'import {COMPILED}, paceline.daemon.main'")
 
 

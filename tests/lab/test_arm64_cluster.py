@@ -86,7 +86,9 @@ def run_long(node: SystemdNode, line: str) -> None:
 
 @pytest.fixture(scope="module")
 def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Nodes]:
-    need_programs("/usr/bin/qemu-system-aarch64", "/usr/bin/aarch64-linux-gnu-gcc", "/usr/bin/ssh")
+    need_programs(
+        "/usr/bin/qemu-system-aarch64", "/usr/aarch64-linux-gnu/bin/strip", "/usr/bin/ssh"
+    )
     if platform.machine() != "x86_64":
         pytest.skip("the other node has this machine's architecture, which must be x86-64")
     folder = tmp_path_factory.mktemp("arm64")

@@ -1,9 +1,6 @@
 """What a member sees of the machine."""
 
-import sys
 from pathlib import Path
-
-import pytest
 
 from paceline.lab import programs
 from paceline.lab.enclosure import Enclosure
@@ -22,7 +19,6 @@ def arguments(*needed: str, closed: tuple[Path, ...] = ()) -> list[str]:
         closed=closed,
         info_file=3,
         block_file=4,
-        launchers=programs.compiled_launchers(),
     ).arguments(("init",))
 
 
@@ -74,19 +70,6 @@ def test_closed_folder_of_the_host_is_open_only_towards_what_is_needed(tmp_path:
         < place(words, "--remount-ro", "/usr")
     )
     assert place(words, "--tmpfs", "/root") == -1
-
-
-def test_launchers_replace_the_programs_for_users_and_for_agents(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    launcher = tmp_path / "bin" / "crm_node"
-    launcher.parent.mkdir()
-    launcher.write_text("compiled")
-    monkeypatch.setenv(programs.LAUNCHERS_VARIABLE, str(launcher.parent))
-    programs.write_programs(tmp_path / "programs")
-    assert (tmp_path / "programs" / "crm_node").read_text() == "compiled"
-    installed = Path(sys.executable).with_name("crm_node")
-    assert place(arguments(), "--ro-bind", str(launcher), str(installed)) >= 0
 
 
 def test_programs_of_the_product_and_of_the_lab_are_written(tmp_path: Path) -> None:

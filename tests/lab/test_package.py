@@ -164,10 +164,8 @@ def test_the_five_steps_of_the_readme_make_a_cluster_of_machines_with_the_packag
     )
     wait_for(two, "paceline status", "Started worker")
     assert one.run(f"ping -c 1 -w 5 {ADDRESS}").returncode == 0
-    # The launcher is answered by a worker, without its Python program.
-    done(one, "chmod -x /opt/paceline/libexec/crm_node")
-    wait_for(one, "/usr/sbin/crm_node -n", "worker1")
-    done(one, "chmod +x /opt/paceline/libexec/crm_node")
+    # A compiled launcher of 0.7.0 may start this copy during the upgrade.
+    wait_for(one, "PACELINE_LAUNCHER_TRIED=1 /opt/paceline/libexec/crm_node -n", "worker1")
     assert done(two, "systemctl is-enabled paceline.service corosync.service").split() == (
         ["enabled"] * 2
     )

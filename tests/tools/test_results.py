@@ -74,8 +74,7 @@ def test_digest_changes_with_the_product_and_with_nothing_else(tmp_path: Path) -
     first = digest_after_writing("package-requirements.txt")
     for name in ("docs/a.md", *(f"src/paceline/{x}/a.py" for x in ("lab", "sim", "__pycache__"))):
         assert digest_after_writing(name) == first
-    changed = map(digest_after_writing, ("src/paceline/daemon/main.py", "tools/launcher.c"))
-    assert len({first, *changed}) == 3
+    assert digest_after_writing("src/paceline/daemon/main.py") != first
 
 
 @pytest.mark.long

@@ -1,7 +1,7 @@
 """The API service, `paceline-api`: everything that listens. It takes the place of pcsd.
 
 Begin with `main`. `command_server` runs the command line's requests from a unix socket, and
-`quick_calls` answers the packages' launcher. Two `parts` have a process while they are needed:
+`quick_calls` answers the tools' launcher. Two `parts` have a process while they are needed:
 `watching` runs the alerts and checks, and `https` has `server` answer on port 2224:
 
     node_calls   calls from other nodes

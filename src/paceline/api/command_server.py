@@ -10,7 +10,7 @@ last `{"exit"}`, or `{"in_place"}` where a command needs something of its user's
 A client may first send `PING` and wait for `PONG`, to learn that the service does not hang. While
 a tool runs, lines `{"alive"}` tell the same.
 
-The same process keeps the workers for the packages' launcher (`quick_workers`), and the `parts`.
+The same process keeps the workers for the tools' launcher (`quick_workers`), and the `parts`.
 """
 
 import contextlib

@@ -1,8 +1,8 @@
-"""Answer the frequent, short calls of a launcher (`tools/launcher.c` or `cli.launcher`).
+"""Answer the frequent, short calls of the launcher (`cli.launcher`).
 
 A worker (`quick_workers`) runs one call after another, so it takes only calls that need nothing
 but the daemon: queries, and changes of attributes and tickets. It declines all others by closing
-the connection, and the launcher then starts the Python program. Only root is served: the daemon
+the connection, and the launcher then runs the tool itself. Only root is served: the daemon
 trusts the worker as root.
 
 The request is a length and then strings that end in NUL: the protocol, the program, five numbers
@@ -15,9 +15,8 @@ and the environment. Each frame of the answer is a kind and a number:
     C 0       commit: the launcher answers with one byte
     X status  exit
 
-No call is carried out twice. Until `C` or `O`, the launcher may give up at any moment and start the
-Python program; after them it never does. The worker changes nothing before it has read the answer
-to `C`.
+No call is carried out twice. Until `C` or `O`, the launcher may give up at any moment and run the
+tool itself; after them it never does. The worker changes nothing before `C` is answered.
 """
 
 import os
@@ -55,8 +54,8 @@ RECEIVE_S_MAX = 10.0
 SEND_S_MAX = 600.0
 """How long a reader may stand still (`pcs status | less`)."""
 AGENT_READING_MS_MAX, READING_MS_MAX = 3000, TIMEOUT_MS + 2 * ANSWER_SLACK_MS
-"""A call that has changed nothing by then starts again in Python: the worker may hang. Agents have
-timeouts. Others wait for a slow daemon, or for the status of a very large cluster."""
+"""A call that has changed nothing by then starts again in the caller: the worker may hang. Agents
+have timeouts. Others wait for a slow daemon, or for the status of a very large cluster."""
 PATIENCE_MS_MAX = 2**31 - 1
 COLUMNS_DEFAULT = 80
 OTHER_CIB = ("CIB_file", "CIB_shadow", "CIB_user", "CIB_port")
@@ -120,7 +119,7 @@ class _Launcher:
 
 
 class _CommittingDaemon(Daemon):
-    """The daemon, for a call that may yet start again in Python."""
+    """The daemon, for a call that may yet start again in the caller."""
 
     def __init__(self, daemon: Daemon, launcher: _Launcher, *, may_change: bool) -> None:
         self._daemon, self._launcher, self._may_change = daemon, launcher, may_change
@@ -190,7 +189,7 @@ def _read_call(link: socket.socket) -> _Call | None:
 
 
 def _is_quick(call: _Call) -> bool:
-    """Say whether the call is worth trying here, and would give the same result in Python."""
+    """Say whether the call is worth trying here, and would give the same result in the caller."""
     words, variable = call.words, call.environment.get
     locale = variable("LC_ALL") or variable("LC_CTYPE") or variable("LANG", "")
     if call.program not in QUICK_PROGRAMS or any(map(variable, OTHER_CIB)):

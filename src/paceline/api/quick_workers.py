@@ -23,7 +23,7 @@ LOG = logging.getLogger("paceline.api")
 SOCKET_NAME = "calls.sock"
 BACKLOG = 128
 WORKERS_MAX = 4
-"""While all are busy, calls wait; a launcher that waits too long starts the Python program."""
+"""While all are busy, calls wait; a launcher that waits too long runs the tool itself."""
 LAST_IDLE_S_MAX, OTHERS_IDLE_S_MAX = 90.0, 1.0
 """One worker outlasts monitor intervals of up to a minute. The others free their memory soon."""
 AGE_S_MAX = 300.0
@@ -42,7 +42,7 @@ class QuickWorkers:
     ) -> None:
         """Listen in `folder`, for root only. A new worker calls `close_others` first.
 
-        If the socket cannot be made, launchers start the Python programs.
+        If the socket cannot be made, launchers run the tools themselves.
         """
         self._environment, self._close_others = environment, close_others
         self._listeners = _listen(os.path.join(folder, SOCKET_NAME))
@@ -65,7 +65,7 @@ class QuickWorkers:
                 worker.close()
         for listener in self._listeners:
             if listener in ready:
-                # A launcher whose connection is closed starts the Python program.
+                # A launcher whose connection is closed runs the tool itself.
                 with contextlib.suppress(OSError), listener.accept()[0] as link:
                     self._pass_on(link)
         for index, (worker, since_s) in enumerate(reversed(list(self._idle_since_s.items()))):

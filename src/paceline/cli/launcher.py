@@ -1,7 +1,6 @@
 """Hand a call to a warm worker of the API service, before any of the tool is imported.
 
-This is `tools/launcher.c` for installations that have no compiled launcher. Both know nothing about
-any tool: `api.quick_calls` decides everything, and describes the protocol.
+This knows nothing about any tool: `api.quick_calls` decides everything, and describes the protocol.
 """
 
 import os
@@ -9,7 +8,7 @@ import sys
 
 from paceline.adapters.clients.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket, runtime_dir
 from paceline.cli.short_life import open_closed_streams, report_failed_output, report_lost_call
-from paceline.model.host.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS, TRIED_VARIABLE
+from paceline.model.host.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS
 
 PATIENCE_S = 0.25
 """Until a worker takes the call. Each call loses this much to a service that hangs."""
@@ -28,7 +27,7 @@ def main() -> None:
 def hand_over(program: str, words: list[str]) -> None:
     """Let a worker answer the call, and end the process. Return if the call has had no effect."""
     open_closed_streams()
-    if os.environ.pop(TRIED_VARIABLE, "") or program not in QUICK_PROGRAMS:
+    if program not in QUICK_PROGRAMS:
         return
     if QUICK_PROGRAMS[program] and words[:1] != [QUICK_PROGRAMS[program]]:
         return

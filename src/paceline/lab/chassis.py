@@ -26,7 +26,6 @@ from paceline.lab.enclosure import Enclosure
 from paceline.lab.layout import CLOCK_OFFSET, MACHINE_PARTS, NODE_RUN, PAUSED, LabPaths
 from paceline.lab.machines import kernel, system
 from paceline.lab.netadmin import ip_batch
-from paceline.lab.programs import compiled_launchers
 from paceline.lab.spawning import spawn
 from paceline.lab.wire import Request, WireError
 
@@ -129,7 +128,6 @@ class Chassis:
             info_file=info_out,
             block_file=block_in,
             is_machine=self.is_machine,
-            launchers=compiled_launchers(),
         )
         first = str(MACHINE_PARTS / "board") if self.is_machine else "/usr/sbin/paceline-lab-init"
         command = (first, self.name, str(ready_out), *self._device_numbers())

@@ -52,7 +52,6 @@ class Enclosure:
     block_file: int
     closed: tuple[Path, ...] = ()
     is_machine: bool = False
-    launchers: tuple[Path, ...] = ()
 
     def arguments(self, command: tuple[str, ...]) -> list[str]:
         """Return the whole bwrap command line."""
@@ -138,9 +137,6 @@ class Enclosure:
                 words += ["--bind", str(system / folder.name), str(folder)]
         else:
             words += _read_only_at(self.paths.sbin, Path("/usr/sbin").resolve())
-            # The daemon gives agents the tools that are installed beside its interpreter.
-            for launcher in self.launchers:
-                words += _read_only_at(launcher, Path(sys.executable).with_name(launcher.name))
         for path in _REPLACED:
             if path.exists():
                 # From the joined folder: the lab's own may lie where nothing may be executed.

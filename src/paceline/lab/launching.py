@@ -13,7 +13,6 @@ from pathlib import Path
 from paceline.lab import clocks, disk_image
 from paceline.lab.layout import LabPaths
 from paceline.lab.machines.system import has_amx
-from paceline.lab.programs import LAUNCHERS_VARIABLE
 
 READY_TIMEOUT_S = 120
 # As useradd gives them.
@@ -218,8 +217,7 @@ def wait_ready(launch: Launch, paths: LabPaths) -> None:
 def _environment() -> dict[str, str]:
     source = str(Path(__file__).resolve().parents[2])
     path = f"{os.environ.get('PATH', '/usr/bin:/bin')}:/usr/sbin:/sbin"
-    launchers = {name: value for name, value in os.environ.items() if name == LAUNCHERS_VARIABLE}
-    return {"PATH": path, "PYTHONPATH": source, "LANG": "C.UTF-8", **launchers}
+    return {"PATH": path, "PYTHONPATH": source, "LANG": "C.UTF-8"}
 
 
 def _explain(paths: LabPaths) -> str:

@@ -1,7 +1,5 @@
 """The small programs laid over /usr/sbin in the nodes: the product's own and the lab's."""
 
-import os
-import shutil
 import sys
 import tomllib
 from importlib import metadata
@@ -10,8 +8,6 @@ from pathlib import Path
 _PACKAGE = "paceline"
 _SOURCE = Path(__file__).resolve().parents[2]
 USERS_AGENTS = "/srv/agents"
-LAUNCHERS_VARIABLE = "PACELINE_LAB_LAUNCHERS"
-"""Names a folder of compiled launchers, which the nodes then use as the packages do."""
 _AGENTS = {
     "Logged": "logged_agent.sh",
     "Stateful": "stateful_agent.sh",
@@ -60,14 +56,6 @@ def write_programs(folder: Path, *, has_stoppable_clocks: bool = False) -> None:
         module, _, function = target.partition(":")
         first = _FOLLOW_CLOCK if has_stoppable_clocks and name == "paceline-daemon" else ""
         _write(folder / name, flags="-I", module=module, function=function, first=first)
-    for launcher in compiled_launchers():
-        shutil.copy(launcher, folder)
-
-
-def compiled_launchers() -> tuple[Path, ...]:
-    """Return the launchers that replace Python programs of the same name in the nodes."""
-    folder = os.environ.get(LAUNCHERS_VARIABLE)
-    return tuple(sorted(Path(folder).iterdir())) if folder else ()
 
 
 def write_lab_programs(folder: Path) -> None:

@@ -15,7 +15,6 @@ from paceline import PACEMAKER_RELEASE
 from paceline.adapters.node_paths import EXIT_RESTART
 from paceline.adapters.storage.durable_files import replace_file
 from paceline.model.errors import refusal
-from paceline.model.host.quick_programs import LAUNCHER_PROTOCOL
 
 MANIFEST = "var/lib/paceline/installed.json"
 UNIT_FOLDER = "usr/local/lib/systemd/system"
@@ -645,5 +644,4 @@ def is_our_program(path: Path) -> bool:
         content = path.read_bytes()
     except OSError:
         return False
-    mark = LAUNCHER_PROTOCOL if content.startswith(b"\x7fELF") else "from paceline."
-    return mark.encode() in content and os.access(path, os.X_OK)
+    return b"from paceline." in content and os.access(path, os.X_OK)

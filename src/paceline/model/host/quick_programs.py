@@ -20,6 +20,4 @@ QUICK_PROGRAMS = {
 }
 """Each with the first argument that a call must have, if any. Other calls start no worker."""
 LAUNCHER_PROTOCOL = "paceline-launcher-1"
-"""Every launcher contains this text, and begins its request with it."""
-TRIED_VARIABLE = "PACELINE_LAUNCHER_TRIED"
-"""The compiled launcher sets this for the Python program, so that it tries no worker again."""
+"""A request begins with this. During an upgrade, that of 0.7.0's compiled launcher does too."""
