@@ -9,7 +9,7 @@ import pytest
 
 from paceline.adapters.clients import daemon as daemon_client
 from paceline.adapters.clients.daemon import ActingDaemon, DaemonClient
-from paceline.adapters.clients.raw_socket import runtime_dir
+from paceline.adapters.clients.runtime_folder import runtime_dir
 from paceline.model.errors import UnreachableError
 from paceline.ports.daemon import AnswerLostError, Daemon
 

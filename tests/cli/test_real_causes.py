@@ -31,7 +31,7 @@ def denied(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         def connect(self, _address: object) -> None:
             raise PermissionError(errno.EACCES, "Permission denied")
 
-    monkeypatch.setattr(daemon, "RawSocket", Denied)
+    monkeypatch.setattr(socket, "socket", Denied)
 
 
 @pytest.fixture

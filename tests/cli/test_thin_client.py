@@ -65,10 +65,10 @@ def test_a_service_that_dies_unread_is_an_error_in_words(
 
 
 def test_client_loads_only_what_starts_fast() -> None:
-    code = "import sys, paceline.cli.main; print(' '.join(sys.modules))"
+    code = "import sys, paceline.cli.main, paceline.cli.service_link; print(' '.join(sys.modules))"
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     loaded = set(done.stdout.split())
-    assert not loaded & {"lxml", "msgspec", "socket", "asyncio", "dataclasses", "subprocess"}
+    assert not loaded & {"lxml", "msgspec", "asyncio", "dataclasses", "subprocess"}
 
 
 def test_pcs_on_a_file_works_from_end_to_end(tmp_path: Path) -> None:

@@ -11,7 +11,7 @@ import pytest
 
 from paceline.adapters.clients.command_socket import PING, PONG
 
-HEAVY = frozenset({"lxml", "msgspec", "dataclasses", "socket", "asyncio", "subprocess"})
+HEAVY = frozenset({"lxml", "msgspec", "dataclasses", "asyncio", "subprocess"})
 CALLS = (
     "crm_node -n",
     "crm_node -l",

@@ -4,9 +4,10 @@ This knows nothing about any tool: `api.quick_calls` decides everything, and des
 """
 
 import os
+import socket
 import sys
 
-from paceline.adapters.clients.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket, runtime_dir
+from paceline.adapters.clients.runtime_folder import runtime_dir
 from paceline.cli.short_life import open_closed_streams, report_failed_output, report_lost_call
 from paceline.model.host.quick_programs import LAUNCHER_PROTOCOL, QUICK_PROGRAMS
 
@@ -31,7 +32,7 @@ def hand_over(program: str, words: list[str]) -> None:
         return
     if QUICK_PROGRAMS[program] and words[:1] != [QUICK_PROGRAMS[program]]:
         return
-    link = RawSocket(AF_UNIX, SOCK_STREAM)
+    link = socket.socket(socket.AF_UNIX)
     try:
         status = _follow(link, program) if _send_call(link, program, words) else None
     except KeyboardInterrupt:
@@ -42,7 +43,7 @@ def hand_over(program: str, words: list[str]) -> None:
         os._exit(status)
 
 
-def _send_call(link: RawSocket, program: str, words: list[str]) -> bool:
+def _send_call(link: socket.socket, program: str, words: list[str]) -> bool:
     columns = os.get_terminal_size(2).columns if os.isatty(2) else 0
     facts = f"{os.isatty(0):d} {os.isatty(1):d} {os.isatty(2):d} {columns} {len(words)}"
     variables = (f"{name}={value}" for name, value in os.environ.items())
@@ -56,7 +57,7 @@ def _send_call(link: RawSocket, program: str, words: list[str]) -> bool:
     return True
 
 
-def _follow(link: RawSocket, program: str) -> int | None:
+def _follow(link: socket.socket, program: str) -> int | None:
     """Obey the worker. Return the exit status, or None if the call has had no effect."""
     is_committed = False
     try:
@@ -78,11 +79,11 @@ def _follow(link: RawSocket, program: str) -> int | None:
     return report_lost_call(program) if is_committed else None
 
 
-def _receive_number(link: RawSocket) -> int:
+def _receive_number(link: socket.socket) -> int:
     return int.from_bytes(_receive(link, NUMBER_BYTES), sys.byteorder)
 
 
-def _receive(link: RawSocket, size: int) -> bytearray:
+def _receive(link: socket.socket, size: int) -> bytearray:
     content = bytearray()
     while len(content) < size:
         if not (part := link.recv(size - len(content))):

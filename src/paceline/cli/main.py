@@ -8,9 +8,7 @@ import os
 import sys
 from collections.abc import Callable, Sequence
 
-from paceline.adapters.clients.command_socket import NOT_SERVED, is_shut_out
 from paceline.cli.launcher import hand_over
-from paceline.cli.service_link import ask_service
 from paceline.cli.short_life import collect_garbage_rarely, escape_unprintable, leave
 
 PROGRAM_NAMES = ("pcs", "paceline")
@@ -57,6 +55,10 @@ def main() -> int:
 
 def _run_command(program: str, words: Sequence[str]) -> int:
     """Let the service run the words where it can, and do it here where it cannot."""
+    # A call that a worker has answered does not need these, and `json` is slow to load.
+    from paceline.adapters.clients.command_socket import NOT_SERVED, is_shut_out
+    from paceline.cli.service_link import ask_service
+
     if words and words[0] == "simulate":
         return _with_examples(words, _simulate)
     if not _is_in_place(words):

@@ -1,6 +1,7 @@
 """Let the node's service run words, and show what it answers."""
 
 import os
+import socket
 import sys
 import time
 from collections.abc import Sequence
@@ -11,7 +12,6 @@ from paceline.adapters.clients.command_socket import (
     ping,
     run_command,
 )
-from paceline.adapters.clients.raw_socket import RawSocket
 from paceline.cli.short_life import report_lost_call, working_folder, write_output
 
 COLUMNS_DEFAULT = 80
@@ -63,7 +63,7 @@ def ask_service_for_tool(name: str, words: Sequence[str]) -> int | None:
         return report_lost_call(name)
 
 
-def _open(timeout_s: float | None, *, ping_s: float | None) -> RawSocket | None:
+def _open(timeout_s: float | None, *, ping_s: float | None) -> socket.socket | None:
     """Connect; None if the service is stopped, or does not answer a ping within `ping_s`."""
     try:
         link = connect(os.environ, ping_s or timeout_s)
@@ -121,7 +121,7 @@ def error_columns() -> int:
     return os.get_terminal_size(2).columns or COLUMNS_DEFAULT
 
 
-def _run(link: RawSocket, request: dict[str, object]) -> int | None:
+def _run(link: socket.socket, request: dict[str, object]) -> int | None:
     """Show the command's output as it comes; return and raise as `run_command` does."""
     return run_command(
         link,
@@ -132,7 +132,7 @@ def _run(link: RawSocket, request: dict[str, object]) -> int | None:
     )
 
 
-def _show_answers(link: RawSocket, request: dict[str, object]) -> int | None:
+def _show_answers(link: socket.socket, request: dict[str, object]) -> int | None:
     """Run a command of `pcs`, which fails with status 1 if the service is lost."""
     try:
         return _run(link, request)

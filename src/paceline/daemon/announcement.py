@@ -4,8 +4,8 @@ import os
 from contextlib import suppress
 
 from paceline.adapters.clients.daemon import DaemonClient
-from paceline.adapters.clients.raw_socket import runtime_dir
 from paceline.adapters.clients.restart_file import RestartFile
+from paceline.adapters.clients.runtime_folder import runtime_dir
 from paceline.model.errors import UnreachableError
 from paceline.model.restart import RESTART_ATTRIBUTE
 from paceline.ports.daemon import Daemon

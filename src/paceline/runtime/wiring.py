@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, cast
 from paceline.adapters.agents.metadata import InstalledAgents
 from paceline.adapters.clients.daemon import ActingDaemon, DaemonClient
 from paceline.adapters.clients.live_cib import LiveCib, snapshot_of
-from paceline.adapters.clients.raw_socket import runtime_dir
 from paceline.adapters.clients.restart_file import RestartFile
+from paceline.adapters.clients.runtime_folder import runtime_dir
 from paceline.adapters.storage.cib_file import CibFile
 from paceline.adapters.storage.local_files import LocalFiles
 from paceline.cib.xml_text import EMPTY_CIB

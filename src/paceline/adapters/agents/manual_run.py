@@ -5,7 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from paceline.adapters.agents.metadata import LSB_DIR, OCF_ROOT_DEFAULT, fence_folders
-from paceline.adapters.clients.raw_socket import runtime_dir
+from paceline.adapters.clients.runtime_folder import runtime_dir
 from paceline.adapters.executor.environment import AgentFolders, ProgramLinks, base_environment
 from paceline.adapters.executor.fence import (
     fence_command,

@@ -4,12 +4,13 @@
 what starts fast.
 """
 
+import json
 import os
+import socket
 import time
 from collections.abc import Callable, Iterator, Mapping
 
-from paceline.adapters.clients.quick_json import dumps, loads
-from paceline.adapters.clients.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket, runtime_dir
+from paceline.adapters.clients.runtime_folder import runtime_dir
 from paceline.model.text.command_size import BYTES_MAX, TOO_LONG
 
 CHUNK_BYTES = 1 << 16
@@ -20,7 +21,6 @@ UNDO_S_MAX = 30
 """After Ctrl-C: how long to wait for the service to undo a temporary change."""
 ALIVE_EVERY_S, SILENCE_S_MAX = 5, 70
 """While it runs a tool, the service says that it is alive. Silence then means that it hangs."""
-SHUT_WR = 1
 PING, PONG = b'{"ping":true}\n', b'{"pong":true}\n'
 
 
@@ -36,9 +36,9 @@ def is_shut_out(environment: Mapping[str, str]) -> bool:
     return bool(present) and not any(os.access(x, os.W_OK, effective_ids=True) for x in present)
 
 
-def connect(environment: Mapping[str, str], timeout_s: float | None) -> RawSocket:
+def connect(environment: Mapping[str, str], timeout_s: float | None) -> socket.socket:
     """Connect for one command, which may take `timeout_s` in total. Raises OSError."""
-    link = RawSocket(AF_UNIX, SOCK_STREAM)
+    link = socket.socket(socket.AF_UNIX)
     try:
         link.settimeout(timeout_s)
         link.connect(socket_path(environment))
@@ -48,7 +48,7 @@ def connect(environment: Mapping[str, str], timeout_s: float | None) -> RawSocke
     return link
 
 
-def ping(link: RawSocket) -> bool:
+def ping(link: socket.socket) -> bool:
     """Say whether a process of the service answers, and waits for the command."""
     try:
         link.sendall(PING)
@@ -58,7 +58,7 @@ def ping(link: RawSocket) -> bool:
 
 
 def run_command(
-    link: RawSocket,
+    link: socket.socket,
     request: dict[str, object],
     *,
     out: Callable[[str], object],
@@ -72,11 +72,11 @@ def run_command(
     service closes the connection before the command ends.
     """
     try:
-        if len(dumps(request)) >= LINE_BYTES_MAX:  # The service would hang up on it.
+        if len(_line_of(request)) > LINE_BYTES_MAX:  # The service would hang up on it.
             err(f"Error: {TOO_LONG}\n")
             return 1
         _send(link, request)
-        for answer in map(loads, _lines(link)):
+        for answer in map(json.loads, _lines(link)):
             if "out" in answer:
                 out(answer["out"])
             elif "err" in answer:
@@ -102,25 +102,29 @@ def run_command(
     raise EOFError
 
 
-def _cancel(link: RawSocket, err: Callable[[str], object]) -> None:
+def _cancel(link: socket.socket, err: Callable[[str], object]) -> None:
     """End the command in the service, and show what it reports while it undoes its changes."""
     try:
-        link.shutdown(SHUT_WR)
+        link.shutdown(socket.SHUT_WR)
         link.settimeout(UNDO_S_MAX)
         for line in _lines(link):
-            err(loads(line).get("err", ""))
+            err(json.loads(line).get("err", ""))
     except (OSError, ValueError):  # The interrupt may have cut a line in two.
         return
 
 
-def _send(link: RawSocket, record: dict[str, object]) -> None:
+def _line_of(record: dict[str, object]) -> bytes:
+    return json.dumps(record, separators=(",", ":")).encode() + b"\n"
+
+
+def _send(link: socket.socket, record: dict[str, object]) -> None:
     try:
-        link.sendall(dumps(record).encode() + b"\n")
+        link.sendall(_line_of(record))
     except ConnectionError:  # reading tells of it, after what the service has still said
         return
 
 
-def _lines(link: RawSocket) -> Iterator[bytes]:
+def _lines(link: socket.socket) -> Iterator[bytes]:
     """Yield complete lines as they come, until the service closes the connection.
 
     The socket's timeout applies to all reads together. Raises TimeoutError.

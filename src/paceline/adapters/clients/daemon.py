@@ -5,11 +5,12 @@ Only what starts fast is imported here: the command line and the tools that agen
 
 import json
 import os
+import socket
 import time
 from collections.abc import Mapping
 
-from paceline.adapters.clients.raw_socket import AF_UNIX, SOCK_STREAM, RawSocket, runtime_dir
 from paceline.adapters.clients.restart_file import RestartFile
+from paceline.adapters.clients.runtime_folder import runtime_dir
 from paceline.model.errors import UnreachableError, refusal
 from paceline.model.values.json import JsonRecord
 from paceline.ports.daemon import TIMEOUT_MS, AnswerLostError, Daemon
@@ -57,15 +58,12 @@ class DaemonClient(Daemon):
         return self._restart is not None and self._restart.is_current()
 
     def _ask_once(self, line: bytes, timeout_ms: int) -> JsonRecord:
-        link = RawSocket(AF_UNIX, SOCK_STREAM)
-        try:
+        with socket.socket(socket.AF_UNIX) as link:
             link.settimeout((timeout_ms + ANSWER_SLACK_MS) / 1000)
             self._connect(link)
             return _exchange(link, line)
-        finally:
-            link.close()
 
-    def _connect(self, link: RawSocket) -> None:
+    def _connect(self, link: socket.socket) -> None:
         try:
             link.connect(self._path)
         except PermissionError as error:  # This says nothing about whether the cluster runs.
@@ -88,7 +86,7 @@ class ActingDaemon(Daemon):
         return self._daemon.ask({**request, "user": self._user}, timeout_ms=timeout_ms)
 
 
-def _exchange(link: RawSocket, line: bytes) -> JsonRecord:
+def _exchange(link: socket.socket, line: bytes) -> JsonRecord:
     """Send a line and return the answer. Raises AnswerLostError."""
     try:
         link.sendall(line)
@@ -97,7 +95,7 @@ def _exchange(link: RawSocket, line: bytes) -> JsonRecord:
         raise AnswerLostError(f"no response from the daemon: {error}") from error
 
 
-def _read_line(link: RawSocket) -> bytes:
+def _read_line(link: socket.socket) -> bytes:
     """Return everything up to the first newline. Raises AnswerLostError where it ends early."""
     chunks: list[bytes] = []
     size = 0

@@ -9,14 +9,11 @@ import subprocess
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
-from paceline.adapters.host.unit_properties import read_unit_properties
 from paceline.adapters.process.run_command import Completed, run_bounded
 from paceline.ports.node_calls import Service, ServiceAction, ServiceState
 from paceline.ports.waits import SILENT, Waits
 
 ASK_MS_MAX = 10_000
-BUS_S_MAX = 0.5
-"""After that `systemctl` is asked, which does not depend on the system bus."""
 START_MS_MAX = 120_000
 STOP_MS_MAX = 1_860_000
 """A clean leave takes as long as the agents' stops: the unit's own limit (30 min) and a minute."""
@@ -30,7 +27,6 @@ _CLEAN_ENDS = (
     (str(os.CLD_KILLED), str(signal.SIGTERM.value)),
     (str(os.CLD_KILLED), str(signal.SIGINT.value)),
 )
-_SYSTEMDS_OWN = ("/usr/bin/systemctl", "/bin/systemctl")
 _WORDS: dict[ServiceAction, tuple[str, ...]] = {
     ServiceAction.START: ("start",),
     ServiceAction.STOP: ("stop",),
@@ -120,7 +116,7 @@ class SystemctlServices:
 
     def states(self, services: Sequence[Service]) -> tuple[ServiceState, ...]:
         """Return the states; "unknown" where the runner does not answer."""
-        return self._begin_show(services)()
+        return self.begin_states(services)()
 
     def has_crashed(self, service: Service) -> bool:
         """Say whether it is down because its main process failed, or was killed.
@@ -134,17 +130,7 @@ class SystemctlServices:
         return found.get("ActiveState") == "failed" and end not in _CLEAN_ENDS
 
     def begin_states(self, services: Sequence[Service]) -> Callable[[], tuple[ServiceState, ...]]:
-        """Begin to ask for the states; return what waits for them.
-
-        The system bus is asked if it leads to the same systemd as our `systemctl` does.
-        """
-        if self._program in _SYSTEMDS_OWN:
-            with contextlib.suppress(OSError):
-                states = _states_on_bus(services)
-                return lambda: states
-        return self._begin_show(services)
-
-    def _begin_show(self, services: Sequence[Service]) -> Callable[[], tuple[ServiceState, ...]]:
+        """Begin to ask for the states; return what waits for them."""
         units = (f"{service.value}.service" for service in services)
         try:
             asking = subprocess.Popen(
@@ -181,12 +167,6 @@ def _states_in(answer: str, services: Sequence[Service]) -> tuple[ServiceState, 
     found = [_properties_in(paragraph) for paragraph in answer.split("\n\n")]
     found += [{}] * (len(services) - len(found))
     return tuple(map(_state_of, services, found))
-
-
-def _states_on_bus(services: Sequence[Service]) -> tuple[ServiceState, ...]:
-    """Raises OSError if systemd does not answer there at once."""
-    units = [f"{service.value}.service" for service in services]
-    return tuple(map(_state_of, services, read_unit_properties(units, _PROPERTIES, BUS_S_MAX)))
 
 
 def _state_of(service: Service, properties: Mapping[str, str]) -> ServiceState:

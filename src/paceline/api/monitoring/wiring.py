@@ -4,8 +4,8 @@ from collections.abc import Mapping
 from functools import partial
 
 from paceline.adapters.clients.daemon import DaemonClient
-from paceline.adapters.clients.raw_socket import runtime_dir
 from paceline.adapters.clients.restart_file import RestartFile
+from paceline.adapters.clients.runtime_folder import runtime_dir
 from paceline.adapters.node_paths import CIB_NAME, node_paths
 from paceline.api.monitoring.events import EventStream
 from paceline.api.monitoring.site import MonitoringSite

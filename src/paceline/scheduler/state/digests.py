@@ -6,11 +6,7 @@ changed. MD5 is the format's choice; nothing here is secret or signed.
 """
 
 from collections.abc import Iterable, Mapping
-
-try:
-    from _md5 import md5  # type: ignore[import-not-found]  # hashlib would load OpenSSL: 5 of the 90 ms that a small simulation takes
-except ImportError:
-    from hashlib import md5
+from hashlib import md5
 
 _TABLE = str.maketrans(
     {"&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;", "'": "&apos;",
@@ -23,8 +19,7 @@ def digest_of(parameters: Mapping[str, str]) -> str:
     inner = "".join(
         f' {name}="{parameters[name].translate(_TABLE)}"' for name in sorted(parameters)
     )
-    digest: str = md5(f" <parameters{inner}/>\n".encode(), usedforsecurity=False).hexdigest()
-    return digest
+    return md5(f" <parameters{inner}/>\n".encode(), usedforsecurity=False).hexdigest()
 
 
 def only(parameters: Mapping[str, str], names: Iterable[str]) -> dict[str, str]:
