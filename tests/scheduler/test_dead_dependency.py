@@ -9,10 +9,11 @@ from msgspec.structs import replace
 
 from paceline.cib.parse.document import snapshot_of_file
 from paceline.model.activation import Activation
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.plan import Agent
 from paceline.model.snapshot import Snapshot
 from paceline.sim.generators.mixed import NOW_S
-from paceline.sim.generators.scene import ERROR, NOT_RUNNING, Scene
+from paceline.sim.generators.scene import ERROR, Scene
 
 
 def app_after_dead_db(meta: dict[str, str], *, in_maintenance: bool = False) -> Snapshot:

@@ -9,8 +9,9 @@ from msgspec.structs import replace
 from scenes import plan_of, snapshot_of, waits_of
 
 from paceline.model.activation import ActiveRole
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.scheduler.explain.explanation import explain
-from paceline.sim.generators.scene import ERROR, NOT_RUNNING, REMOTE, STATEFUL, Scene
+from paceline.sim.generators.scene import ERROR, REMOTE, STATEFUL, Scene
 
 TIMED_OUT = 2
 UNMANAGED = {"is-managed": "false"}

@@ -9,9 +9,10 @@ from msgspec.structs import replace
 from scenes import begin, plan_of, waits_of
 
 from paceline.cib.parse.document import snapshot_of_file
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.snapshot import Snapshot
 from paceline.sim.generators.mixed import NOW_S
-from paceline.sim.generators.scene import DUMMY, ERROR, NOT_RUNNING, STATEFUL, Scene
+from paceline.sim.generators.scene import DUMMY, ERROR, STATEFUL, Scene
 
 
 def snapshot_of(scene: Scene) -> Snapshot:

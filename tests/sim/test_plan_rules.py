@@ -9,12 +9,13 @@ from msgspec.structs import replace
 
 from paceline.cib.parse.document import snapshot_of_file
 from paceline.model.activation import Activation, ActiveRole
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.identifiers import ActionId, NodeName, ResourceId
 from paceline.model.plan import ActionKind, Agent, Finding, Plan, PlannedAction
 from paceline.model.status import Reach
 from paceline.scheduler import schedule
 from paceline.sim.generators.mixed import NOW_S
-from paceline.sim.generators.scene import ERROR, NOT_RUNNING, REMOTE, STATEFUL, Scene
+from paceline.sim.generators.scene import ERROR, REMOTE, STATEFUL, Scene
 from paceline.sim.plan_rules import Rule, check_plan
 
 

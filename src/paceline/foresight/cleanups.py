@@ -2,11 +2,11 @@
 
 from msgspec.structs import replace
 
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.failures import Failures
 from paceline.model.status import HistoryEntry, NodeStatus, OperationOutcome
 
 FAILURE = "_last_failure_0"
-RC_NOT_RUNNING = 7
 
 
 def without_failures(node: NodeStatus, meant: Failures) -> NodeStatus:
@@ -26,12 +26,12 @@ def without_failures(node: NodeStatus, meant: Failures) -> NodeStatus:
 
 
 def _is_found_stopped(row: HistoryEntry) -> bool:
-    return (row.task, row.outcome, row.rc) == ("monitor", OperationOutcome.DONE, RC_NOT_RUNNING)
+    return (row.task, row.outcome, row.rc) == ("monitor", OperationOutcome.DONE, NOT_RUNNING)
 
 
 def _as_probe(row: HistoryEntry) -> HistoryEntry:
     """Return a row of the same resource in which a probe finds it stopped."""
     return replace(
         row, entry_id=f"{row.resource}_last_0", task="monitor", interval_ms=0,
-        outcome=OperationOutcome.DONE, rc=RC_NOT_RUNNING, target_rc=RC_NOT_RUNNING,
+        outcome=OperationOutcome.DONE, rc=NOT_RUNNING, target_rc=NOT_RUNNING,
     )  # fmt: skip

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from paceline.cib.parse.attributes import score_or
 from paceline.cib.rule_evaluation import Moment
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.configuration import (
     Bundle,
     Clone,
@@ -27,7 +28,6 @@ from paceline.scheduler.options import Options, read_options
 
 _TASKS = "monitor|start|stop|promote|demote|migrate_to|migrate_from|notify|reload-agent|reload"
 _OPERATION = re.compile(rf"(.+)_({_TASKS})_(\d+)@(.+)=(\d+)")
-RC_NOT_RUNNING = 7
 
 
 class BadEventError(ValueError):
@@ -205,7 +205,7 @@ def inject(snapshot: Snapshot, result: OperationResult) -> tuple[Snapshot, tuple
 
     primitive = _find_primitive(snapshot.configuration, result.resource)
     is_probe = result.task == "monitor" and result.interval_ms == 0
-    target_rc = RC_NOT_RUNNING if is_probe else 0
+    target_rc = NOT_RUNNING if is_probe else 0
     node = next((each for each in snapshot.status.nodes if each.name == result.node), None)
     if node is None:
         raise BadEventError(f"there is no node '{result.node}'")

@@ -3,7 +3,7 @@
 import itertools
 from collections.abc import Callable, Iterable
 
-from paceline.foresight.events import RC_NOT_RUNNING
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.identifiers import ResourceId, base_name
 from paceline.model.status import HistoryEntry
 
@@ -40,7 +40,7 @@ class NodeHistory:
         if names.get(resource) or not any(names.values()):
             return resource
         known = [each for rows in names.values() for each in rows.values()]
-        active = [each for each in known if each.task != "stop" and each.rc != RC_NOT_RUNNING]
+        active = [each for each in known if each.task != "stop" and each.rc != NOT_RUNNING]
         return max(active or known, key=lambda each: each.call_id).resource
 
     def write(self, entry: HistoryEntry) -> None:

@@ -15,6 +15,7 @@ from collections.abc import Container
 from msgspec.structs import replace
 
 from paceline.model.activation import MIGRATIONS, Activation, ActiveRole
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.plan import Agent, PlannedAction
 from paceline.model.status import OperationOutcome
 from paceline.replica.remote.messages import CONNECTION_AGENT
@@ -30,14 +31,14 @@ _ON_RUNNING_COPY = ("stop", "demote", "promote", "migrate_to")
 CHANGES = (*_STARTS, *_ON_RUNNING_COPY)
 """Tasks that change a resource's state. If one is killed, its effect is unknown."""
 _ROLE_TASKS = ("promote", "demote")
-_OK, _NOT_RUNNING = 0, 7
+_OK = 0
 _ROLE_BY_EXIT_STATUS = {
     _OK: ActiveRole.STARTED,
     190: ActiveRole.STARTED,  # degraded
     8: ActiveRole.PROMOTED,
     9: ActiveRole.PROMOTED,  # failed while promoted
     191: ActiveRole.PROMOTED,  # degraded
-    _NOT_RUNNING: ActiveRole.STOPPED,
+    NOT_RUNNING: ActiveRole.STOPPED,
 }
 """The exit statuses of a monitor that prove a role. Any other status proves nothing."""
 _REJECTED = (2, 5, 6)
@@ -159,7 +160,7 @@ def is_rejected(outcome: OperationOutcome, rc: int) -> bool:
 
 def is_found(outcome: OperationOutcome, rc: int) -> bool:
     """Return whether a monitor's result shows that the resource is active."""
-    return outcome is OperationOutcome.DONE and rc != _NOT_RUNNING and rc in _ROLE_BY_EXIT_STATUS
+    return outcome is OperationOutcome.DONE and rc != NOT_RUNNING and rc in _ROLE_BY_EXIT_STATUS
 
 
 def is_cut_short(action: PlannedAction, outcome: OperationOutcome) -> bool:
@@ -256,7 +257,7 @@ def _proven_role(action: PlannedAction, status: int | None) -> ActiveRole | None
     match action.task:
         case "monitor" | "status" if status is not None:
             return _ROLE_BY_EXIT_STATUS.get(status)
-        case "stop" | "demote" if status == _NOT_RUNNING:
+        case "stop" | "demote" if status == NOT_RUNNING:
             return ActiveRole.STOPPED
         case "stop" if is_done:
             return ActiveRole.STOPPED

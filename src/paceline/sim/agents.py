@@ -23,6 +23,7 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from paceline.model.activation import Activation
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.operation import Operation, OperationResult
 from paceline.model.plan import Agent, PlannedAction
@@ -35,7 +36,7 @@ from paceline.sim.disk import After
 from paceline.sim.services import AGENT_LIED, Copy, Services, identity_of
 from paceline.sim.wiring import KEEPS_ALL, Wiring
 
-OCF_OK, OCF_ERROR, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED = 0, 1, 7, 8
+OCF_OK, OCF_ERROR, OCF_RUNNING_PROMOTED = 0, 1, 8
 OCF_NOT_INSTALLED = 5
 KILL_GRACE_US = 500_000
 """How long after its time limit an agent's process group may still be there."""
@@ -321,20 +322,20 @@ class AgentHost:
         is_running = bool(found)
         if trouble == "":
             if action.task in ("promote", "demote", "migrate_from") and not is_running:
-                return OCF_NOT_RUNNING if action.task == "demote" else OCF_ERROR
+                return NOT_RUNNING if action.task == "demote" else OCF_ERROR
             if action.task == "migrate_to" and is_running:
                 return OCF_ERROR  # The target was out of reach.
         if action.task != "monitor":
             return OCF_OK
         if action.interval_ms == 0 and not self.wiring.probes_truly:
-            return OCF_NOT_RUNNING
+            return NOT_RUNNING
         if action.interval_ms == 0:
             self._services.note_probe(resource, self._node, identity)
         if trouble == "lie":
             self._services.excuse(resource, self._node, AGENT_LIED, identity)
             is_running = not is_running
         if not is_running:
-            return OCF_NOT_RUNNING
+            return NOT_RUNNING
         if action.interval_ms or self.probes_set_scores:
             self._score(action)
         return OCF_RUNNING_PROMOTED if any(copy.is_promoted for copy in found) else OCF_OK

@@ -13,10 +13,11 @@ kept only among nodes that are in contact, and only if the orders do not contrad
 
 from collections.abc import Callable, Iterator
 
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.plan import PlannedAction
 from paceline.model.values.booleans import parse_flag
-from paceline.sim.agents import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
+from paceline.sim.agents import OCF_OK, OCF_RUNNING_PROMOTED
 from paceline.sim.plan_rules.copies import find_failed_nodes
 from paceline.sim.plan_rules.order_pairs import INVERSE, RISING, Pair
 from paceline.sim.services import Copy, Services
@@ -71,7 +72,7 @@ class OrderJudge:
                     self._migrated.add(place)
             case "promote" if may_be_done:
                 promoted.add(place)
-            case "monitor" if rc not in (OCF_NOT_RUNNING, None):
+            case "monitor" if rc not in (NOT_RUNNING, None):
                 started.add(place)
                 if rc == OCF_RUNNING_PROMOTED:
                     promoted.add(place)

@@ -9,11 +9,11 @@ from pathlib import Path
 from paceline.adapters.executor.environment import OPERATION_VARIABLE
 from paceline.adapters.executor.service import script_path
 from paceline.adapters.process.spawn import Command
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.operation import Operation
 
-_NOT_RUNNING = 7
 _GENERIC = 1
-_STATUS_MEANINGS = {0: 0, 1: _NOT_RUNNING, 2: _NOT_RUNNING, 3: _NOT_RUNNING}
+_STATUS_MEANINGS = {0: 0, 1: NOT_RUNNING, 2: NOT_RUNNING, 3: NOT_RUNNING}
 """`status`: running; dead with a pid file; dead with a lock file; stopped. Others: unknown."""
 _ACTION_CODES = range(8)
 """Other actions use the numbers that OCF took over."""

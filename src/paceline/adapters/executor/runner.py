@@ -81,6 +81,7 @@ from paceline.adapters.thread_pool import start_threads
 from paceline.cib.agents.metadata import AgentMetadata
 from paceline.cib.fencing.agents import read_fence_agent
 from paceline.cib.parse.attributes import number_or
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
 from paceline.model.operation import FenceOperation, Operation
 from paceline.model.plan import Agent, PlannedAction
@@ -100,7 +101,6 @@ TOOL_ERRORS_FOLDER = "tool-errors"
 SERVICES_FOLDER = "service-classes"
 ADDRESSES_FOLDER = "address-places"
 ORPHANED_JOB_SECONDS_MAX = 10.0
-_NOT_RUNNING = 7
 _MONITOR_TASKS = frozenset({"monitor", "status"})
 _INSPECTED_TASKS = frozenset({"start", "stop"})
 _ACTIVATING_TASKS = frozenset({"start", "promote", "migrate_from"})
@@ -290,9 +290,7 @@ class AgentRunner:
             with contextlib.suppress(OSError):  # then what was noted before stays
                 if task in _MONITOR_TASKS and rc == 0:
                     self._services.remember(service, agent_class)
-                elif (task == "stop" and rc == 0) or (
-                    task in _MONITOR_TASKS and rc == _NOT_RUNNING
-                ):
+                elif (task == "stop" and rc == 0) or (task in _MONITOR_TASKS and rc == NOT_RUNNING):
                     self._services.forget(service, agent_class)
             on_answer(answer)
 
@@ -390,7 +388,7 @@ class AgentRunner:
 
         def answered(answer: Answer) -> None:
             rc = answer.rc if answer.outcome is OperationOutcome.DONE else None
-            is_gone = rc == 0 if action.task == "stop" else is_probe and rc == _NOT_RUNNING
+            is_gone = rc == 0 if action.task == "stop" else is_probe and rc == NOT_RUNNING
             is_new = action.task == "start" or not places.is_noted(action)
             if is_gone or (rc == 0 and is_new):
                 self._spawn_task(update(places.forget if is_gone else places.note))
@@ -570,7 +568,7 @@ class AgentRunner:
             self._later(on_answer, done)
             return
         if action.task in _MONITOR_TASKS and resource not in self._devices:
-            self._later(on_answer, Answer(outcome=OperationOutcome.DONE, rc=_NOT_RUNNING))
+            self._later(on_answer, Answer(outcome=OperationOutcome.DONE, rc=NOT_RUNNING))
             return
         if action.task in _MONITOR_TASKS and not action.interval_ms:
             self._later(on_answer, done)

@@ -22,6 +22,7 @@ from dbus_fast.aio import MessageBus
 from dbus_fast.errors import AuthError, DBusError
 
 from paceline.adapters.executor.service import find_name_problem, unit_name
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.history import STOPPED_OUTSIDE
 from paceline.model.status import OperationOutcome
 
@@ -45,7 +46,7 @@ systemd would not restart the daemon until that start has ended. A reload during
 alternative: systemd then forgets that the unit has extended its timeout."""
 TRANSITION_POLL_SECONDS = 0.2
 JOBS_KEPT_MAX = 1000
-OK, GENERIC, NOT_INSTALLED, NOT_RUNNING = 0, 1, 5, 7
+OK, GENERIC, NOT_INSTALLED = 0, 1, 5
 _RUNNING_STATES = frozenset({"active", "reloading", "refreshing"})
 _STOPPED_STATES = frozenset({"inactive", "failed"})
 """Values of ActiveState. Any other, such as activating or deactivating, is waited for."""

@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from paceline.adapters.process.run_command import run_bounded
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.errors import UnreachableError
 from paceline.ports.waits import SILENT, Waits
 
@@ -13,8 +14,6 @@ SEARCH_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 ASK_MS_MAX = 60_000
 """A grant waits for the other sites' answers, and asks again."""
 LOOK_MS_MAX = 10_000
-NOT_RUNNING = 7
-"""How `booth status` ends on a node of a site other than the one that runs boothd."""
 
 
 class BoothProgram:
@@ -36,6 +35,7 @@ class BoothProgram:
         done = run_bounded(words, {"LC_ALL": "C", "PATH": self._path}, limit_ms, waits=self._waits)
         if done.has_timed_out:
             raise UnreachableError(f"`{PROGRAM} {command}` timed out after {limit_ms // 1000} s")
+        # So `booth status` ends on a node of a site other than the one that runs boothd.
         if done.rc != 0 and (command, done.rc) != ("status", NOT_RUNNING):
             said = "\n".join((done.err or done.out).decode(errors="replace").splitlines())
             raise UnreachableError(said or f"{PROGRAM} failed with exit status {done.rc}")

@@ -23,6 +23,7 @@ from paceline.agents.postgresql.stopped import (
     report_stopped,
     why_not_started,
 )
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.errors import UnreachableError
 from paceline.model.postgresql.attributes import MAY_LOSE
 from paceline.model.postgresql.guarantee import Mode
@@ -40,7 +41,6 @@ from paceline.ports.postgresql.settings import (
     ERR_GENERIC,
     ERR_INSTALLED,
     ERR_UNIMPLEMENTED,
-    NOT_RUNNING,
     RUNNING_PROMOTED,
     SUCCESS,
     AgentError,

@@ -18,10 +18,11 @@ from paceline.agents.postgresql.health import Health
 from paceline.agents.postgresql.node import EXPECTED, Job, Node, Topic
 from paceline.agents.postgresql.stopped import forbid_writes, report_stopped, why_not_started
 from paceline.agents.postgresql.voter import try_logins, vote
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.postgresql.report import CANNOT_WRITE, DEPOSED, HANGS, Phase
 from paceline.model.postgresql.standby import NO_SCORE
 from paceline.ports.postgresql.server import HangError, UnansweredError
-from paceline.ports.postgresql.settings import NOT_RUNNING, RUNNING_PROMOTED, SUCCESS, AgentError
+from paceline.ports.postgresql.settings import RUNNING_PROMOTED, SUCCESS, AgentError
 
 PARKED_S_MAX = 60
 """If nobody was promoted by then, the last primary is started as a standby."""

@@ -11,7 +11,7 @@ from paceline.display.diagnosis.changes import with_change
 from paceline.display.diagnosis.databases import is_refused_promotion
 from paceline.display.diagnosis.fencing import device_advice
 from paceline.model.agents.diagnosis import Diagnosis, FailureKind
-from paceline.model.agents.exit_status import rc_text
+from paceline.model.agents.exit_status import NOT_RUNNING, rc_text
 from paceline.model.agents.symptoms import INSPECTED, Symptom, cleaned, find_symptoms, is_error
 from paceline.model.config_change import ConfigChange
 from paceline.model.configuration import Configuration, find_effective_primitive
@@ -21,7 +21,6 @@ from paceline.model.state import FailedOperation
 from paceline.model.status import OperationOutcome
 
 EVIDENCE_LINES_MAX = 3
-_NOT_RUNNING = 7
 _GONE = r"(?i)not running|no longer|\b(?:dead|died|stale|crashed)\b|process exited|status page"
 _BY_EXIT_STATUS = {
     2: FailureKind.BAD_PARAMETER,
@@ -130,7 +129,7 @@ def _symptom(failure: FailedOperation) -> Symptom:
             return Symptom(FailureKind.TIMEOUT, best)
     # Many agents report a dead process, whose pid file is still there, as a generic error.
     is_gone = not symptoms and (not lines or re.search(_GONE, best))
-    if failure.interval_ms and (failure.rc == _NOT_RUNNING or (failure.rc == 1 and is_gone)):
+    if failure.interval_ms and (failure.rc == NOT_RUNNING or (failure.rc == 1 and is_gone)):
         return next(clear, Symptom(FailureKind.PROCESS_DIED, best))
     if failure.task == "asyncmon":
         return Symptom(FailureKind.PROCESS_DIED, best)

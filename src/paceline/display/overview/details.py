@@ -26,10 +26,10 @@ from paceline.display.overview.situation import Situation, judge_node, judge_par
 from paceline.display.problems import remedy_text
 from paceline.display.reasons.explanation import why_text
 from paceline.display.reasons.fencing import record_line
-from paceline.display.status.history import RC_NOT_RUNNING, is_probe, task_text
+from paceline.display.status.history import is_probe, task_text
 from paceline.display.status.sections import outcome_text
 from paceline.display.status.view import find_resources, places, primitives
-from paceline.model.agents.exit_status import rc_text
+from paceline.model.agents.exit_status import NOT_RUNNING, rc_text
 from paceline.model.identifiers import base_name
 from paceline.model.secrecy.masking import Secrets
 from paceline.model.state import NodeState
@@ -136,7 +136,7 @@ def _operations(now: Situation, is_meant: Callable[[str, str], bool]) -> Section
         for node, history in now.view.history
         for entry in history
         if is_meant(node, base_name(entry.resource))
-        if not (is_probe(entry) and entry.rc == RC_NOT_RUNNING)
+        if not (is_probe(entry) and entry.rc == NOT_RUNNING)
     )
     newest = sorted(rows, key=lambda row: -row.time_ms)[:ROWS_MAX]
     return Section(title="Recent operations", form=Form.ROWS, rows=tuple(newest))

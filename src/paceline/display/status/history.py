@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from msgspec import Struct
 
 from paceline.display.status.view import StatusView, primitives
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.identifiers import NodeName, base_name
 from paceline.model.state import FailCount, FailedOperation, ResourceState
 from paceline.model.status import HistoryEntry
@@ -12,7 +13,6 @@ from paceline.model.status import HistoryEntry
 MIGRATION_THRESHOLD_DEFAULT = 1_000_000
 RC_INVALID = 2
 RC_NOT_INSTALLED = 5
-RC_NOT_RUNNING = 7
 
 
 class ResourceHistory(Struct, frozen=True, kw_only=True):
@@ -66,7 +66,7 @@ def _shown_operations(entries: list[HistoryEntry]) -> tuple[HistoryEntry, ...]:
     # What is under way has no number yet: it comes last.
     ordered = sorted(entries, key=lambda each: (each.call_id < 0, each.call_id))
     found = [each for each in ordered if each.task != "notify"]
-    return tuple(each for each in found if not (is_probe(each) and each.rc == RC_NOT_RUNNING))
+    return tuple(each for each in found if not (is_probe(each) and each.rc == NOT_RUNNING))
 
 
 def is_probe(entry: HistoryEntry | FailedOperation) -> bool:

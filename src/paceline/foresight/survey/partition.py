@@ -6,7 +6,6 @@ from msgspec.structs import replace
 
 from paceline.cib.fencing.paused_guests import find_exposure
 from paceline.foresight.events import (
-    RC_NOT_RUNNING,
     Events,
     OperationResult,
     apply_events,
@@ -23,6 +22,7 @@ from paceline.foresight.survey.ring import Side
 from paceline.foresight.survey.steady import Copy, Steady
 from paceline.foresight.takeover import takeover_ms
 from paceline.foresight.world import Step
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, Plan, PlannedAction, Succession
 from paceline.model.snapshot import Snapshot
@@ -167,7 +167,7 @@ class Partition(Rounds):
         now_ms = self.snapshot.status.now_ms
         result = OperationResult(
             resource=copy.resource, task=monitor.task, interval_ms=monitor.interval_ms,
-            node=NodeName(copy.node), rc=RC_NOT_RUNNING,
+            node=NodeName(copy.node), rc=NOT_RUNNING,
         )  # fmt: skip
 
         def fail(node: NodeStatus) -> NodeStatus:

@@ -1,5 +1,6 @@
 """What the exit statuses of resource agents mean."""
 
+NOT_RUNNING = 7
 OCF_WORDS = {
     0: "ok", 1: "error", 2: "invalid parameter", 3: "unimplemented feature",
     4: "insufficient privileges", 5: "not installed", 6: "not configured", 7: "not running",

@@ -12,7 +12,7 @@ from paceline.model.postgresql.own_settings import parse_rules, parse_settings
 from paceline.model.postgresql.timeouts import NO_TIMEOUT, Timeouts, read_timeouts
 
 SUCCESS, ERR_GENERIC, ERR_ARGS, ERR_UNIMPLEMENTED, ERR_INSTALLED = 0, 1, 2, 3, 5
-NOT_RUNNING, RUNNING_PROMOTED = 7, 8
+RUNNING_PROMOTED = 8
 
 # These values are written into PostgreSQL's files and SQL, so they must need no quoting.
 _HOST = r"[\w.:-]+"

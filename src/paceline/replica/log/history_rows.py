@@ -7,6 +7,7 @@ of a migration have rows of their own.
 
 from collections.abc import Iterable
 
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.plan import PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.model.values.scores import INFINITY, format_score, parse_score
@@ -14,7 +15,7 @@ from paceline.replica.log.entries import Flight
 from paceline.replica.log.plan_run import MIGRATIONS
 
 MONITORS = ("monitor", "status")
-NOT_RUNNING = (2, 5, 7)
+_STOPPED_STATUSES = (2, 5, NOT_RUNNING)
 """A probe's exit statuses that mean stopped: invalid arguments, not installed, and not running."""
 RUNNING_PROMOTED = (8, 9, 191)
 """A monitor's exit statuses that mean promoted: healthy, failed, and degraded."""
@@ -77,7 +78,7 @@ def is_stopped(rows: Iterable[HistoryEntry]) -> bool:
     """
     last = _last(rows)
     if last.task in MONITORS:
-        return last.rc in NOT_RUNNING and (not last.interval_ms or last.rc == last.target_rc)
+        return last.rc in _STOPPED_STATUSES and (not last.interval_ms or last.rc == last.target_rc)
     return (last.task, last.outcome, last.rc) == ("stop", OperationOutcome.DONE, 0)
 
 

@@ -11,6 +11,7 @@ import re
 from collections.abc import Iterator
 
 from paceline.cib.parse.attributes import duration_ms_or, number_or, score_or
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.configuration import Operation
 from paceline.model.values.booleans import is_false
 from paceline.model.values.scores import MINUS_INFINITY, add_scores, format_score
@@ -173,7 +174,7 @@ def _blocks_expiry(work: Work, rsc: Resource, node: Node) -> bool:
         operation = find_operation(rsc, entry.task, entry.interval_ms)
         if operation is None or dict(operation.attributes).get("on-fail") != "block":
             continue
-        if entry.rc != entry.target_rc and entry.rc not in (0, 7, 8):
+        if entry.rc != entry.target_rc and entry.rc not in (0, NOT_RUNNING, 8):
             return True
     return False
 

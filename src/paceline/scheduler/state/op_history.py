@@ -10,6 +10,7 @@ migrations mean in `op_history_migrations`, what a finding means for resource an
 `op_history_effects`.
 """
 
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.model.values.scores import MINUS_INFINITY
 from paceline.scheduler.state.digests import digest_of
@@ -25,7 +26,7 @@ from paceline.scheduler.state.op_history_names import HistoryNames
 from paceline.scheduler.work import Node, OnFail, Resource, Role, Work
 
 OK, ERROR, INVALID, NOT_IMPLEMENTED, NO_PRIVILEGE, NOT_INSTALLED, NOT_CONFIGURED = range(7)
-NOT_RUNNING, RUNNING_PROMOTED, FAILED_PROMOTED = 7, 8, 9
+RUNNING_PROMOTED, FAILED_PROMOTED = 8, 9
 DEGRADED, DEGRADED_PROMOTED = 190, 191
 HARD = (INVALID, NOT_IMPLEMENTED, NO_PRIVILEGE, NOT_INSTALLED)
 """Exit statuses after which the same node is not tried again."""

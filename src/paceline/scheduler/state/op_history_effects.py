@@ -7,13 +7,12 @@ histories were read, `finish_state` looks at resources that are active more than
 
 from msgspec import Struct
 
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.status import HistoryEntry
 from paceline.model.values.scores import INFINITY, MINUS_INFINITY
 from paceline.scheduler.state.failures import reconnect_interval_ms
 from paceline.scheduler.state.remote import want_fencing
 from paceline.scheduler.work import Kind, Node, OnFail, Resource, Role, Work
-
-NOT_RUNNING = 7
 
 
 class Found(Struct):

@@ -6,11 +6,12 @@ there) unless something newer was recorded. Only the first done: the migration i
 be gone on with. The second failed: it may run on both.
 """
 
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.status import HistoryEntry, OperationOutcome, Reach
 from paceline.scheduler.state.op_history_effects import Found, add_running
 from paceline.scheduler.work import Node, OnFail, Resource, Role, Work
 
-OK, NOT_RUNNING = 0, 7
+OK = 0
 DONE = OperationOutcome.DONE
 HistoryIndex = dict[str, dict[str, list[HistoryEntry]]]
 """The histories by node and by the resource's name there."""

@@ -12,7 +12,9 @@ change of role is repeated if the resource runs, and is followed by a stop if it
 
 from collections.abc import Callable, Iterable
 
+from paceline.cib.fencing.devices import SELF_FENCING_AGENTS
 from paceline.model.activation import MIGRATIONS, Activation, ActiveRole
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.identifiers import base_name
 from paceline.model.plan import UNMANAGED
 from paceline.model.status import HistoryEntry, OperationOutcome
@@ -24,10 +26,7 @@ from paceline.scheduler.state.stateless import needs_no_quorum
 from paceline.scheduler.work import Action, Node, OnFail, Resource, Role, Tie, Work
 
 DONE = OperationOutcome.DONE
-NOT_RUNNING = 7
 RUNNING = (0, 8, 190, 191)
-SELF_FENCING_AGENTS = ("fence_sbd", "external/sbd", "fence_watchdog")
-"""These rely on a service on the target, which a clean leave has stopped."""
 
 
 def read_with_records(work: Work, node: Node, read_history: Callable[[Node], None] | None) -> None:

@@ -18,6 +18,7 @@ agents an empty value is none.
 from collections.abc import Mapping, Sequence
 from itertools import cycle
 
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import NotifiedOperation
 from paceline.model.status import Reach
@@ -283,7 +284,7 @@ def _will_be_up(node: Node) -> bool:
 
 def _before_monitors(rsc: Resource, task: str, post_done: Action) -> None:
     for action in rsc.actions:
-        if action.task == "monitor" and action.interval_ms and action.target_rc != 7:
+        if action.task == "monitor" and action.interval_ms and action.target_rc != NOT_RUNNING:
             tie(post_done, action, Tie.ORDER)
 
 

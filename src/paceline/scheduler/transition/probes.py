@@ -4,6 +4,7 @@ A probe expects "not running". All probes of a resource (of a whole clone) come 
 it, and before the starts that wait for it.
 """
 
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.status import Reach
 from paceline.model.values.booleans import parse_flag
 from paceline.scheduler.actions import get_action, tie
@@ -12,7 +13,6 @@ from paceline.scheduler.state.remote import is_guest_to_dial, is_never_reached
 from paceline.scheduler.transition.ordering import first_actions
 from paceline.scheduler.work import Action, Kind, Node, Resource, Role, Tie, Work
 
-NOT_RUNNING = 7
 DISCOVERY_ATTRIBUTE = "resource-discovery-enabled"
 
 

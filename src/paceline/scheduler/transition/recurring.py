@@ -12,6 +12,7 @@ name, that is stopped and forgotten first.
 
 from collections.abc import Sequence
 
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.model.values.booleans import is_false
 from paceline.scheduler.actions import get_action, tie
@@ -180,7 +181,7 @@ def _monitor_stopped(work: Work, rsc: Resource, task: str, interval_ms: int) -> 
         if not node.is_online or node.is_unclean or node.is_pending:
             continue
         action = get_action(work, rsc, task, node, interval_ms)
-        action.target_rc = 7
+        action.target_rc = NOT_RUNNING
         if entry is None:
             action.require("not running yet")
         probe = rsc.find_action("monitor", node)

@@ -10,8 +10,9 @@ from functools import partial
 from msgspec.structs import replace
 
 from paceline.cib.parse.attributes import score_or
-from paceline.foresight.events import RC_NOT_RUNNING, OperationResult
+from paceline.foresight.events import OperationResult
 from paceline.foresight.world import carry_out
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.errors import check
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.model.plan import ActionKind, Plan, PlannedAction
@@ -239,7 +240,7 @@ class Cluster:
             task=action.task,
             interval_ms=action.interval_ms,
             node=action.node,
-            rc=RC_NOT_RUNNING,
+            rc=NOT_RUNNING,
         )
         plan = Plan(actions=(replace(action, after=()),))
         world = carry_out(self._for_scheduler(), plan, () if is_ok else (failure,))

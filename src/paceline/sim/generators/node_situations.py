@@ -2,9 +2,10 @@
 
 from lxml import etree
 
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.scheduler.state.digests import digest_of
 from paceline.sim.generators.mixed import NOW_S
-from paceline.sim.generators.scene import ERROR, NOT_RUNNING, REMOTE, STATEFUL, Scene
+from paceline.sim.generators.scene import ERROR, REMOTE, STATEFUL, Scene
 
 
 def remote_without_home(scene: Scene) -> None:

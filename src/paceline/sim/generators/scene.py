@@ -8,6 +8,7 @@ from lxml import etree
 
 from paceline.cib.parse.document import snapshot_of_file
 from paceline.foresight.world import carry_out
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.identifiers import base_name
 from paceline.model.plan import PlannedAction
 from paceline.scheduler import schedule
@@ -21,7 +22,7 @@ DUMMY = ("ocf", "heartbeat", "Dummy")
 STATEFUL = ("ocf", "pacemaker", "Stateful")
 REMOTE = ("ocf", "pacemaker", "remote")
 FENCE = ("stonith", "", "fence_ipmilan")
-OK, ERROR, NOT_INSTALLED, NOT_RUNNING, PROMOTED = 0, 1, 5, 7, 8
+OK, ERROR, NOT_INSTALLED, PROMOTED = 0, 1, 5, 8
 PLANS_MAX = 2
 """After so many plans a new cluster is at rest: guests are probed only once they run."""
 TIMEOUT = {"CRM_meta_timeout": "20000"}

@@ -9,12 +9,12 @@ from collections.abc import Callable
 
 from lxml import etree
 
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.sim.generators import node_situations as of_nodes
 from paceline.sim.generators.scene import (
     DUMMY,
     ERROR,
     NOT_INSTALLED,
-    NOT_RUNNING,
     OK,
     STATEFUL,
     Element,

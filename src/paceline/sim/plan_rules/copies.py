@@ -5,10 +5,11 @@ from dataclasses import dataclass
 from enum import IntEnum
 
 from paceline.model.activation import ActiveRole
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.status import ClusterStatus, HistoryEntry, OperationOutcome
 from paceline.sim.plan_rules.resources import Resource, Resources
 
-OK, INVALID_PARAMETER, NOT_INSTALLED, NOT_RUNNING = 0, 2, 5, 7
+OK, INVALID_PARAMETER, NOT_INSTALLED = 0, 2, 5
 PROMOTED_CODES = (8, 9, 191)
 """The exit statuses promoted, failed while promoted, and degraded while promoted."""
 CHANGES = ("start", "stop", "promote", "demote", "migrate_to", "migrate_from")

@@ -7,16 +7,11 @@ from enum import Enum, auto
 from functools import partial
 
 from paceline.agents.postgresql.agent import run_action
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.postgresql.guarantee import Mode
 from paceline.model.postgresql.report import FAILOVER_REASONS
 from paceline.ports.postgresql.node import Ports
-from paceline.ports.postgresql.settings import (
-    ERR_GENERIC,
-    NOT_RUNNING,
-    RUNNING_PROMOTED,
-    SUCCESS,
-    Settings,
-)
+from paceline.ports.postgresql.settings import ERR_GENERIC, RUNNING_PROMOTED, SUCCESS, Settings
 from paceline.services.failover.handover import CRASHES_MAX
 from paceline.sim.postgresql.judge import Judge
 from paceline.sim.postgresql.membership import Membership

@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from itertools import chain
 
 from paceline.model.activation import Activation
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import HistoryEntry, OperationOutcome
@@ -16,7 +17,7 @@ from paceline.replica.log.history_rows import MONITORS
 from paceline.replica.log.log import Log
 from paceline.replica.log.views import View
 from paceline.replica.member.operations.execution import Execution
-from paceline.replica.member.operations.results import RC_NOT_RUNNING, RC_OK
+from paceline.replica.member.operations.results import RC_OK
 from paceline.replica.member.settings import SettingsReader
 
 
@@ -76,7 +77,7 @@ def runs_nothing(rows: Sequence[HistoryEntry]) -> bool:
             continue  # An old failure or migration, which a later operation has superseded.
         is_done = row.outcome is OperationOutcome.DONE and row.interval_ms == 0
         is_stop = row.task == "stop" and row.rc == RC_OK
-        is_probe = row.task in MONITORS and row.rc == RC_NOT_RUNNING
+        is_probe = row.task in MONITORS and row.rc == NOT_RUNNING
         if not is_done or not (is_stop or is_probe):
             return False
     return True

@@ -16,6 +16,7 @@ replicated table.
 from msgspec.structs import replace
 
 from paceline.model.activation import Activation, ActiveRole
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.client_network import ADDRESS_PARAMETERS
 from paceline.model.identifiers import NodeName
 from paceline.model.plan import UNMANAGED, Plan, PlannedAction
@@ -38,7 +39,7 @@ from paceline.replica.log.tables import State
 from paceline.replica.remote.messages import is_interrupted
 from paceline.scheduler.state.digests import digest_of
 
-RC_ERROR, RC_NOT_RUNNING = 1, 7
+RC_ERROR = 1
 
 
 class OwnActivations:
@@ -252,11 +253,11 @@ def _service_of(record: Activation) -> Service:
 
 def _probe_of(action: PlannedAction, parameters: tuple[tuple[str, str], ...]) -> PlannedAction:
     """Return a probe of the action's resource that runs with exactly these parameters."""
-    meta = {**dict(action.meta), "name": "monitor", "op_target_rc": str(RC_NOT_RUNNING)}
+    meta = {**dict(action.meta), "name": "monitor", "op_target_rc": str(NOT_RUNNING)}
     probe = replace(
         action,
         task="monitor",
-        target_rc=RC_NOT_RUNNING,
+        target_rc=NOT_RUNNING,
         parameters=parameters,
         resource_parameters=None,
         meta=tuple(sorted(meta.items())),

@@ -18,7 +18,7 @@ from paceline.model.status import HistoryEntry, OperationOutcome
 from paceline.replica.log.entries import FailureCount, Flight, Reported
 from paceline.replica.log.history_rows import entry_id_of, is_probe, operation_key, transition_key
 
-RC_OK, RC_ERROR, RC_NOT_RUNNING, RC_PROMOTED = 0, 1, 7, 8
+RC_OK, RC_ERROR, RC_PROMOTED = 0, 1, 8
 RC_DEGRADED, RC_DEGRADED_PROMOTED = 190, 191
 _SAME_AS = {RC_DEGRADED: RC_OK, RC_DEGRADED_PROMOTED: RC_PROMOTED}
 """A degraded resource is running, so these exit statuses count as the healthy ones."""

@@ -27,6 +27,7 @@ from msgspec.structs import replace
 
 from paceline.cib.parse.attributes import number_or
 from paceline.model.activation import Machine, address_of
+from paceline.model.agents.exit_status import NOT_RUNNING
 from paceline.model.identifiers import NodeName, OperationId
 from paceline.model.operation import Operation, OperationResult
 from paceline.model.status import OperationOutcome
@@ -36,7 +37,7 @@ from paceline.replica.log.apply_remotes import is_taking
 from paceline.replica.log.entries import Flight, HoldChange, HoldStep, Recalled, Reported
 from paceline.replica.log.plan_run import START_LIKE
 from paceline.replica.log.tables import State
-from paceline.replica.member.operations.results import RC_NOT_RUNNING, RC_OK
+from paceline.replica.member.operations.results import RC_OK
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.remotes.remote_results import sanitize_result
 from paceline.replica.remote.messages import (
@@ -159,11 +160,11 @@ class RemoteLinks:
                 link.releasing = operation
                 self._release_if_idle(link)
         elif link is None:
-            if action.interval_ms and action.target_rc != RC_NOT_RUNNING:
+            if action.interval_ms and action.target_rc != NOT_RUNNING:
                 self._drop(operation)
                 self._forget_connection(action.node, NodeName(action.resource))
             else:
-                self._finish(operation, RC_NOT_RUNNING)
+                self._finish(operation, NOT_RUNNING)
         else:
             if action.interval_ms:
                 link.monitors[action.interval_ms] = operation
