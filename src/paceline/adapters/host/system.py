@@ -21,7 +21,7 @@ from paceline.adapters.host.neighbors import find_hardware, read_interfaces
 from paceline.adapters.host.os_release import read_os_release
 from paceline.adapters.host.user_commands import program_environment, run_user_command, why_refused
 from paceline.adapters.process.run_command import RC_NOT_STARTED, Completed, run_bounded
-from paceline.adapters.storage.durable_files import sync_folder
+from paceline.adapters.storage.durable_files import replacing, sync_folder
 from paceline.model.errors import refusal
 from paceline.model.service.observation import Answer, Outcome
 from paceline.model.service.user_commands import UserCommand, failure_text
@@ -300,17 +300,10 @@ def _account(user: str) -> pwd.struct_passwd:
 def _write(change: WriteFile) -> None:
     """Replace the file atomically. Links are not followed: the directory may be a user's."""
     account, path = _account(change.owner), Path(change.path)
-    new = path.with_name(f".{path.name}.{os.urandom(4).hex()}.new")
-    try:
-        with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
-            os.fchown(file.fileno(), account.pw_uid, account.pw_gid)
-            os.fchmod(file.fileno(), change.mode & 0o777)
-            file.write(change.text.encode())
-            file.flush()
-            os.fsync(file.fileno())
-        new.replace(path)
-    finally:
-        new.unlink(missing_ok=True)
+    with replacing(path) as file:
+        os.fchown(file.fileno(), account.pw_uid, account.pw_gid)
+        os.fchmod(file.fileno(), change.mode & 0o777)
+        file.write(change.text.encode())
     sync_folder(path.parent)
 
 

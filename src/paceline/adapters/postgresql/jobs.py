@@ -13,6 +13,7 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+from paceline.adapters.storage.durable_files import write_private
 from paceline.ports.postgresql.node import Note
 from paceline.ports.postgresql.settings import AgentError, Settings
 
@@ -40,10 +41,8 @@ class ForkedJobs:
 
     def note(self, name: str, text: str = "") -> None:
         """Write a file with the time since the boot, and the text."""
-        new = f"{name}.{os.getpid()}"
-        with open(self._open(new, os.O_WRONLY | os.O_TRUNC), "w", encoding="utf-8") as file:
-            file.write(f"{time.monotonic()}\n{text}")
-        (self._folder / new).rename(self._folder / name)
+        self._folder.mkdir(parents=True, exist_ok=True)
+        write_private(self._folder / name, f"{time.monotonic()}\n{text}".encode(), syncs=False)
 
     def find_note(self, name: str) -> Note | None:
         """Return a note. Those of release 0.4.0 are empty, and count as old."""

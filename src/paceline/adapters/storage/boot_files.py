@@ -10,6 +10,8 @@ import os
 import shutil
 from pathlib import Path
 
+from paceline.adapters.storage.durable_files import replacing
+
 SPARE_FOLDER = ".run"
 """In the state folder. With the dot, no release takes it for the remains of a cluster."""
 PAGE_BYTES = 4096
@@ -89,15 +91,11 @@ def _names_in(folder: Path) -> list[str]:
 
 def _replace(path: Path, content: bytes) -> None:
     """Write aside and rename; without room for that, reuse the page that a small file has."""
-    aside = path.with_name(f"{path.name}.new")
     try:
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        with open(os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as file:
+        with replacing(path, aside=f"{path.name}.new", syncs=False) as file:
             file.write(content)
-        aside.rename(path)
     except OSError:
-        with contextlib.suppress(OSError):
-            aside.unlink()
         size = path.stat().st_size if path.is_file() else 0
         if not size or max(size, len(content)) > PAGE_BYTES:
             raise

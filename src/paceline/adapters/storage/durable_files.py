@@ -3,6 +3,7 @@
 import contextlib
 import os
 import time
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, BinaryIO
 
 if TYPE_CHECKING:  # low-level tools load this module, and pathlib takes as long as half of them
@@ -14,6 +15,33 @@ PIECE_BYTES = 64 * 1024
 """Below the size for which the C library maps memory: small files are read all day."""
 
 
+@contextlib.contextmanager
+def replacing(path: "Path | str", *, aside: str = "", syncs: bool = True) -> Iterator[BinaryIO]:
+    """Yield a new file of mode 0600, which replaces whatever is at `path` when the block ends.
+
+    A failure leaves the old file, or none. No link is followed. Without `syncs`, a power loss may
+    leave an empty file. The folder is not synced. Raises OSError.
+
+    `aside` is the new file's name meanwhile. If there is only one writer, a fixed name keeps what
+    crashes leave behind from piling up.
+    """
+    new = os.path.join(os.path.dirname(path), aside or f".{os.urandom(8).hex()}.new")
+    with contextlib.suppress(FileNotFoundError):
+        os.unlink(new)
+    descriptor = os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+    try:
+        with open(descriptor, "wb") as file:
+            yield file
+            file.flush()
+            if syncs:
+                os.fsync(descriptor)
+        (os.replace if syncs else os.rename)(new, path)
+    except BaseException:
+        with contextlib.suppress(OSError):
+            os.unlink(new)
+        raise
+
+
 def replace_file(path: "Path", content: bytes, *, mode: int) -> None:
     """Write `content` to `path` so that a reader, or a power loss, sees the old or the new whole.
 
@@ -21,41 +49,16 @@ def replace_file(path: "Path", content: bytes, *, mode: int) -> None:
     Raises OSError.
     """
     make_folder(path.parent)
-    aside = path.with_name(f".{path.name}.new")
-    with contextlib.suppress(FileNotFoundError):
-        aside.unlink()
-    descriptor = os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW, 0o600)
-    try:
-        with open(descriptor, "wb") as file:
-            os.fchmod(file.fileno(), mode)
-            file.write(content)
-            file.flush()
-            os.fsync(file.fileno())
-        aside.replace(path)
-    except OSError:
-        with contextlib.suppress(FileNotFoundError):
-            aside.unlink()
-        raise
+    with replacing(path, aside=f".{path.name}.new") as file:
+        os.fchmod(file.fileno(), mode)
+        file.write(content)
     sync_folder(path.parent)
 
 
 def write_private(path: "Path", content: bytes, *, syncs: bool = True) -> None:
-    """Replace whatever is at `path` by a file of mode 0600. Its folder must exist.
-
-    A failed write leaves the old file, or none. Without `syncs` it does not wait for the disk,
-    and a power loss may leave an empty file. Raises OSError.
-    """
-    aside = path.with_name(f".{os.urandom(8).hex()}.new")
-    descriptor = os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-    try:
-        with open(descriptor, "wb") as file:
-            file.write(content)
-            file.flush()
-            if syncs:
-                os.fsync(descriptor)
-        (os.replace if syncs else os.rename)(aside, path)
-    finally:
-        aside.unlink(missing_ok=True)
+    """Write a file of mode 0600, as `replacing` does. Its folder must exist."""
+    with replacing(path, syncs=syncs) as file:
+        file.write(content)
 
 
 def make_folder(path: "Path") -> None:

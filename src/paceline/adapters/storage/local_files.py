@@ -5,7 +5,7 @@ import os
 import stat
 
 from paceline.adapters.storage.compression import MARK_BYTES, pack, packer_of, unpack
-from paceline.adapters.storage.durable_files import read_at_most, sync_folder
+from paceline.adapters.storage.durable_files import read_at_most, replacing, sync_folder
 
 FILE_BYTES_MAX = 256 * 1024 * 1024
 MODE_PUBLIC = 0o644
@@ -81,20 +81,14 @@ def replace_file(path: str, content: bytes, *, mode_new: int = MODE_PUBLIC) -> N
             device.write(content)
         return
     target = os.path.realpath(path)
-    aside = f"{target}.new-{os.urandom(4).hex()}"
     try:
-        descriptor = os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600)
-        with open(descriptor, "wb") as file:
+        with replacing(target) as file:
             file.write(content)
-            file.flush()
+            file.flush()  # A write after the change of mode could clear its set-user-id bit.
             _copy_mode(target, file.fileno(), mode_new)
-            os.fsync(file.fileno())
-        os.replace(aside, target)
         with contextlib.suppress(OSError):  # who may write in a folder may not always read it
             sync_folder(os.path.dirname(target))
     except OSError as problem:
-        with contextlib.suppress(OSError):
-            os.unlink(aside)
         problem.filename = path
         raise
 
