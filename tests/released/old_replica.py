@@ -17,7 +17,6 @@ import msgspec
 from tests.released.old_release import Release
 
 from paceline.model.status import ClusterStatus
-from paceline.moved import MovedModules
 from paceline.replica.effects import Effect
 from paceline.replica.events import Event
 from paceline.replica.identity import Identity, Stored
@@ -135,8 +134,6 @@ def modules_of(release: Release, loaded: dict[str, ModuleType] | None = None) ->
     """
     loaded = {} if loaded is None else loaded
     kept, finders = _taken_out(), list(sys.meta_path)
-    # Today's hook would send the old release to modules that it does not have.
-    sys.meta_path[:] = [each for each in finders if not isinstance(each, MovedModules)]
     sys.modules.update(loaded)
     sys.path.insert(0, str(release.source))
     try:
@@ -145,7 +142,7 @@ def modules_of(release: Release, loaded: dict[str, ModuleType] | None = None) ->
         sys.path.remove(str(release.source))
         loaded.update(_taken_out())
         sys.modules.update(kept)
-        sys.meta_path[:] = finders
+        sys.meta_path[:] = finders  # Releases up to 0.7.0 install an import hook.
 
 
 def _taken_out() -> dict[str, ModuleType]:

@@ -7,8 +7,6 @@ from pathlib import Path
 import pytest
 from tests.guide_pages import FENCED, anchors
 
-from paceline.moved import MovedModules
-
 CHECKOUT = Path(__file__).resolve().parents[2]
 PAGES = (
     CHECKOUT / "README.md",
@@ -101,9 +99,7 @@ def test_every_module_that_a_page_names_is_there() -> None:
     modules = [(page, name) for page, name in named(MODULE) if not NO_MODULE.match(name)]
     assert len(modules) > 20
     for page, name in modules:
-        # An old name that is still importable counts too.
-        is_old_name = MovedModules().find_spec(f"paceline.{name}") is not None
-        assert is_there(name) or is_old_name, f"{page.relative_to(CHECKOUT)}: {name}"
+        assert is_there(name), f"{page.relative_to(CHECKOUT)}: {name}"
 
 
 def test_every_test_that_a_page_names_is_there() -> None:
