@@ -101,6 +101,7 @@ from paceline.replica.member.storage.recovery import recover
 from paceline.replica.member.storage.volatile_keeper import VolatileKeeper
 from paceline.replica.member.views.liveness import Liveness
 from paceline.replica.member.views.membership import Membership
+from paceline.replica.member.views.mixed_releases import MixedReleases
 from paceline.replica.member.views.node_waits import NodeWaits
 from paceline.replica.member.views.unused_vote import UnusedVote
 from paceline.replica.requests import Shutdown
@@ -183,6 +184,17 @@ class Replica:
             watchdog,
             self_fencing,
             kept=stored.volatile,
+        )
+        self._mixed = MixedReleases(
+            identity,
+            log,
+            outlet,
+            settings,
+            disk,
+            self._leaving,
+            self_fencing,
+            own_activations=own.all,
+            change_group=self._change_group,
         )
         self._has_begun = False
         self._receivers: dict[type[object], tuple[Callable[..., None], ...]] = {}
@@ -397,9 +409,7 @@ class Replica:
                 self._liveness.heard(event.sender, self._outlet.now_ms)
                 yield from self._deliver(event.sender, event.payload)
             case GroupChanged():
-                self._membership.group_changed(event)
-                self._leaving.group_changed(event)
-                self._regroup(self._membership.corosync.members)
+                self._change_group(event)
             case RingChanged():
                 self._membership.ring_or_quorum_changed(event)
             case QuorumChanged():
@@ -489,6 +499,11 @@ class Replica:
             self._notify(happening)
             yield
 
+    def _change_group(self, event: GroupChanged) -> None:
+        self._membership.group_changed(event)
+        self._leaving.group_changed(event)
+        self._regroup(self._membership.corosync.members)
+
     def _regroup(self, members: tuple[MemberAddress, ...]) -> None:
         self._outlet.want(Turn.VOLATILE_STATE)
         for happening in self._log.group_changed(members):
@@ -525,6 +540,7 @@ class Replica:
             vote.copies_awaited,
         )
         subscribe(happened.FoundStale, self._self_fencing.found_stale)
+        subscribe(happened.FoundTooOld, self._mixed.found_too_old)
         subscribe(happened.CopyDamaged, notes.copy_damaged)
         subscribe(happened.TransferWanted, membership.transfer_wanted)
         subscribe(
@@ -603,7 +619,7 @@ class Replica:
         subscribe(happened.AttributeChanged, notes.attribute_changed, progress.attribute_changed)
         subscribe(happened.AttributesSettle, coordinator.attributes_settle)
         subscribe(happened.RequestApplied, disk.keep_left_running, answering.request_applied)
-        subscribe(happened.Refused, notes.refused, self._refused)
+        subscribe(happened.Refused, notes.refused, self._refused, self._mixed.refused)
         subscribe(happened.Garbled, notes.garbled)
         # Heartbeats and digests
         subscribe(happened.PingHeard, membership.ping_heard, watchdog.ping_heard)

@@ -7,6 +7,7 @@ protocol and its terms.
     entries, tables, happenings    the input, the state and the output
     log                            the entry point: applies one entry, and forms views
     views, durability              agreement on a view; epochs and acknowledgements
+    old_members                    which side goes on if a member's release is too old
     ancestry, descendants          which configuration descends from which
     custody                        what absent nodes have left running, when states merge
     apply_plans, plan_run          plans: which action is released when

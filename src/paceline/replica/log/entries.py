@@ -35,9 +35,7 @@ FORMAT = 1
 FEATURE_LEVEL = 9
 """The rules that this release can apply. The cluster works at the lowest level of its members.
 
-    8: release 0.7.0.
-    9: no view forms with a node that was counted as off while it ran resources, and a merge keeps
-       each node's later election.
+A member may have the level before this one, and no lower one (docs/internals/releasing.md).
 """
 COMPRESSED = 1
 """The flag of a frame whose body is compressed with zlib."""

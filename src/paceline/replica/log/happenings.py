@@ -14,7 +14,7 @@ from paceline.model.activation import Activation, Refusal
 from paceline.model.identifiers import NodeName, RequestId
 from paceline.model.status import HistoryEntry, Reach
 from paceline.replica.events import MemberAddress
-from paceline.replica.log.entries import EntryError, Flight, Lineage, ViewEntry
+from paceline.replica.log.entries import EntryError, Flight, Hello, Lineage, ViewEntry
 from paceline.replica.log.journal_records import DurableState
 from paceline.replica.log.tables import NodeRow
 from paceline.replica.log.views import View
@@ -73,6 +73,13 @@ class FoundStale(Struct, frozen=True, gc=False, kw_only=True):
 
     node: NodeName
     by: NodeName
+
+
+class FoundTooOld(Struct, frozen=True, gc=False, kw_only=True):
+    """No view forms, because these members run a release before the last one (`old_members`)."""
+
+    hellos: tuple[Hello, ...]
+    can_keep_out: bool
 
 
 class StateTaken(Struct, frozen=True, gc=False, kw_only=True):
@@ -281,6 +288,7 @@ Happening = (
     | ViewOpened
     | CopiesAwaited
     | FoundStale
+    | FoundTooOld
     | StateTaken
     | RecordReleased
     | InterlockRefused

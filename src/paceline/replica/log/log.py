@@ -82,6 +82,7 @@ from paceline.replica.log.happenings import (
     DurabilityMoved,
     EpochRaised,
     FoundStale,
+    FoundTooOld,
     Garbled,
     Happening,
     HelloWanted,
@@ -96,6 +97,7 @@ from paceline.replica.log.happenings import (
     ViewOpened,
 )
 from paceline.replica.log.journal_records import DurableState, durable_state
+from paceline.replica.log.old_members import can_keep_out, find_too_old
 from paceline.replica.log.tables import (
     Photograph,
     Presence,
@@ -130,6 +132,8 @@ class Log:
         self.hellos = Hellos()
         self.view: View | None = None
         """The established view. Set by `_establish`, and cleared by `_close`."""
+        self.refused_view: str | None = None
+        """The id of the view that has members which are too old. Cleared by `_close`."""
         self.plans = PlanApplier(state)
         self.durable: dict[NodeId, Durable] = {}
         """Each member's latest `Durable` entry. Cleared when the next view is established."""
@@ -402,8 +406,7 @@ class Log:
         """End the established or forming view, and halt its plan."""
         if self.view is not None:
             self._happened.append(ViewClosed())
-        self.view = None
-        self._forming = None
+        self.view = self.refused_view = self._forming = None
         self._snapshot_sender, self._contributed = None, ()
         self._out_of_sync = ()
         self.plans.end_view()
@@ -427,6 +430,11 @@ class Log:
         """
         self._happened += [FoundStale(node=x, by=by) for x, by in self.hellos.find_stale().items()]
         proposal = self.hellos.find_proposal()
+        if proposal is not None and (too_old := find_too_old(proposal.hellos)):
+            self._close()
+            self.refused_view, is_kept_out = proposal.view, can_keep_out(proposal.hellos, too_old)
+            self._happened.append(FoundTooOld(hellos=too_old, can_keep_out=is_kept_out))
+            return
         if proposal is not None and self.hellos.has_readmitted(proposal):
             self._start_over()
             return
