@@ -9,7 +9,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from paceline.cib.edit.option_edits import set_options
-from paceline.cib.edit.remote_nodes import bundle_replicas, guest_nodes, remote_nodes
 from paceline.cib.options.cluster_options import FORMAT
 from paceline.cib.parse.options import option_sets_of, own_value
 from paceline.cib.tree import Element, parse_cib
@@ -23,7 +22,7 @@ from paceline.model.rights import Right
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Version:
-    """A daemon's version. `commit` is None if it reports none, as in 0.1.0."""
+    """A daemon's version. `commit` is None for a build from files without git."""
 
     number: str
     commit: str | None
@@ -31,7 +30,7 @@ class Version:
 
     @classmethod
     def parse(cls, text: str) -> "Version":
-        """Read `paceline-0.1.0`, `paceline-0.2.0+g1a2b3c4d`, or the latter with `.dirty`."""
+        """Read `paceline-0.8.0`, `paceline-0.8.0+g1a2b3c4d`, or the latter with `.dirty`."""
         number, _, build = text.removeprefix("paceline-").partition("+g")
         commit, _, state = build.partition(".")
         return cls(number=number, commit=commit or None, is_dirty=state == "dirty")
@@ -47,7 +46,7 @@ class Formats:
 
     `missing` are nodes that are not here, so that nobody knows what they read. `behind` may still
     have the format from before the last change on their disks. `versions` are those of the running
-    daemons; it is empty if this node's daemon is too old to list them.
+    daemons.
     """
 
     allowed: int
@@ -86,8 +85,7 @@ def show(request: Request, ports: Ports) -> Outcome:
         )
     lines = [f"Data format in use: {formats.allowed}"]
     lines += [
-        f"  {name} reads up to format {form}, and runs"
-        f" {formats.versions.get(name) or 'an unknown version'}"
+        f"  {name} reads up to format {form}, and runs {formats.versions[name]}"
         for name, form in formats.read.items()
     ]
     lines += [f"  {name} is offline" for name in formats.missing]
@@ -125,14 +123,6 @@ def undo(request: Request, ports: Ports) -> Outcome:
     if request.arguments:
         raise UsageError
     formats = _read_formats(ports)
-    root = parse_cib(ports.cib.read().document)
-    if any(remote_nodes(root)) or any(guest_nodes(root)) or any(bundle_replicas(root)):
-        request.findings.warn(
-            "remote-nodes",
-            "remove remote nodes, guest nodes and bundles before you downgrade a node to a "
-            "release that does not support them: otherwise their connections are closed and they "
-            "are fenced",
-        )
     if formats.allowed > 1:
         _allow(request, ports, formats.allowed - 1)
         formats = _read_formats(ports)

@@ -14,7 +14,6 @@ from paceline.model.service.check_result import RESULT_PREFIX
 from paceline.model.service.decision import DECISION_PREFIX, Reason, find_decision
 from paceline.model.service.observation import Outcome
 from paceline.problems.finder import find_problems, known_from
-from paceline.replica import Replica
 
 DB = "paceline service add unit db --unit redis-server --address 192.168.222.40/24 --port 6379"
 
@@ -156,9 +155,3 @@ def test_failing_check_of_a_need_explains_only_a_failure_that_begins_with_it(
     still.now_ms += served_s * 1000
     still.wait(2).answer = lambda *_: Outcome.ERROR
     assert bool(find_decision(still.wait(36).status.decisions, "web").targets) is moves
-
-
-def test_it_is_refused_while_a_node_runs_a_release_without_it(cluster, monkeypatch):
-    usual = Replica.internals
-    monkeypatch.setattr(Replica, "internals", lambda self: usual(self) | {"feature-level": "5"})
-    assert "upgrade status" in cluster.refused(f"{WEB} --needs db")

@@ -6,7 +6,6 @@ import pytest
 from tests.commands.service.test_add import NFS, NODES, WEB, Cluster
 
 from paceline.ports.host_calls import HostChanged
-from paceline.replica import Replica
 
 UPDATE = "paceline service update web"
 MARK = "+ pcs resource meta web paceline-stateless=true"
@@ -94,12 +93,6 @@ def test_it_is_refused_for_other_kinds_without_warm_and_in_a_cloud(cluster):
     assert "cannot be used with --warm=no" in cluster.refused(f"{WEB} --stateless --warm=no")
     cluster.network.nodes["node2"].platform = "aws"
     assert "node2 runs on AWS" in cluster.refused(f"{WEB} --stateless")
-
-
-def test_it_is_refused_while_a_node_runs_an_older_release(cluster, monkeypatch):
-    usual = Replica.internals
-    monkeypatch.setattr(Replica, "internals", lambda self: usual(self) | {"feature-level": "5"})
-    assert "upgrade status" in cluster.refused(f"{WEB} --stateless")
 
 
 def test_it_is_refused_for_an_address_that_others_depend_on_and_with_a_disk(cluster):

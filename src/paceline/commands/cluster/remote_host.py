@@ -29,21 +29,7 @@ from paceline.ports.node_calls import (
 )
 from paceline.ports.peers import PeerProblem, Place
 
-LEVEL_MIN = 3
-"""The feature level from which members hold remote nodes (docs/guide/upgrading.md)."""
 ASK_MS_MAX = 10_000
-
-
-def check_members(ports: Ports) -> None:
-    """Raise InvalidRequestError while a member's release knows no remote nodes."""
-    answer = ports.daemon.internals()
-    if answer.values and int(answer.values.get("feature-level", 1)) < LEVEL_MIN:
-        raise refusal(
-            "release-too-old",
-            "a cluster node runs a Paceline release that does not support remote nodes",
-            advice="  upgrade all cluster nodes first; to see their releases:  paceline upgrade "
-            "status",
-        )
 
 
 def _host_of(ports: Ports, name: str) -> str:

@@ -134,8 +134,6 @@ def _add(
     change: Callable[[Request, Element], str],
 ) -> None:
     """Check, equip the machine, change the configuration; what is refused leaves nothing there."""
-    if ports.cib.is_live:
-        remote_host.check_members(ports)
     facts = remote_host.find_facts(request, ports, name)
     if facts is None:
         edit_cib(request, ports, partial(change, request))

@@ -24,9 +24,6 @@ from paceline.model.stateless import find_stateless
 from paceline.services.needs import all_needs, awaited_resources, need_id, needing, waiting_resource
 from paceline.services.records import read_services
 
-LEVEL_MIN = 6
-"""The feature level of release 0.5.0, the first that knows the option."""
-
 
 def check_needs(job: Job) -> None:
     """Raise InvalidRequestError if the command names services that this one cannot need."""
@@ -34,13 +31,6 @@ def check_needs(job: Job) -> None:
     own = Service(name=name, kind="", resources=(), answers=job.answers)
     if not (job.request.has(NEEDS) and own.needs):
         return
-    if int(job.ports.daemon.internals().values.get("feature-level", LEVEL_MIN)) < LEVEL_MIN:
-        raise refusal(
-            "old-release",
-            "--needs cannot be used yet: a node runs a release before 0.5.0, whose 'service "
-            "update' would drop the option and leave its orders",
-            advice=f"  Upgrade all nodes first. To see their releases: {program} upgrade status",
-        )
     services = read_services(read_configuration(read_cib(job.ports))) | {name: own}
     for each in own.needs:
         if each == name:

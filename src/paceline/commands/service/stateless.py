@@ -31,8 +31,6 @@ OPTION = Option(
     help=f"{HELP}. It implies --warm",
     type=OptionType.SWITCH,
 )
-LEVEL_MIN = 6
-"""The feature level from which all members probe an address before they start it."""
 CANNOT = "cannot-be-stateless"
 _QUESTION = (
     "Move the address of a lost node in about 1 s, without waiting for fencing, although two nodes "
@@ -107,11 +105,6 @@ def _instead(plan: Plan) -> str:
 
 def _obstacles(job: Job, plan: Plan) -> Iterator[tuple[str, str]]:
     """Yield what rules it out on these nodes, each with the next step."""
-    if int(job.ports.daemon.internals().values.get("feature-level", LEVEL_MIN)) < LEVEL_MIN:
-        yield (
-            "a node runs a release before 0.5.0, which starts an address without a probe",
-            f"Upgrade all nodes first. To see their releases: {job.request.program} upgrade status",
-        )
     facts = read_facts(job.request, job.ports.open_peers(), job.nodes)
     if node := next((name for name, each in facts.items() if each.platform in CLOUDS), ""):
         yield (
