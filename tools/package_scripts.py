@@ -13,7 +13,7 @@ from pathlib import Path
 
 from package_lock import PYTHONS
 
-from paceline import __version__
+from paceline import PREVIOUS_RELEASE, __version__
 from paceline.adapters.host.installation import (
     DIVERTED_SUFFIX,
     MANIFEST,
@@ -46,14 +46,13 @@ PAUSED = f"{RUNTIME_DIR_DEFAULT}/{PAUSED_FILE}"
 RESTART_WAIT_SECONDS = 90
 
 FIND_DAEMON = """\
-# find_daemon: set $unit and $pid, if a daemon runs that can be upgraded in place.
+# find_daemon: set $unit and $pid, if a daemon runs.
 find_daemon() {
     [ -d /run/systemd/system ] || return 1
     for unit in paceline.service paceline-remote.service; do
         systemctl -q is-active $unit || continue
         pid=$(systemctl show --value -p MainPID $unit)
-        # It can if it catches SIGUSR2 (0x800), which would kill one before 0.4.0.
-        ! grep -qs '^SigCgt:.*[89a-f]..$' /proc/$pid/status || return 0
+        return 0
     done
     return 1
 }
@@ -100,10 +99,36 @@ if [ -d /run/systemd/system ] && systemctl -q is-active paceline-api.service &&
 fi"""
 
 
-def _pause_or_refuse(is_upgrade: str) -> str:
-    """Return the script that prepares the running services; `is_upgrade` is a shell condition."""
+# A stopped node is upgraded all the same, and the message then says what to do before its start.
+CHECK_RELEASES = f"""\
+# check_releases VERSION: refuse if that, or the version of any member, does not mix with ours.
+check_releases() {{
+    members=$(/opt/paceline/bin/paceline status --internals 2>/dev/null | grep ^node-versions: |
+        tr ' ' '\\n' | sed -n 's/.*=paceline-//p')
+    oldest=$(printf '%s\\n' $1 $members {PREVIOUS_RELEASE} | cut -d+ -f1 | sort -V | head -n 1)
+    [ $oldest != {PREVIOUS_RELEASE} ] || return 0
+    echo "Paceline {__version__} mixes only with {PREVIOUS_RELEASE}, but this cluster has $oldest.
+Run 'pcs cluster stop --all', upgrade every node, and run 'pcs cluster start --all'." >&2
+{REFUSE_IF_RUNNING}
+}}"""
+# If the installed package's script fails, dpkg asks the older package instead, and goes on.
+WARN_IF_TOO_OLD = f"""\
+warn_if_too_old() {{
+    printf '%s\\n' {PREVIOUS_RELEASE} "$1" | sort -C -V ||
+    echo "Paceline {__version__} can go back only to {PREVIOUS_RELEASE}, and refuses older nodes.
+Install {PREVIOUS_RELEASE} or later before you start the cluster here." >&2
+}}"""
+
+
+def _pause_or_refuse(installed: str, is_upgrade: str) -> str:
+    """Return the script that prepares the running services.
+
+    `installed` is a shell word for the installed version, and `is_upgrade` a shell condition.
+    """
     return f"""\
 {FIND_DAEMON}
+{CHECK_RELEASES}
+check_releases {installed}
 if find_daemon && {is_upgrade}; then
     rm -f {PAUSED}
     kill -USR1 $pid
@@ -269,7 +294,7 @@ fi"""
 def deb_scripts(version: str) -> dict[str, str]:
     """Return the maintainer scripts of the .deb with this version, by name."""
     is_downgrade = f'[ "$1" = upgrade ] && dpkg --compare-versions "$2" lt {version}'
-    prepare = _pause_or_refuse(f'dpkg --compare-versions "$2" le {version}')
+    prepare = _pause_or_refuse('"$2"', f'dpkg --compare-versions "$2" le {version}')
     texts = {
         "preinst": f'[ "$1" = upgrade ] || exit 0\n{prepare}\n{REMOVE_COMPILED}',
         "postinst": f"""\
@@ -306,6 +331,8 @@ purge || true
 elif {is_downgrade}; then
 {REMOVE_COMPILED}
 undo_for_older_release
+{WARN_IF_TOO_OLD}
+warn_if_too_old "$2"
 fi""",
     }
     return _as_programs(texts)
@@ -323,7 +350,9 @@ def _as_programs(texts: dict[str, str]) -> dict[str, str]:
 def rpm_scripts() -> str:
     """Return the script sections of the spec file. In them, $1 counts the installed packages."""
     installed = "/opt/paceline/bin/paceline --version | cut -d+ -f1"
-    prepare = _pause_or_refuse(f"{{ {installed}; echo {__version__}; }} | sort -C -V")
+    prepare = _pause_or_refuse(
+        f'"$({installed})"', f"{{ {installed}; echo {__version__}; }} | sort -C -V"
+    )
     texts = {
         "pre": f'[ "$1" -gt 1 ] || exit 0\n{prepare}\n{REMOVE_COMPILED}',
         "post": f"{COMPILE}\n{SET_UP}",
@@ -342,6 +371,8 @@ fi
 if ! {{ echo {__version__}; /opt/paceline/bin/paceline --version; }} | sort -C -V; then
 undo_for_older_release
 {SET_UP}
+{WARN_IF_TOO_OLD}
+warn_if_too_old "$({installed})"
 fi""",
         # The %postun of 0.1.0 leaves them, and with them folders that Python takes for packages.
         "posttrans": f"{REMOVE_STALE_COMPILED}\n{RESTART_DAEMON}",
