@@ -1,4 +1,4 @@
-"""Real nodes are upgraded from each earlier release's package, one by one, and go back."""
+"""Real nodes are upgraded one by one from the last release, and with a stop from older ones."""
 
 import os
 
@@ -24,20 +24,25 @@ def upgrade(commit: str, *options: str, capsys: pytest.CaptureFixture[str]) -> s
     return output
 
 
-@pytest.mark.parametrize("commit", RELEASES)
 def test_upgrade_interrupts_only_the_node_that_is_stopped_or_lost(
-    commit: str, capsys: pytest.CaptureFixture[str]
+    capsys: pytest.CaptureFixture[str],
 ) -> None:
-    output = upgrade(commit, "--short", capsys=capsys)
+    output = upgrade(RELEASES[-1], "--short", capsys=capsys)
     assert "worker3 is upgraded in place" in output
     assert "worker1 is downgraded" in output
-    assert ("worker4 is upgraded" in output) == (commit != RELEASES[0])
+    assert "worker4 is upgraded" in output
 
 
 @pytest.mark.extra
 @pytest.mark.timeout(3600)
-@pytest.mark.parametrize("commit", RELEASES)
 def test_all_nodes_go_back_after_an_upgrade_with_faults_at_every_stage(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    assert "worker3 is downgraded" in upgrade(RELEASES[-1], capsys=capsys)
+
+
+@pytest.mark.parametrize("commit", RELEASES[:-1])
+def test_older_release_is_refused_and_then_upgraded_with_a_stop(
     commit: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert "worker3 is downgraded" in upgrade(commit, capsys=capsys)
+    assert "all are stopped, upgraded and started" in upgrade(commit, capsys=capsys)

@@ -408,7 +408,7 @@ _VERBS: Mapping[str, tuple[Callable[[Words], int], str]] = {
     ),
     "upgrade": (
         upgrade.run,
-        "test a rolling upgrade from an older release while a client measures downtime",
+        "test an upgrade from an older release while a client measures downtime",
     ),
     "rehearse": (
         on_machines.run,

@@ -1,4 +1,4 @@
-"""A rolling upgrade in a real lab, from an older release to this one and back, under watch.
+"""Upgrades in a real lab: node by node from the last release and back, with a stop from others.
 
 Begin with `story`.
 

@@ -21,7 +21,7 @@ RELEASES = (
     "cfb9d1cf",
     "797ed361",
 )
-"""The earlier releases that the tests upgrade from, oldest first."""
+"""The earlier releases that the tests upgrade from, oldest first. Only the last one mixes."""
 _KEPT = CHECKOUT / "build" / "releases"
 
 

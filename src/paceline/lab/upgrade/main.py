@@ -1,4 +1,4 @@
-"""`paceline lab upgrade`: upgrade a cluster from an older release's package, and go back."""
+"""`paceline lab upgrade`: upgrade a cluster from an older release's package."""
 
 import argparse
 import os
@@ -27,12 +27,12 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--short",
         action="store_true",
-        help="inject one fault and downgrade one node; takes a few minutes",
+        help="from the last release, inject only one fault and downgrade only one node",
     )
 
 
 def run(words: argparse.Namespace) -> int:
-    """Upgrade and go back; return 0 only if all held. Raises LabError."""
+    """Upgrade; return 0 only if all held. Raises LabError."""
     if os.geteuid() != 0:
         raise LabError("installing packages on lab nodes requires root: run this with sudo")
     try:
@@ -53,6 +53,8 @@ def _run_from(commit: str, old: Release, package: Path, words: argparse.Namespac
     )
     remote = REMOTE if configuration.has_remote_node else ""
     steps = story.tell_story(MEMBERS, remote=remote, is_short=words.short)
+    if old.folder.name.startswith(RELEASES[:-1]):
+        steps = story.STORY_WITH_STOP
     old_package, nodes = get_old_package(old), len(configuration.nodes)
     lab = Lab(words.name, nodes=nodes, token_ms=TOKEN_MS, disk_mib=DISK_MIB, is_installed=False)
     with lab:

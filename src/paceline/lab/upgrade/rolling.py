@@ -16,6 +16,7 @@ from paceline.lab.campaign.evidence import look_at, read_all_marks, read_fencing
 from paceline.lab.campaign.hands import Hands
 from paceline.lab.campaign.rounds import STATUS_PAGE
 from paceline.lab.lab import Lab, LabError
+from paceline.lab.members import Member
 from paceline.lab.outages import Outage
 from paceline.lab.upgrade import story
 from paceline.lab.upgrade.configuration import (
@@ -37,6 +38,9 @@ WELL_SECONDS_MAX = 180.0
 _POLL_SECONDS = 0.5
 _PROBE_MS = 10
 _CUT_SECONDS = 10.0
+_WAIT_FOR_REFUSAL = """timeout 60 sh -c "
+until grep -q 'daemon-leaves.*mixes only with' /var/log/paceline/paceline.log; do sleep 0.5; done"
+"""
 _READ_CONFIGURATION = ("cibadmin", "-Q", "-o", "configuration")
 
 
@@ -130,7 +134,12 @@ class RollingUpgrade:
                 self._lab.node(node).run(["paceline", "upgrade", "finish"]).check()
             case Act.RESTART:
                 node = owner
-                self._restart_all()
+                self._members[0].run(["pcs", "cluster", "stop", "--all"]).check()
+                self._start_all()
+            case Act.STOP_AND_UPGRADE:
+                node = owner
+                self._upgrade_alone(others[-1])
+                self._stop_and_upgrade(self._lab.node(owner))
             case Act.CRASH:  # whoever fences it switches it on again
                 node = owner
                 self._hands.cut_power([node])
@@ -155,27 +164,45 @@ class RollingUpgrade:
         self._check_kept()
         self._check_agreed()
 
-    def _restart_all(self) -> None:
+    def _start_all(self) -> None:
         first = self._members[0]
-        # Releases before 0.3.1 can fence a remote node that is connected while all members stop.
-        disconnects = self._older >= {*MEMBERS, REMOTE}
-        if disconnects:
-            first.run(["pcs", "resource", "disable", REMOTE, "--wait=60"]).check()
-        first.run(["pcs", "cluster", "stop", "--all"]).check()
         first.run(["pcs", "cluster", "start", "--all", "--wait=60"]).check()
-        if disconnects:
-            first.run(["pcs", "resource", "enable", REMOTE, "--wait=60"]).check()
         first.run(["pcs", "status", "wait", "60"]).check()
         first.shell(GRANT_TICKET).check()  # A grant does not outlive a stop of the whole cluster.
+
+    def _upgrade_alone(self, name: str) -> None:
+        """Upgrade one node as if the releases could mix. Its daemon must refuse, and exit."""
+        node = self._lab.node(name)
+        node.run(["pcs", "cluster", "stop"]).check()
+        self._install(name, self._new)
+        node.run(["pcs", "cluster", "start"]).check()
+        node.shell(_WAIT_FOR_REFUSAL).check()
+
+    def _stop_and_upgrade(self, asked: Member) -> None:
+        """Upgrade all nodes as in `docs/guide/upgrading.md`."""
+        has_remote = self._configuration.has_remote_node
+        if has_remote:
+            asked.run(["pcs", "resource", "disable", REMOTE, "--wait=60"]).check()
+            self._replace_remote(self._new)
+        asked.run(["pcs", "cluster", "stop", "--all"]).check()
+        for name in sorted(self._older):
+            self._install(name, self._new)
+        self._start_all()
+        if has_remote:
+            asked.run(["pcs", "resource", "enable", REMOTE, "--wait=60"]).check()
+
+    def _replace_remote(self, package: Path) -> None:
+        node = self._lab.node(REMOTE)
+        node.run(["systemctl", "stop", "paceline-remote"]).check()
+        self._install(REMOTE, package)
+        node.run(["systemctl", "start", "paceline-remote"]).check()
 
     def _replace(self, name: str, package: Path) -> None:
         """Upgrade one node as in `docs/guide/upgrading.md`; type the commands on another one."""
         node, asked = self._lab.node(name), next(one for one in self._members if one.name != name)
         if name == REMOTE:
             asked.run(["pcs", "resource", "disable", name, "--wait=60"]).check()
-            node.run(["systemctl", "stop", "paceline-remote"]).check()
-            self._install(name, package)
-            node.run(["systemctl", "start", "paceline-remote"]).check()
+            self._replace_remote(package)
             asked.run(["pcs", "resource", "enable", name, "--wait=60"]).check()
             return
         if package == self._old:

@@ -24,6 +24,7 @@ class Act(Enum):
     DOWNGRADE = "is downgraded"
     FINISH = "finishes the upgrade"
     RESTART = "all nodes are stopped and restart from their disks"
+    STOP_AND_UPGRADE = "one node is refused; all are stopped, upgraded and started"
     CRASH = "the node with the web server loses power"
     CUT = "a node without the web server is isolated"
 
@@ -52,6 +53,15 @@ class Result:
     begun_ms: float
     ended_ms: float
     moved: bool
+
+
+STORY_WITH_STOP = (
+    Step(act=Act.STOP_AND_UPGRADE),
+    Step(act=Act.FINISH, node="worker1"),
+    Step(act=Act.CRASH),
+)
+"""The steps from a release before the last one."""
+_OF_ALL = (Act.RESTART, Act.STOP_AND_UPGRADE)
 
 
 def tell_story(nodes: Sequence[str], *, remote: str = "", is_short: bool) -> tuple[Step, ...]:
@@ -116,7 +126,7 @@ def disturbances(
             if begun_ms <= mark.at_ms < ended_ms
             and mark.event in ("stopped", "demoted")
             and mark.node != may_stop
-            and act is not Act.RESTART
+            and act not in _OF_ALL
         ]
         found += [
             f"{fencing.node} was fenced in step {number}, while {say(result)}"
@@ -143,17 +153,17 @@ def say(result: Result) -> str:
     """Return a step in words, with its node."""
     if result.step.node:
         return f"{result.node} {result.step.act.value}{' in place' * result.step.is_in_place}"
-    struck = "" if result.step.act is Act.RESTART else f" ({result.node})"
+    struck = "" if result.step.act in _OF_ALL else f" ({result.node})"
     return f"{result.step.act.value}{struck}"
 
 
 def table(results: Sequence[Result], outages: Sequence[Outage]) -> str:
     """Return a line for each step: how long until all was well, and how long the page was dark."""
-    lines = [f"{'step':<56} {'recovery, s':>13} {'downtime, s':>12}"]
+    lines = [f"{'step':<60} {'recovery, s':>13} {'downtime, s':>12}"]
     for result in results:
         took_s = (result.ended_ms - result.begun_ms) / 1000
         dark_s = dark_in(outages, result) / 1000
-        lines.append(f"{say(result):<56} {took_s:>13.1f} {dark_s:>12.3f}")
+        lines.append(f"{say(result):<60} {took_s:>13.1f} {dark_s:>12.3f}")
     return "\n".join(lines)
 
 
