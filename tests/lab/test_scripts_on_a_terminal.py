@@ -14,7 +14,7 @@ from paceline.lab.systemd_node import SystemdNode
 
 pytestmark = [pytest.mark.lab, pytest.mark.large, pytest.mark.long]
 
-RECIPES = Path(__file__).parents[1] / "released/scripts/recipes"
+RECIPES = Path(__file__).with_name("recipes_of_others")
 PREPARE = f"""set -e
 mkdir -p /var/www/html /var/log/nginx /var/lib/nginx {FOLDER}
 echo first >/var/www/html/index.html

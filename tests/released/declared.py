@@ -10,7 +10,6 @@ import re
 from collections.abc import Iterator
 from importlib import import_module
 from pathlib import Path
-from typing import Any
 
 from places import find
 
@@ -35,11 +34,13 @@ def main() -> None:
 
 def commands() -> Iterator[str]:
     """Yield each command's words, the other words for it, and the options of each."""
-    options_of = find("paceline.commands", "own_options", "TAKES")
-    if isinstance(options_of, dict):  # a33746a has one table for all commands
-        options_of = options_in_table
+    options_of = find("paceline.commands", "own_options")
     for command in find("paceline.commands", "all_commands")():
-        options = [f"--{name}{VALUES[takes.name]}" for name, takes in options_of(command).items()]
+        options = [
+            f"--{name}{x}"
+            for name, takes in options_of(command).items()
+            for x in VALUES[takes.name]
+        ]
         yield command.words
         yield from (f"{command.words} {option}" for option in options)
         for alias in command.aliases:
@@ -48,18 +49,8 @@ def commands() -> Iterator[str]:
                 yield from (f"{alias.words} {option}" for option in options)
 
 
-VALUES = {"NOTHING": "", "PLACE": "", "VALUE": " VALUE", "MAYBE": "[=VALUE]"}
-"""What follows an option, by how it is declared."""
-
-
-def options_in_table(command: Any) -> dict[str, Any]:
-    """Return what a command's options take, by name."""
-    implied = find("paceline.commands", "implied_options")(command.needs)
-    everywhere = find("paceline.commands", "EVERYWHERE")
-    names = {*command.options, *command.unlisted_options, *implied, *everywhere}
-    return {
-        name: takes for name, takes in find("paceline.commands", "TAKES").items() if name in names
-    }
+VALUES = {"NOTHING": [""], "PLACE": [""], "VALUE": [" VALUE"], "MAYBE": ["", "=VALUE"]}
+"""What may follow an option, by how it is declared."""
 
 
 def tools() -> Iterator[str]:

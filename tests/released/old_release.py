@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from paceline.lab.upgrade import history
-from paceline.lab.upgrade.history import CHECKOUT, FIRST, HistoryError, unpack
+from paceline.lab.upgrade.history import CHECKOUT, RELEASES, HistoryError, unpack
 
 PLACES = {
     "OCF_ROOT": "none",
@@ -116,7 +116,7 @@ def _write_agents(folder: Path) -> None:
         (folder / f"{name}.xml").write_text(text)
 
 
-def old_release(commit: str = FIRST) -> Release:
+def old_release(commit: str = RELEASES[-1]) -> Release:
     """Return a release of the past. The test is skipped where the history does not reach it."""
     try:
         return Release(folder=unpack(commit).folder)
@@ -124,7 +124,7 @@ def old_release(commit: str = FIRST) -> Release:
         pytest.skip(str(error))
 
 
-def names_then(folder: str, commit: str = FIRST) -> list[str]:
-    """Return what a folder of the checkout had in it at a release of the past."""
-    command = ["git", "-C", str(CHECKOUT), "ls-tree", "--name-only", f"{commit}:{folder}"]
+def names_then(folder: str) -> list[str]:
+    """Return what a folder of the checkout had in it at the last release."""
+    command = ["git", "-C", str(CHECKOUT), "ls-tree", "--name-only", f"{RELEASES[-1]}:{folder}"]
     return subprocess.run(command, capture_output=True, text=True, check=True).stdout.split()

@@ -11,7 +11,7 @@ from pathlib import Path
 from old_release import TODAY, Release
 
 HERE = Path(__file__).parent
-READ = HERE / "read_samples.py"
+READ, WRITE = HERE / "read_samples.py", HERE / "write_samples.py"
 
 
 def is_within(found: object, written: object) -> bool:
@@ -23,24 +23,19 @@ def is_within(found: object, written: object) -> bool:
     return found == written
 
 
-def without_new_questions(written: str) -> str:
-    """Leave out calls and requests that the old release has not: it refuses them, and goes on.
-
-    Also the entry that is only sent when no old release is a member.
-    """
-    old = (HERE / "a33746a" / "samples.jsonl").read_text().splitlines()
-    known = {(sample["kind"], sample["class"]) for sample in map(json.loads, old)}
+def without_new_questions(written: str, old: Release) -> str:
+    """Leave out calls and requests that the old release has not: it refuses them, and goes on."""
+    known = {(x["kind"], x["class"]) for x in map(json.loads, old.run(WRITE).splitlines())}
     questions = ("request", "node request", "node answer")
     return "\n".join(
         json.dumps(sample)
         for sample in map(json.loads, written.splitlines())
         if sample["kind"] not in questions or (sample["kind"], sample["class"]) in known
-        if sample["class"] != "ActivationReleased"
     )
 
 
 def test_old_release_reads_whatever_this_one_sends_or_stores(old: Release) -> None:
-    written = without_new_questions(TODAY.run(HERE / "write_samples.py"))
+    written = without_new_questions(TODAY.run(WRITE), old)
     understood = old.run(READ, given=written)
     wrong = {}
     for line, answer in zip(written.splitlines(), understood.splitlines(), strict=True):
@@ -52,7 +47,7 @@ def test_old_release_reads_whatever_this_one_sends_or_stores(old: Release) -> No
 
 def test_equal_states_have_equal_digests_in_both_releases(old: Release) -> None:
     """Members whose digest is another one than the others' begin anew, again and again."""
-    samples = (HERE / "a33746a" / "samples.jsonl").read_text().splitlines()
+    samples = old.run(WRITE).splitlines()
     [state] = [line for line in samples if json.loads(line)["kind"] == "state"]
     digests = {json.loads(release.run(READ, given=state))["digest"] for release in (old, TODAY)}
     assert len(digests) == 1

@@ -1,7 +1,4 @@
-"""A stateless pair in which one node runs release 0.5.0, with its own replica and scheduler.
-
-Both releases have one feature level, so either can make the plans that the other carries out.
-"""
+"""A stateless pair in which one node runs the last release, with its replica and scheduler."""
 
 from functools import partial
 from importlib import import_module
@@ -16,19 +13,14 @@ from paceline.sim.cli import read_seed
 from paceline.sim.pair.basic.world import BasicPairWorld
 from paceline.sim.planner import Planner
 
-pytestmark = pytest.mark.usefixtures("_common_status")
-
-RELEASE = "8f639dd6"
 LOG, DIGEST_EVERY = "paceline.replica.log.log", 10
-NOT_PROMISED = ("A5", "A7")
-"""Release 0.5.0 does not serve without quorum, and its servers wait for fencing."""
 SEEDS = [2, *(pytest.param(each, marks=pytest.mark.long) for each in range(3, 12))]
 
 
 class OldNode:
     def __init__(self):
         self._today = Classes()
-        self._modules = partial(modules_of, old_release(RELEASE), {})
+        self._modules = partial(modules_of, old_release(), {})
         with self._modules():
             self._old = Classes()
             import_module(LOG).DIGEST_EVERY = DIGEST_EVERY
@@ -67,4 +59,4 @@ def test_both_releases_keep_one_state_and_nothing_runs_twice(old_node, seed, old
     )
     result = world.run()
     assert not [text for _, _, text in result.lines if "state-differs" in text]
-    assert [str(x) for x in result.violations if x.rule not in NOT_PROMISED] == []
+    assert not result.violations, result.violations[0]

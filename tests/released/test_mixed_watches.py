@@ -1,4 +1,4 @@
-"""The watch of 0.5.0 beside today's, as in a rolling upgrade. node1 decides."""
+"""The last release's watch beside today's, as in a rolling upgrade. node1 decides."""
 
 import sys
 from enum import Enum
@@ -15,12 +15,11 @@ from paceline.sim.failover.run import run_history
 from paceline.sim.failover.watchers import real_watch
 
 pytestmark = pytest.mark.long
-RELEASE = "8f639dd6"
 
 
 @pytest.fixture(scope="module")
 def old_modules():
-    with modules_of(old_release(RELEASE)):
+    with modules_of(old_release()):
         import_module("paceline.services.watch")
         # It would import today's scheduler for this. No story here has maintenance.
         import_module("paceline.services.survey").Survey.is_managed = lambda *_: True
@@ -45,8 +44,6 @@ def translated(value, modules):
 
 
 class OldWatch:
-    """Its kernel shows no replies, which makes an overload harder to see than on a real node."""
-
     def __init__(self, modules, passes):
         self._modules = modules
         self._watch = modules["paceline.services.watch"].NodeWatch(translated(passes, modules))

@@ -7,36 +7,24 @@ from time to time; here they do so every few entries, through faults.
 import sys
 
 import pytest
-from tests.released.old_release import old_release
 from tests.released.old_replica import Classes, OldReplica, modules_of
 
 from paceline.replica import Replica
 from paceline.sim.run import run_seed
 from paceline.sim.world import RunOptions
 
-pytestmark = pytest.mark.usefixtures("_common_status")
-
 LOG = "paceline.replica.log.log"
 FAULTS = ("crash", "cut", "kill-daemon", "shutdown", "freeze", "agent", "race", "power-all")
 REMOTE_FAULTS = ("remote-crash", "remote-cut", "remote-move", "remote-leave")
 
 
-@pytest.mark.parametrize(
-    ("commit", "old_log", "remotes"),
-    [
-        ("a33746a", "paceline.replica.machine", 0),
-        pytest.param("57e2e32d", LOG, 1, marks=pytest.mark.long),
-        ("e5f0b36f", LOG, 0),
-        ("e5f0b36f", LOG, 1),
-        pytest.param("57e2e32d", LOG, 0, marks=pytest.mark.long),
-    ],
-)
-def test_old_and_new_members_agree_on_the_state(commit, old_log, remotes, monkeypatch):
+@pytest.mark.parametrize("remotes", [0, 1])
+def test_old_and_new_members_agree_on_the_state(old, remotes, monkeypatch):
     today = Classes()
     monkeypatch.setattr(sys.modules[LOG], "DIGEST_EVERY", 10)
-    with modules_of(old_release(commit)):
+    with modules_of(old):
         before = Classes()
-        monkeypatch.setattr(sys.modules[old_log], "DIGEST_EVERY", 10)
+        monkeypatch.setattr(sys.modules[LOG], "DIGEST_EVERY", 10)
 
     def make(identity, stored):
         is_old = identity.node_id % 2 == seed % 2

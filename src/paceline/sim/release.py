@@ -4,8 +4,8 @@ The next release says in its Hello a higher feature level, and that it reads bot
 it writes where a person allowed it (`paceline-format`): on the ring as far as all members read it,
 in its journal always. What agrees on a view is always in the old one (`docs/guide/upgrading.md`).
 
-Both run this release's replica; `tests/released/test_mixed_world.py` puts that of a33746a in the
-older one's place.
+Both run this release's replica; `tests/released/test_mixed_world.py` puts that of the last release
+in the older one's place.
 """
 
 from msgspec import structs
