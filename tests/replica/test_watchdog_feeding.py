@@ -9,8 +9,9 @@ from replica_script import NAMES, Script
 from replica_stories import configure, options
 from test_fence_device_stories import device, reply
 
-from paceline.replica.events import Departure, JournalWritten, WatchdogArmed
+from paceline.replica.events import Departure, WatchdogArmed
 from paceline.replica.log.entries import Guarded, Ping, Pong
+from paceline.replica.log.volatile_state import was_watchdog_free
 from paceline.replica.member.fencing.watchdog import ONCE_MS
 from paceline.replica.member.fencing.watchdog_fencing import excludes_others, why_not_counted
 from paceline.replica.member.settings import read_settings
@@ -50,7 +51,7 @@ def test_bound_member_promises_once_and_is_fed_ten_times_within_its_timeout():
     assert bus.logged("watchdog") == []
 
 
-def test_member_promises_nothing_while_the_option_is_off_or_not_on_its_disk():
+def test_member_promises_nothing_while_the_option_is_off():
     bus = Guard(timeout="0")
     assert (bus.said(Guarded), bus.logged("watchdog"), bus.status().has_watchdog_fencing) == (
         [],
@@ -58,23 +59,23 @@ def test_member_promises_nothing_while_the_option_is_off_or_not_on_its_disk():
         False,
     )
     assert bus.fed_for_ms() <= ONCE_MS
-    bus["worker1"].is_disk_slow = True
-    bus.request(configure(bus, "worker1", properties=options(stonith_watchdog_timeout="10s")))
-    bus.tick(1000)
-    assert bus.figure("watchdogs-that-count") == "worker2, worker3"
-    bus.give("worker1", JournalWritten(sequence=bus["worker1"].written[-1]))
-    assert bus.figure("watchdogs-that-count") == "worker1, worker2, worker3"
 
 
-def test_promise_that_waits_for_the_disk_does_not_overtake_its_withdrawal():
+def test_binding_is_written_before_the_promise_is_sent():
     bus = Guard(timeout="0")
-    bus["worker1"].is_disk_slow = True
+    node, was_free = bus["worker1"], []
+
+    def look(*_):
+        if isinstance(entry := bus.sent[-1][1], Guarded) and entry.node == "worker1":
+            was_free.append(was_watchdog_free(node.volatile, entry.boot_id))
+
+    assert was_watchdog_free(node.volatile, f"boot-worker1-{node.boot}")
+    bus.dropped = look
+    node.is_disk_slow = True
     bus.request(configure(bus, "worker1", properties=options(stonith_watchdog_timeout="10s")))
     bus.tick(1000)
-    bus.give("worker1", WatchdogArmed(reset_ms=0, token_ms=1000))
-    bus.tick(2000)
-    bus.give("worker1", JournalWritten(sequence=bus["worker1"].written[-1]))
-    assert [each.reset_ms for each in bus.said(Guarded, "worker1")] == [0]
+    assert set(was_free) == {False}
+    assert bus.figure("watchdogs-that-count") == "worker1, worker2, worker3"
 
 
 def test_node_without_a_watchdog_feeds_none():

@@ -161,7 +161,7 @@ class Replica:
         self._coordinator = Coordinator(identity, log, outlet, settings, waits, self.status)
         emptiness = Emptiness(identity.node, log, settings, self._execution)
         self._watchdog = watchdog = OwnWatchdog(
-            identity, log, outlet, settings, disk, emptiness, self_fencing, stored=stored
+            identity, log, outlet, settings, disk, emptiness, self_fencing, kept=stored.volatile
         )
         self._unused_vote = UnusedVote(
             log,

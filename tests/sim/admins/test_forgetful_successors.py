@@ -2,7 +2,6 @@
 
 import pytest
 from calm_cluster import calm_cluster
-from msgspec import msgpack
 from test_daemon_restarts import create, restart
 from test_outdated_addresses import CREATE, DELETE, READDRESS, plug_in, unplug
 from test_unheard_leaves import stop
@@ -32,17 +31,7 @@ def is_killed_and_could_not_write(cluster, machine):
     machine.disk.volatile = b""
 
 
-def is_killed_and_was_an_older_release(cluster, machine):
-    machine.kill_daemon()
-    kept = msgpack.decode(machine.disk.volatile)
-    del kept["is_bound"]
-    machine.disk.volatile = msgpack.encode(kept)
-
-
-@pytest.mark.parametrize(
-    "ends",
-    [is_killed, is_killed_twice, is_killed_and_could_not_write, is_killed_and_was_an_older_release],
-)
+@pytest.mark.parametrize("ends", [is_killed, is_killed_twice, is_killed_and_could_not_write])
 def test_watchdog_resets_a_cut_off_node_whose_next_daemon_has_lost_the_configuration(ends):
     with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
         create(cluster, "node1")
@@ -56,9 +45,7 @@ def test_watchdog_resets_a_cut_off_node_whose_next_daemon_has_lost_the_configura
         assert machine.boots == 2 and cluster.nodes_of("R") in (["node2"], ["node3"])
 
 
-@pytest.mark.parametrize(
-    "ends", [is_killed_and_could_not_write, is_killed_and_was_an_older_release]
-)
+@pytest.mark.parametrize("ends", [is_killed, is_killed_and_could_not_write])
 def test_watchdog_resets_a_cut_off_node_that_has_removed_the_property_by_force(ends):
     freeze = "<nvpair id='policy' name='no-quorum-policy' value='freeze'/>"
     options = f"<crm_config><cluster_property_set id='set'>{freeze}</cluster_property_set>"
@@ -115,18 +102,6 @@ def test_cut_off_node_with_the_only_removal_is_stopped_and_could_not_write(seed)
         assert cluster.violations() == []
 
 
-def test_promise_of_an_older_release_binds_although_the_journal_has_no_watchdog_fencing():
-    with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
-        create(cluster, "node1")
-        cluster.change("pcs property set stonith-enabled=false stonith-watchdog-timeout=0 --force")
-        cluster.change("pcs property set maintenance-mode=true")
-        machine = cluster.machine("node1")
-        cluster.world.engine.cut([frozenset({1})])
-        is_killed_and_was_an_older_release(cluster, machine)
-        cluster.wait(60)
-        assert machine.boots == 2
-
-
 def test_watchdog_resets_it_also_if_the_previous_daemon_exited_and_left_it_armed():
     with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
         create(cluster, "node3")
@@ -150,7 +125,7 @@ def test_daemon_that_knows_nothing_of_its_predecessor_is_freed_by_a_quorum():
         machine = cluster.machine("node1")
         cluster.world.judge.saw_spoiled("node1")
         machine.disk.wipe()
-        is_killed_and_was_an_older_release(cluster, machine)
+        is_killed_and_could_not_write(cluster, machine)
         cluster.wait(10)
         cluster.world.engine.cut([frozenset({1})])
         cluster.wait(60)
@@ -166,15 +141,7 @@ def loses_corosync(cluster, machine):
     machine.kill_corosync(is_clean=False, down_us=1_000_000)
 
 
-@pytest.mark.parametrize(
-    "ends",
-    [
-        is_killed,
-        is_killed_and_was_an_older_release,
-        is_stopped_with_resources_running,
-        loses_corosync,
-    ],
-)
+@pytest.mark.parametrize("ends", [is_killed, is_stopped_with_resources_running, loses_corosync])
 def test_whole_journal_without_watchdog_fencing_needs_no_quorum(ends):
     with calm_cluster(is_empty=True, has_watchdogs=True) as cluster:
         create(cluster, "node1")

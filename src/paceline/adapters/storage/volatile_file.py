@@ -42,7 +42,8 @@ class VolatileFile:
             if not self._is_failing:
                 self._on_problem(
                     f"cannot write {self._paths[turn]}: {problem.strerror}; if all daemons restart "
-                    "now, nodes that are down will be fenced as at a cold start"
+                    "now, nodes that are down will be fenced as at a cold start, and if this one "
+                    "restarts without quorum, a watchdog may reset its node"
                 )
             self._is_failing = True
         else:

@@ -21,7 +21,6 @@ from msgspec.structs import replace
 from paceline.model.activation import Activation
 from paceline.model.identifiers import NodeId, NodeName, ResourceId
 from paceline.model.status import FencingRecord, Reach
-from paceline.replica.identity import Stored
 from paceline.replica.log.kept_failures import Kept
 from paceline.replica.log.tables import (
     LEVEL_BEFORE_VIEW,
@@ -113,23 +112,13 @@ def encode_binding(boot_id: str, *, is_bound: bool) -> bytes:
     return msgspec.msgpack.encode(_Binding(boot_id=boot_id, is_bound=is_bound))
 
 
-def may_have_been_bound(stored: Stored, boot_id: str, *, trusts_journal: bool) -> bool:
-    """Return whether the previous daemon of this boot may have left its watchdog bound.
-
-    Its record in /run says so. Without an answer there, it is no if that daemon has left and
-    nothing runs here. Otherwise:
-
-    - An empty record means yes. The write has failed, or release 0.6.0 has exited, and the journal
-      may end with a removal of the property that has reached no other node.
-    - Any other record is of a known leave, or from release 0.6.0 or older. With `trusts_journal`,
-      the caller then goes by the configuration. Without it, the answer is yes.
-    """
+def was_watchdog_free(kept: bytes, boot_id: str) -> bool:
+    """Return whether the previous daemon of this boot has recorded that it was not bound."""
     try:
-        known = msgspec.msgpack.decode(stored.volatile, type=_Binding)
+        known = msgspec.msgpack.decode(kept, type=_Binding)
     except msgspec.MsgspecError:
-        may_be_active = stored.was_current or bool(stored.started)
-        return may_be_active and not (trusts_journal and stored.volatile)
-    return known.is_bound and known.boot_id == boot_id
+        return False
+    return known == _Binding(boot_id=boot_id, is_bound=False)
 
 
 def encode_known_leave(boot_id: str) -> bytes:

@@ -14,24 +14,24 @@ proof allows feeding until T after the `Ping` was sent. So the reset follows wit
   node makes that watchdog promise in a `Guarded` entry, and then stays bound until it exits.
 - *Condemned*: never fed again.
 
-A daemon starts bound if its predecessor may have been bound or the property is set, because the
-others may be relying on the predecessor's promise. The property alone is not enough: the journal
-may be damaged, or have a change that the others never got. `watchdog_fencing` is the other nodes'
-side.
+The others may be relying on an earlier daemon's promise. So the binding is written to /run before
+the promise is sent, and a write that fails removes the old record. A daemon starts free only if it
+is the first of its boot or its predecessor's record says so, and the property is not set.
+`watchdog_fencing` is the other nodes' side.
 """
 
 from paceline.model.corosync.watchdog_times import TICK_MS, ring_ms, tick_ms, why_too_short
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.replica.effects import FeedWatchdog
 from paceline.replica.events import WatchdogArmed
-from paceline.replica.identity import Identity, Stored
+from paceline.replica.identity import Identity
 from paceline.replica.log.apply_fencing import OFF_TASKS
 from paceline.replica.log.entries import Guarded, Ping
 from paceline.replica.log.happenings import FlightBegan, PingHeard, PongHeard, ViewEstablished
 from paceline.replica.log.log import Log
 from paceline.replica.log.tables import Presence, Watchdog
 from paceline.replica.log.views import View
-from paceline.replica.log.volatile_state import may_have_been_bound
+from paceline.replica.log.volatile_state import was_watchdog_free
 from paceline.replica.member.fencing.emptiness import Emptiness
 from paceline.replica.member.fencing.self_fencing import SelfFencing
 from paceline.replica.member.fencing.watchdog_fencing import (
@@ -72,9 +72,9 @@ class OwnWatchdog:
         emptiness: Emptiness,
         self_fencing: SelfFencing,
         *,
-        stored: Stored,
+        kept: bytes,
     ) -> None:
-        """Start without a proof."""
+        """Start without a proof. `kept` is the previous daemon's volatile state."""
         self._identity = identity
         self._log = log
         self._outlet = outlet
@@ -82,12 +82,8 @@ class OwnWatchdog:
         self._emptiness = emptiness
         self._self_fencing = self_fencing
         self._disk = disk
-        self._is_bound = identity.has_watchdog and (
-            identity.node in log.state.watchdogs
-            or may_have_been_bound(
-                stored, identity.boot_id, trusts_journal=disk.was_journal_reliable
-            )
-        )
+        is_free = identity.incarnation == 1 or was_watchdog_free(kept, identity.boot_id)
+        self._is_bound = identity.has_watchdog and not is_free
         self._is_condemned = False
         self._fencings: set[str] = set()
         """The fencings of this node that are in flight; updated by `_follow_fencings`."""
@@ -297,9 +293,13 @@ class OwnWatchdog:
             self._log_once("warning", f"this node's watchdog cannot be used for fencing: {why_not}")
         elif why_not:
             self._log_once("error", f"this node's watchdog is no longer safe: {why_not}")
-        if is_wanted and not why_not:
-            self._is_bound = self._has_promised = True
+        if is_wanted and not why_not and not self._is_bound:
+            # The binding is written at the end of this event, and the promise follows in the next.
+            self._is_bound = True
             self._outlet.want(Turn.VOLATILE_STATE)
+            self._outlet.set_timer(self._tick, 0)
+        elif is_wanted and not why_not:
+            self._has_promised = True
             self._promise(view, self._reset_ms)
         elif not self._has_promised:
             self._is_bound = False
@@ -307,11 +307,7 @@ class OwnWatchdog:
             self._promise(view, 0)
 
     def _promise(self, view: View, reset_ms: int) -> None:
-        """Send `Guarded` once per view, unless the replicated state already has this promise.
-
-        A promise waits until the journal has the configuration, so that a new daemon starts bound.
-        A withdrawal must not wait.
-        """
+        """Send `Guarded` once per view, unless the replicated state already has this promise."""
         me = self._identity
         mine = Watchdog(boot_id=me.boot_id, incarnation=me.incarnation, reset_ms=reset_ms)
         is_sent = self._last_promise == (view.id, reset_ms)
@@ -320,9 +316,7 @@ class OwnWatchdog:
         if is_sent or has_left or self._log.state.watchdogs.get(me.node) == mine:
             return
         self._last_promise = (view.id, reset_ms)
-        self._disk.cancel_sending(Guarded)
-        send = self._disk.send_when_written if reset_ms else self._outlet.send
-        send(
+        self._outlet.send(
             Guarded(
                 view=view.id,
                 node=me.node,

@@ -84,9 +84,6 @@ class Disk:
         """The activation records that each write includes: those of members, and those of remote
         nodes. Replaced by the result of `_find_left_running` when they may have changed."""
         has_journal = recovered.state is not None and not recovered.is_from_cib
-        is_forced = found is not None and found.lineage.forced > 0
-        self.was_journal_reliable = has_journal and not (recovered.is_damaged or is_forced)
-        """Whether this daemon has started with an undamaged journal without forced changes."""
         self.journal = JournalKeeper(
             is_empty=not has_journal, superseded=recovered.superseded, records=stored.records
         )
