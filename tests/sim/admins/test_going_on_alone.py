@@ -254,6 +254,29 @@ def test_half_of_four_nodes_goes_on_without_the_witness():
         follow_overview(cluster, "node3", "node4", on="node1")
 
 
+@pytest.mark.safety("0.8.0")
+def test_node_that_went_on_alone_long_ago_does_not_make_a_later_change_lose():
+    with database_on_node1("witness", nodes=4) as cluster:
+        power_cut(cluster)
+        follow_overview(cluster, "node1", "node3", "node4")
+        cluster.unplug("node2")
+        for name in ("node1", "node3", "node4"):
+            boot(cluster, name)
+        cluster.wait(40)
+        cluster.world.judge.saw_confirmed_off("node2")
+        cluster.do("pcs stonith confirm node2 --force")
+        for _ in range(5):  # Each view raises the epoch.
+            cluster.world.engine.reform(1)
+            cluster.wait(2)
+        cluster.do("pcs resource meta db note=earlier", "pcs cluster stop node3 --force")
+        cluster.do("pcs resource meta db note=accepted", "pcs cluster stop node4 --force")
+        boot(cluster, "node2")
+        cluster.wait(20)
+        cluster.do("pcs cluster start", on="node3")
+        cluster.wait(20)
+        assert "note=accepted" in cluster.do("pcs resource config db")
+
+
 def test_last_of_four_nodes_goes_on_although_the_witness_denies_its_vote():
     with database_on_node1("witness", nodes=4) as cluster:
         power_cut(cluster)

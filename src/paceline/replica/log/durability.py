@@ -29,6 +29,9 @@ ERA = 1_000_000
 That happens after an administrator has confirmed that an awaited node is off, and with the first
 change of a blank configuration. The absent node will not have opened a million views.
 """
+WITH_RISING_EPOCHS = 9
+"""From this feature level on, a Hello that was delayed over a change of the process group cannot
+make a view promise an epoch again."""
 
 
 def opening_epoch(lineage: Lineage, promised: int) -> int:
@@ -37,10 +40,13 @@ def opening_epoch(lineage: Lineage, promised: int) -> int:
     A skipped era enters the lineage only with the first change, which may be a forced one that has
     already been made. Until then the absent node can still win a merge. So the changes that it
     acknowledged alone are not given up unless that is necessary.
+
+    The promise may come from a member that skipped an era long ago, and has missed later views. The
+    lineage must not go back to where that one was.
     """
     if lineage.forced:
         return promised
-    return promised - (promised // ERA - lineage.epoch // ERA) * ERA
+    return max(promised - (promised // ERA - lineage.epoch // ERA) * ERA, lineage.epoch + 1)
 
 
 def pick_base(hellos: Sequence[Hello]) -> Hello:

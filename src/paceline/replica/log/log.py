@@ -35,6 +35,7 @@ from paceline.replica.log.custody import merge_custody
 from paceline.replica.log.descendants import find_contributors, find_descendant, follow_view
 from paceline.replica.log.durability import (
     ERA,
+    WITH_RISING_EPOCHS,
     Missing,
     forked_members,
     missing_for_safety,
@@ -589,7 +590,7 @@ class Log:
         coordinator = min(proposal.hellos, key=lambda hello: (hello.level, hello.node_id))
         is_continuing = self._is_continuing(proposal)
         promised = max(max(h.promised, h.lineage.epoch) for h in proposal.hellos)
-        if is_continuing:
+        if is_continuing or coordinator.level >= WITH_RISING_EPOCHS:
             # Some Hellos may be from before the last view, and so lack its epoch.
             promised = max(promised, core.promised)
         electorate = core.electorate
