@@ -141,7 +141,7 @@ class Story(World):
         if self._gaps is None:
             self._wait_for_rest()
         else:
-            self._run_ms(self._gaps.pick(HASTY_MS))
+            self._run_ms(self._gaps.pick(list(HASTY_MS)))
         for machine in self._find_speakers():
             self.clients.add_marker(machine)
         self._run_ms(HASTY_MS[0 if self._gaps else 1])
@@ -259,7 +259,9 @@ class Story(World):
                 self._check_data(machine)
 
     def _look(self, machine: Machine, event: Event, effects: tuple[Effect, ...]) -> None:
-        super()._look(machine, event, effects)
+        """Ask only the judges of safety: each step is a reason to stop and to fence anyway."""
+        self.judge.saw_event(machine, event, effects)
+        self._pause_judge.saw_event(machine, effects)
         if isinstance(event, GroupChanged | QuorumChanged):
             self._regrouped_ms = machine.wall_ms()
 
