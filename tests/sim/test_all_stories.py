@@ -6,6 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from paceline.replica.log import apply_requests
+from paceline.replica.member.storage.journal import JournalKeeper
+from paceline.replica.requests import Outcome
 from paceline.sim.stories import CLUSTERS, PACES, Story
 from paceline.sim.wiring import KEEPS_ALL, Wiring
 
@@ -60,3 +63,22 @@ def test_sbd_resets_a_node_that_stops_uncleanly():
 def test_step_that_cannot_apply_is_refused():
     done = play("--cluster pair start-home")
     assert done.returncode == 2 and "'start-home' is not possible here" in done.stderr
+
+
+def test_failed_check_of_the_log_refuses_the_change_and_is_found(monkeypatch):
+    story = Story("pair", "calm", 1, KEEPS_ALL)
+    daemons = [machine.daemon for machine in story.machines]
+    monkeypatch.setattr(apply_requests, "_advance_lineage", lambda *_, **__: "")
+    story.take("unmanage")
+    assert "moves the lineage" in story.judge.violations[0].what
+    assert story.clients.changes[-1].outcome is Outcome.REFUSED
+    assert [machine.daemon for machine in story.machines] == daemons
+
+
+def test_failed_check_of_a_member_ends_its_daemon_without_a_promise(monkeypatch):
+    story = Story("pair", "calm", 1, KEEPS_ALL)
+    monkeypatch.setattr(JournalKeeper, "written", lambda self, _: self._unconfirmed.clear())
+    story.clients.add_marker(story.machines[0])
+    story.clock.run_until_us(story.clock.now_us + 1_000_000)
+    assert "reported as durable" in story.judge.violations[0].what
+    assert story.clients.changes[-1].outcome is None

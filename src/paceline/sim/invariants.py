@@ -91,6 +91,8 @@ VIOLATIONS_MAX = 5
 DEPTH_MAX = 5_000
 TIMERS_MAX = 200
 TOLD_LEVELS = frozenset({"warning", "error"})
+ROLLED_BACK = (("error", "entry-refused"), ("error", "entry-garbled"))
+"""How the log reports an exception that it has caught."""
 OFF_TASKS = ("off", "reboot")
 STARTING_TASKS = frozenset({"start", "promote", "migrate_to"})
 STATUS_BYTES_MAX = 400_000
@@ -297,6 +299,8 @@ class Judge:
                 self._saw_fence(machine, effect)
             elif isinstance(effect, Note) and effect.code == "interlock-refused":
                 self.accuse("S13", machine.name, effect.message)
+            elif isinstance(effect, Note) and (effect.level, effect.code) in ROLLED_BACK:
+                self.accuse("raised", machine.name, effect.message)
             elif isinstance(effect, Note) and effect.code == "copy-superseded":
                 self._saw_superseded(machine.name, daemon.replica.version)
             elif isinstance(effect, KeepCib) and self._wiped and _reports_a_loss(effects):

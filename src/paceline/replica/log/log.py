@@ -22,6 +22,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from paceline.model.errors import check
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.events import MemberAddress
 from paceline.replica.log.ancestry import is_ancestor, is_blank
@@ -252,7 +253,7 @@ class Log:
 
         That may be a write to the journal, the opening of the view, or a comparison of digests.
         """
-        before = self.state.core.value
+        before, configuration = self.state.core.value, self.state.configuration.value
         hello = self.hellos.find_hello(sender)
         node = hello.node if hello is not None else NodeName("")
         match entry:
@@ -312,6 +313,12 @@ class Log:
         elif after.electorate != before.electorate:
             self._happened.append(EpochRaised())
         self._open_if_promised(view)
+        lineage = self.state.core.value.lineage
+        check(lineage >= before.lineage, "the lineage does not go back within a view")
+        check(
+            after.lineage != before.lineage or self.state.configuration.value is configuration,
+            "a change of the configuration moves the lineage, so that it is written",
+        )
         if code:
             self._refuse(sender, entry, code)
         position = self.state.core.value.position

@@ -164,7 +164,7 @@ class Notes:
         """Log a message that could not be decoded or applied as an entry."""
         error = happening.error
         text = f"{error.code} from node {happening.sender.node_id}: {error.detail}"
-        self._outlet.note("warning", "entry-garbled", text)
+        self._outlet.note("error" if error.code == "internal" else "warning", "entry-garbled", text)
 
     def copies_awaited(self, happening: CopiesAwaited) -> None:
         """Log why there is no view, or none that accepts changes, although there is quorum."""

@@ -11,6 +11,7 @@ takes too long, the client is told "not yet safe", and what is missing.
 
 from msgspec.structs import replace
 
+from paceline.model.errors import check
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.replica.effects import Reply
 from paceline.replica.events import MemberAddress, Submitted
@@ -340,6 +341,7 @@ class Answering:
             return None
         missing = self._missing(view, lineage)
         if view.is_quorate and missing.is_safe:
+            check(self._log.is_open, "only an opened view acknowledges a change")
             if wait_ms := self.withdrawals.wait_ms(lineage, self._outlet.now_ms):
                 self._outlet.set_timer_once(self._withdrawal_timer, wait_ms)
             return None if wait_ms else answer

@@ -19,6 +19,7 @@ The daemon exits without a clean leave if `shutdown-escalation` expires, if ther
 leave from, or if the log says that this node has been fenced.
 """
 
+from paceline.model.errors import check
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.stateless import may_give_up_fencing, may_leave_unfenced
 from paceline.replica.effects import EXIT_STAYS_DOWN, KeepVolatile, Leave, Reply
@@ -392,6 +393,7 @@ class Leaving:
         self, why: str, *, exit_status: int = 0, is_clean: bool = False, kept: bytes = b""
     ) -> None:
         """End the daemon. Only with `is_clean` may its watchdog and sbd be disarmed."""
+        check(not (is_clean and self._disk.is_journal_current), "a node that left is not current")
         self.is_over = True
         # The node may stay down for long, or its state may be wrong. So the next daemon must not
         # start from the volatile state. But the others may still rely on an armed watchdog.

@@ -22,6 +22,7 @@ from msgspec.structs import replace
 
 from paceline.cib.fencing.devices import unfencing_level
 from paceline.model.activation import Activation
+from paceline.model.errors import check
 from paceline.model.identifiers import NodeName
 from paceline.replica.effects import KeepCib, KeepStanding, WriteCib, WriteJournal
 from paceline.replica.events import JournalFailed, JournalWritten
@@ -240,6 +241,11 @@ class Disk:
         """Of several `Durable`, the last one says it all."""
         ready = self.journal.release()
         last = next((each for each in reversed(ready) if isinstance(each, Durable)), None)
+        on_disk = self.journal.on_disk
+        check(
+            last is None or (on_disk is not None and on_disk.lineage >= last.lineage),
+            "only what the journal has is reported as durable",
+        )
         for entry in ready:
             if entry is last or not isinstance(entry, Durable):
                 self._outlet.send(entry)

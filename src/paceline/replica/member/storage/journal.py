@@ -11,7 +11,7 @@ again, and are only there for an administrator.
 
 from collections.abc import Callable
 
-from paceline.model.errors import InvariantError
+from paceline.model.errors import InvariantError, check
 from paceline.model.identifiers import NodeName
 from paceline.replica.effects import WriteJournal
 from paceline.replica.log.entries import ViewEntry
@@ -99,6 +99,7 @@ class JournalKeeper:
 
     def _write(self, state: DurableState, records: list[JournalRecord]) -> WriteJournal:
         """Return the next write: these records, or a checkpoint of `state` if one is due."""
+        check(state.promised >= (self._last or state).promised, "no promised epoch is taken back")
         packed = tuple(encode_record(record) for record in records)
         self._sequence += 1
         self._last = state

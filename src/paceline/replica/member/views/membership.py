@@ -18,6 +18,7 @@ it is barred: it launches no start and no fencing until it knows that its view s
 from collections.abc import Callable
 
 from paceline.model.activation import Activation
+from paceline.model.errors import check
 from paceline.model.identifiers import NodeId, NodeName
 from paceline.model.status import ChangeOrigin
 from paceline.replica.events import (
@@ -33,6 +34,7 @@ from paceline.replica.events import (
 )
 from paceline.replica.identity import Identity
 from paceline.replica.log.ancestry import is_blank
+from paceline.replica.log.durability import pick_base
 from paceline.replica.log.entries import FORMAT, Digest, Hello, Owned, Ping, Pong, Suspect, Transfer
 from paceline.replica.log.happenings import (
     DigestDue,
@@ -350,6 +352,10 @@ class Membership:
     def view_established(self, happening: ViewEstablished) -> None:
         """Start the heartbeats of a new view. If this member is barred, send a new `Ping` in it."""
         view = happening.view
+        check(
+            self._log.state.core.value.lineage >= pick_base(view.proposal.hellos).lineage,
+            "a view continues from the newest state of its members",
+        )
         self._last_view = view
         self._away = ()
         self._has_joined_since_view = False
