@@ -11,9 +11,11 @@ from tests.released.old_replica import Classes, OldReplica, modules_of
 from paceline.replica import Replica
 from paceline.replica.driven import DrivenReplica
 from paceline.replica.identity import Identity, Stored
+from paceline.scheduler import schedule
+from paceline.sim.planner import Planner
 from paceline.sim.release import OLDER_VERSION
 from paceline.sim.run import run_seed
-from paceline.sim.world import RunOptions
+from paceline.sim.world import RunOptions, World
 
 SEEDS = [
     pytest.param(range(1, 4), id="some"),
@@ -39,3 +41,28 @@ def test_promises_are_kept_while_releases_are_mixed(old: Release, seeds: range) 
         result = run_seed(seed, RunOptions(), make=make)
         assert not result.violations, f"seed {seed}: {result.violations[0]}"
     assert min(lives.values()) > 0
+
+
+@pytest.mark.parametrize("is_upgrade", [True, False], ids=["upgrade", "back"])
+def test_watchdog_stays_bound_when_the_other_release_takes_over(old: Release, is_upgrade: bool):
+    today = Classes()
+    with modules_of(old):
+        before = Classes()
+
+    def make(identity: Identity, stored: Stored) -> DrivenReplica:
+        if identity.node_id == 1 and (identity.incarnation == 1) == is_upgrade:
+            return OldReplica(before, today, identity, stored)
+        return Replica(identity, stored)
+
+    options = RunOptions(nodes=3, has_watchdogs=True, shapes=())
+    world = World(1, options, make=make, planner=Planner(schedule), faults=())
+    assert world.begin()
+    world.clock.run_until_us(world.clock.now_us + 8_000_000)
+    machine = world.machines[0]
+    assert any(each.node == machine.name for each in world.services.running())
+    world.engine.cut([frozenset({machine.node_id})])
+    machine.kill_daemon()
+    machine.disk.wipe()  # Only /run says that the watchdog was bound.
+    machine.start_daemon()
+    world.clock.run_until_us(world.clock.now_us + 12_000_000)
+    assert machine.boots == 2
