@@ -326,6 +326,8 @@ class ClusterStatus(Struct, frozen=True, gc=False, kw_only=True):
     feature_set: str = ""
     awaited: tuple[NodeName, ...] = ()
     behind: tuple[NodeName, ...] = ()
+    disarmed: tuple[NodeName, ...] = ()
+    """The nodes whose watchdog and sbd do not count as fencing."""
     is_engine_blocked: bool = False
     """Corosync lives on this node and takes no messages: the cluster can decide nothing."""
     is_engine_hung: bool = False

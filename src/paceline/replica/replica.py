@@ -91,6 +91,7 @@ from paceline.replica.member.reporting.status import (
 from paceline.replica.member.requests.answering import Answering
 from paceline.replica.member.requests.cib_root import EMPTY_CIB
 from paceline.replica.member.settings import SettingsReader
+from paceline.replica.member.shutdown.disarming import Disarming
 from paceline.replica.member.shutdown.leaving import Leaving
 from paceline.replica.member.shutdown.needed_votes import is_losing_quorum
 from paceline.replica.member.stateless.lifetimes import Lifetimes
@@ -172,6 +173,9 @@ class Replica:
             emptiness=emptiness,
             waits=waits,
         )
+        self._disarming = disarming = Disarming(
+            identity, log, outlet, settings, kept=stored.volatile
+        )
         self._leaving = Leaving(
             identity,
             log,
@@ -183,7 +187,7 @@ class Replica:
             waits,
             watchdog,
             self_fencing,
-            kept=stored.volatile,
+            disarming,
         )
         self._mixed = MixedReleases(
             identity,
@@ -199,7 +203,9 @@ class Replica:
         self._has_begun = False
         self._receivers: dict[type[object], tuple[Callable[..., None], ...]] = {}
         self._subscribe_to_happenings()
-        keeper = VolatileKeeper(identity, log, outlet, inherited, watchdog, disk.addresses)
+        keeper = VolatileKeeper(
+            identity, log, outlet, inherited, watchdog, disk.addresses, disarming
+        )
         self._turns: dict[Turn, Callable[[], None]] = {
             Turn.VOLATILE_STATE: keeper.keep,
             Turn.HELLO: self._membership.send_hello,
@@ -207,6 +213,7 @@ class Replica:
             Turn.FENCINGS: self._fencing.send_results,
             Turn.REQUESTS: self._answering.send,
             Turn.LEAVE: self._leaving.advance,
+            Turn.REARM: disarming.send_rearmed,
             Turn.PLAN: self._coordinator.plan,
         }
 
@@ -501,7 +508,7 @@ class Replica:
 
     def _change_group(self, event: GroupChanged) -> None:
         self._membership.group_changed(event)
-        self._leaving.group_changed(event)
+        self._disarming.group_changed(event)
         self._regroup(self._membership.corosync.members)
 
     def _regroup(self, members: tuple[MemberAddress, ...]) -> None:
@@ -561,12 +568,13 @@ class Replica:
             answering.withdrawals.view_established,
             answering.view_established,
             leaving.view_established,
+            self._disarming.follow,
         )
         subscribe(happened.ViewOpened, leaving.view_opened, vote.view_opened)
         # The disk
-        subscribe(happened.StateTaken, disk.state_taken)
+        subscribe(happened.StateTaken, disk.state_taken, self._disarming.follow)
         subscribe(happened.EpochRaised, disk.epoch_raised, disk.keep_left_running)
-        subscribe(happened.DurabilityMoved, answering.durability_moved)
+        subscribe(happened.DurabilityMoved, answering.durability_moved, self._disarming.follow)
         # Plans and their actions
         subscribe(
             happened.PlanBegan,

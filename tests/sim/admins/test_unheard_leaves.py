@@ -3,6 +3,7 @@
 import pytest
 from calm_cluster import calm_cluster
 
+from paceline.replica.log.entries import FEATURE_LEVEL
 from paceline.sim.admins.drawing import Line
 
 USE_SBD = """cibadmin --modify --xml-text '<primitive id="power" type="fence_sbd"/>'"""
@@ -11,6 +12,16 @@ UNMANAGE = (
     "pcs resource unmanage R",
     "pcs resource meta R maintenance=true",
 )
+
+
+@pytest.fixture
+def _custody(monkeypatch):
+    """Do without the set of disarmed nodes, as beside 0.7.0."""
+    for module in ("log.log", "member.shutdown.leaving", "member.shutdown.left_running"):
+        monkeypatch.setattr(f"paceline.replica.{module}.WITH_DISARMED", FEATURE_LEVEL + 1)
+
+
+with_custody = pytest.mark.usefixtures("_custody")
 
 
 def create(cluster, node):
@@ -97,14 +108,17 @@ def test_nodes_that_left_first_wait_for_the_one_that_left_its_resources_running(
         assert stop(cluster, "node1"), "nothing has changed since they last heard of it"
 
 
-def test_node_keeps_its_sbd_if_the_others_left_before_its_resources_were_unmanaged():
+def test_others_wait_although_they_left_before_its_resources_were_unmanaged():
     with calm_cluster(is_empty=True) as cluster:
         create(cluster, "node1")
         cluster.change(USE_SBD, "pcs property set no-quorum-policy=ignore")
         cluster.do("pcs cluster stop node2 node3 --force")
         cluster.wait(5)
         cluster.do("pcs resource unmanage R")
-        assert not stop(cluster, "node1")
+        assert stop(cluster, "node1")
+        start(cluster, "node2", "node3")
+        cluster.wait(60)
+        assert (cluster.fenced(), cluster.events("R")) == ([], ["start R node1"])
 
 
 @pytest.mark.parametrize("device", ["none", "ffsplit"])
@@ -124,11 +138,11 @@ def test_last_of_two_nodes_may_enter_maintenance_and_stop(device):
 def test_second_stop_does_not_disarm_what_the_first_one_kept_armed():
     with calm_cluster(is_empty=True) as cluster:
         create(cluster, "node1")
-        cluster.change(USE_SBD, "pcs property set no-quorum-policy=ignore")
-        cluster.do("pcs cluster stop node2 node3 --force")
-        cluster.wait(5)
-        cluster.do("pcs resource unmanage R")
+        cluster.change(USE_SBD, "pcs resource unmanage R")
+        cluster.machine("node2").disk.is_failing = cluster.machine("node3").disk.is_failing = True
         assert not stop(cluster, "node1")
+        for other in ("node2", "node3"):
+            cluster.machine(other).power_off("a power cut")
         cluster.do("pcs cluster start node1", on="node1")
         cluster.wait(20)
         assert not stop(cluster, "node1"), "the others still do not know what runs here"
@@ -140,10 +154,9 @@ def test_known_leave_no_longer_counts_after_the_node_has_rejoined():
         cluster.change(USE_SBD, "pcs property set no-quorum-policy=ignore")
         cluster.change("pcs resource unmanage R")
         assert stop(cluster, "node1")
-        cluster.change("pcs cluster start node1 --wait", "pcs resource manage R")
-        cluster.do("pcs cluster stop node2 node3 --force")
-        cluster.wait(5)
-        cluster.do("pcs resource unmanage R")
+        cluster.change("pcs cluster start node1 --wait")
+        cluster.world.devices.trouble = "slow"
+        cluster.world.engine.cut([frozenset({1})])
         assert not stop(cluster, "node1")
 
 
@@ -159,6 +172,7 @@ def cut_off(cluster, node):
 
 
 @pytest.mark.safety("0.7.0")
+@with_custody
 def test_custodians_records_count_although_the_view_continues_from_another_nodes_state():
     with calm_cluster(nodes=4, is_empty=True) as cluster:
         create(cluster, "node2")
@@ -179,6 +193,7 @@ def test_custodians_records_count_although_the_view_continues_from_another_nodes
 
 
 @pytest.mark.safety("0.7.0")
+@with_custody
 def test_custodians_records_count_although_another_node_has_seen_their_owner_lost():
     with calm_cluster(nodes=4, is_empty=True) as cluster:
         create(cluster, "node2")
@@ -222,6 +237,7 @@ def test_known_leave_no_longer_counts_after_the_node_has_met_another_without_quo
 
 
 @pytest.mark.safety("0.7.0")
+@with_custody
 def test_custodians_records_count_beside_a_node_that_was_confirmed_off_without_quorum():
     with calm_cluster(is_empty=True) as cluster:
         create(cluster, "node2")
@@ -280,6 +296,7 @@ def test_outdated_custody_ends_when_the_node_returns_in_the_same_boot():
 
 
 @pytest.mark.safety("0.7.0")
+@with_custody
 def test_promotion_counts_although_another_custodian_has_an_older_record():
     promote_on = "pcs constraint location P-clone rule role=Promoted score={} #uname eq {}".format
     with calm_cluster(nodes=4, is_empty=True) as cluster:
@@ -333,6 +350,7 @@ def test_dependent_does_not_start_on_a_crashed_node_that_a_custodian_reports():
     ],
     ids=["start", "promotion", "nothing new"],
 )
+@with_custody
 def test_custodian_counts_only_until_the_node_activates_something_else(change, is_clean):
     with calm_cluster(is_empty=True) as cluster:
         create(cluster, "node2")
@@ -375,6 +393,7 @@ def test_node_has_stayed_across_a_restart_of_its_daemon_but_not_once_it_leaves()
     ],
     ids=["start", "promotion", "stop"],
 )
+@with_custody
 def test_custodian_does_not_count_for_what_is_activated_while_it_leaves(change, is_clean):
     with calm_cluster(is_empty=True) as cluster:
         create(cluster, "node2")

@@ -141,6 +141,7 @@ class StatusView:
             ),
             awaited=tuple(filter(self._shows_node, status.awaited)),
             behind=tuple(filter(self._shows_node, status.behind)),
+            disarmed=tuple(filter(self._shows_node, status.disarmed)),
             refusals=tuple(
                 each for each in status.refusals if self._shows_resource(each.node, each.resource)
             ),

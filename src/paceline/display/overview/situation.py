@@ -162,6 +162,7 @@ def judge_node(node: NodeState, view: StatusView) -> tuple[str, Level]:
     """Return how a node is, in words that follow "is"."""
     states = (
         (node.is_unclean, "unclean", Level.BROKEN),
+        (not node.is_online and node.name in view.disarmed, "offline and disarmed", Level.WARNING),
         (node.is_pending, "joining", Level.BUSY),
         (not node.is_online, "offline", Level.WARNING),
         (node.name in view.restarting, "being upgraded", Level.BUSY),

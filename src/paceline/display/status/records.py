@@ -48,6 +48,7 @@ def cluster_record(view: StatusView) -> JsonRecord:
         "is_quorate": view.is_quorate,
         "is_fencing_enabled": view.is_fencing_enabled,
         "is_in_maintenance": is_true(view.option("maintenance-mode")),
+        "disarmed": view.disarmed,
         "last_change": {
             "time_ms": change.time_ms or None,
             "user": change.user,

@@ -72,6 +72,7 @@ def summary(view: StatusView, layout: Layout, parts: frozenset[str] = SUMMARY) -
         ("times", f"Last change:  {change_text(view)}"),
         ("counts", nodes_count_text(view)),
         ("counts", instances_count_text(view)),
+        *(("counts", f"{x} is disarmed: no watchdog or sbd can fence it") for x in view.disarmed),
     )
     return Entry("Cluster Summary:", tuple(Entry(line) for part, line in lines if part in parts))
 

@@ -82,6 +82,8 @@ class StatusView(Struct, frozen=True, kw_only=True):
     """Those of them whose daemon restarts as planned."""
     awaited: tuple[NodeName, ...] = ()
     """Nodes without whose copies of the configuration nothing goes on here."""
+    disarmed: tuple[NodeName, ...] = ()
+    """Nodes whose watchdog and sbd do not count as fencing."""
     without_quorum: frozenset[str] = frozenset()
     """The parts of a pair's stateless services, while they run although there is no quorum."""
     address_waits: Mapping[str, AddressWait] = {}
@@ -297,6 +299,7 @@ def view_of_current(snapshot: Snapshot, now: Current, *, updated_ms: int) -> Sta
         ),
         has_watchdogs=bool(status.local_node) and status.has_watchdog_fencing,
         awaited=status.awaited,
+        disarmed=status.disarmed,
         blocking_records=_blocking(status, now),
         refusals=status.refusals,
         repetitions=status.repetitions,

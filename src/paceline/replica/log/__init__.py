@@ -9,7 +9,7 @@ protocol and its terms.
     views, durability              agreement on a view; epochs and acknowledgements
     old_members                    which side goes on if a member's release is too old
     ancestry, descendants          which configuration descends from which
-    custody                        what absent nodes have left running, when states merge
+    disarmed, custody              whose watchdog and sbd do not count; the same beside 0.7.0
     apply_plans, plan_run          plans: which action is released when
     interlock                      the check before each start and promotion
     apply_*                        what the other entries do to the state

@@ -11,7 +11,7 @@ The module also stores the nodes' watchdog promises, and fails the fencings of a
 
 from msgspec.structs import replace
 
-from paceline.model.identifiers import NodeName
+from paceline.model.identifiers import NodeId, NodeName
 from paceline.model.plan import ActionKind, PlannedAction
 from paceline.model.status import FencingRecord, OperationOutcome, Reach
 from paceline.replica.log.apply_activations import (
@@ -31,6 +31,8 @@ from paceline.replica.log.views import Proposal, View, configured_nodes
 from paceline.replica.log.volatile_state import is_unheard
 from paceline.replica.requests import Outcome, RequestAnswer
 
+WITH_WRITTEN_LEAVES = 9
+"""From this feature level on, the electorate agrees with the journal of a member that leaves."""
 SHUTDOWN_ATTRIBUTE = "shutdown"
 """The node attribute by which a daemon asks to leave. It does not apply to the next incarnation."""
 EXECUTOR_RESTARTED = "the member that fenced began anew or was cut off"
@@ -145,10 +147,10 @@ def mark_node_down(
 ) -> None:
     """Mark a node as left or off, and drop its flights, leases and attributes.
 
-    A fencing also ends its activation records. A clean leave does not, because unmanaged resources
-    and those in maintenance keep running. The history is dropped for all resources without a
-    record. A resource that the node was migrating away may have arrived, so it is probed on its
-    target.
+    A fencing also ends its activation records, and its entry as a disarmed node. A clean leave does
+    not, because unmanaged resources and those in maintenance keep running. The history is dropped
+    for all resources without a record. A resource that the node was migrating away may have
+    arrived, so it is probed on its target.
 
     The node can no longer acknowledge changes by itself, so it is removed from the electorate, and
     the others need not wait for it. It stays there if it `is_awaited`: switching it off says
@@ -168,6 +170,7 @@ def mark_node_down(
     if is_fenced:
         end_activations(state, node)
         end_locks(state, node)
+        state.disarmed.value = tuple(each for each in state.disarmed.value if each != node)
     elif activations_on(state, node):
         # The watchdog is disarmed now, so it will not end what was left running.
         state.watchdogs.drop(node)
@@ -197,7 +200,11 @@ def apply_departure(
     if isinstance(entry, Left):
         if sender != entry.node:
             return "not-yours"
-        mark_node_down(state, entry.node, Presence.LEFT, is_fenced=False)
+        # A journal that lacks the leave may also lack these members, and let it go on alone.
+        is_awaited = (
+            sender not in entry.witness_of and state.core.value.level >= WITH_WRITTEN_LEAVES
+        )
+        mark_node_down(state, entry.node, Presence.LEFT, is_fenced=False, is_awaited=is_awaited)
         put_custodian(state, entry)
         happened.append(
             NodeChanged(node=entry.node, before=row.presence.value, after=Presence.LEFT.value)
@@ -219,6 +226,17 @@ def apply_departure(
     )
     state.want_plan(f"the daemon of {entry.node} did not come back")
     return ""
+
+
+def find_electorate(state: State, view: View) -> tuple[NodeId, ...]:
+    """Return the electorate of a view that is opened: its members, except those that have left.
+
+    A member that leaves next may have journaled that it need not wait for those.
+    """
+    members = {member.node_id for member in view.proposal.members}
+    if state.core.value.level >= WITH_WRITTEN_LEAVES:
+        members = members.intersection(state.core.value.electorate) or members
+    return tuple(sorted(members))
 
 
 def note_guarded(state: State, entry: Guarded) -> None:

@@ -113,7 +113,7 @@ def apply_request(state: State, view: View, entry: ClientEntry, happened: list[H
     return code
 
 
-def _advance_lineage(state: State, view: View, *, is_forced: bool) -> str:
+def advance_lineage(state: State, view: View, *, is_forced: bool) -> str:
     """Count one more durable change in the lineage, or return why no change is allowed.
 
     In an opened view, the change gets the next number in the view's epoch. Otherwise it is only
@@ -142,7 +142,7 @@ def _change(state: State, view: View, entry: Changed) -> str:
     core, is_by_client = state.core.value, bool(entry.request_id)
     if is_by_client and _begins_history(state, view):
         state.update_core(promised=core.promised + ERA)
-    refused = _advance_lineage(state, view, is_forced=entry.is_forced)
+    refused = advance_lineage(state, view, is_forced=entry.is_forced)
     if refused:
         return refused
     version = say_version(state.core.value.lineage, view.id)
@@ -172,7 +172,7 @@ def _begins_history(state: State, view: View) -> bool:
 
 
 def _set_ticket(state: State, view: View, entry: TicketSet) -> str:
-    refused = _advance_lineage(state, view, is_forced=entry.is_forced)
+    refused = advance_lineage(state, view, is_forced=entry.is_forced)
     if refused:
         return refused
     if entry.is_removed:

@@ -1,8 +1,13 @@
 """Keep what any member knows of resources that an absent node has left running (ADR 14).
 
-A node disarms its watchdog and sbd if every partition that could gain quorum has a member that
-knows its activation records (`member.shutdown.left_running`). That member need not be the base of
-the view, so it reports the records in its Hello, and they are merged here.
+Release 0.7.0 has no set of disarmed nodes. A node disarms there if every partition that could gain
+quorum has a member that knows its activation records. That member need not be the base of the view,
+so it reports the records in its Hello, and they are merged here. That is done at every feature
+level, because a cluster may have been stopped that way before its upgrade.
+
+The next release deletes this module, `member.shutdown.left_running`, the custodians in
+`apply_activations`, `Hello.left_running`, `Left.journaled` and the `Pong` that answers a `Left`.
+Of `Left.witness_of` and `State.witnesses`, it keeps only whether a leave was journaled.
 
 A report may be outdated, and then holds up a recovery until an administrator confirms that the node
 is off. So it is ignored where that is known to be safe: in a majority with an elector, a member

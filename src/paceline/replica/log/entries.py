@@ -515,13 +515,19 @@ class Left(Struct, frozen=True, gc=False, kw_only=True, tag="Left"):
     node: NodeName
     boot_id: str
     incarnation: int
+    disarms: tuple[NodeName, ...] = ()
+    """The members to add to the set of disarmed nodes. Empty below feature level 9."""
     witness_of: tuple[NodeName, ...] = ()
-    """The members and remote nodes whose custodian the sender is: its journal keeps their records,
-    because they may leave resources running after it has gone. The sender is listed too if its
-    journal records its own leave."""
+    """The sender, if its journal records its leave. Beside 0.7.0, also the nodes whose custodian it
+    is (`custody`)."""
     journaled: tuple[Activation, ...] | None = None
-    """The members' records in the sender's journal. A member may have gained another before this
-    entry is delivered. None if the sender's release does not report them."""
+    """The members' records in the sender's journal (`custody`)."""
+
+
+class Rearmed(Struct, frozen=True, gc=False, kw_only=True, tag="Rearmed"):
+    """Remove the sender from the set of disarmed nodes. Its watchdog and sbd count again."""
+
+    view: str
 
 
 class GraceOver(Struct, frozen=True, gc=False, kw_only=True, tag="GraceOver"):
@@ -579,7 +585,7 @@ class Ping(Struct, frozen=True, gc=False, kw_only=True, tag="Ping"):
 class Pong(Struct, frozen=True, gc=False, kw_only=True, tag="Pong"):
     """The answer to a `Ping`, from the other member with the lowest node id.
 
-    With the nonce 0, it is any member's confirmation that its journal has the records of a `Left`.
+    With the nonce 0, it says that a member's journal has the records of a `Left` (`custody`).
     """
 
     view: str
@@ -608,6 +614,7 @@ ViewEntry = (
     | Results
     | FenceReported
     | Left
+    | Rearmed
     | GraceOver
     | SeenDeadline
     | Guarded

@@ -64,6 +64,7 @@ class DurableState(Struct, frozen=True, gc=False, kw_only=True, tag="state"):
     """The nodes that were no virtual machines when this node last shared a view with them."""
     counted_off: tuple[CountedOff, ...] = ()
     """The nodes that this one has counted as off, and has not shared a view with since."""
+    disarmed: tuple[NodeName, ...] = ()
 
 
 class EpochRecord(Struct, frozen=True, gc=False, kw_only=True, tag="epoch"):
@@ -123,6 +124,7 @@ def durable_state(state: State) -> DurableState:
         answered=_durable_answers(state),
         ancestry=state.ancestry.value,
         unedited=state.unedited.value,
+        disarmed=state.disarmed.value,
     )
 
 
@@ -192,6 +194,7 @@ def restore(state: State, durable: DurableState) -> None:
     state.configuration.value = durable.configuration
     state.ancestry.value = durable.ancestry
     state.unedited.value = durable.unedited
+    state.disarmed.value = durable.disarmed
     for ticket in durable.tickets:
         state.tickets.put(ticket.ticket, ticket)
     for request_id, answered in durable.answered:

@@ -27,13 +27,19 @@ from paceline.model.identifiers import NodeId, NodeName
 from paceline.replica.events import MemberAddress
 from paceline.replica.log.ancestry import is_ancestor, is_blank
 from paceline.replica.log.apply_activations import merge_activations
-from paceline.replica.log.apply_nodes import apply_departure, enter_view, note_guarded
+from paceline.replica.log.apply_nodes import (
+    apply_departure,
+    enter_view,
+    find_electorate,
+    note_guarded,
+)
 from paceline.replica.log.apply_plans import PlanApplier
 from paceline.replica.log.apply_remotes import lose_holders, merge_remote_records
 from paceline.replica.log.apply_requests import apply_request
 from paceline.replica.log.cleared_failures import ClearedFailures
 from paceline.replica.log.custody import merge_custody
 from paceline.replica.log.descendants import find_contributors, find_descendant, follow_view
+from paceline.replica.log.disarmed import WITH_DISARMED, set_disarmed
 from paceline.replica.log.durability import (
     ERA,
     WITH_RISING_EPOCHS,
@@ -67,6 +73,7 @@ from paceline.replica.log.entries import (
     Ping,
     Planned,
     Pong,
+    Rearmed,
     Results,
     SeenDeadline,
     Suspect,
@@ -263,6 +270,11 @@ class Log:
                 code = yield from self.plans.apply(view, node, entry)
             case Left() | GraceOver():
                 code = apply_departure(self.state, view, node, entry, self._happened)
+                if isinstance(entry, Left) and not code:
+                    set_disarmed(self.state, view, {*self.state.disarmed.value, *entry.disarms})
+            case Rearmed():
+                set_disarmed(self.state, view, {*self.state.disarmed.value} - {node})
+                code = ""
             case Durable():
                 self.durable[sender.node_id] = entry
                 self._happened.append(DurabilityMoved())
@@ -353,6 +365,18 @@ class Log:
         epoch = self.state.core.value.promised
         return tuple(n for n, report in sorted(self.durable.items()) if report.promised >= epoch)
 
+    def up_to_date(self) -> tuple[NodeId, ...]:
+        """Return the members that have reported the whole durable state as on their disks."""
+        lineage = self.state.core.value.lineage
+        reports = sorted(self.durable.items()) if self.view is not None else ()
+        return tuple(node_id for node_id, report in reports if report.lineage >= lineage)
+
+    @property
+    def is_safe(self) -> bool:
+        """Whether the durable state is acknowledged, so that every later view continues from it."""
+        view = self.view
+        return view is not None and self.is_open and self.missing(view, self.up_to_date()).is_safe
+
     def behind(self) -> tuple[NodeName, ...]:
         """Return the nodes whose disks may lack a part of the configuration, sorted by name.
 
@@ -363,9 +387,7 @@ class Log:
         view = self.view
         if self.awaited or (view is not None and not view.is_quorate):
             return ()
-        lineage = self.state.core.value.lineage
-        reports = self.durable.items() if view is not None else ()
-        up_to_date = {node_id for node_id, durable in reports if durable.lineage >= lineage}
+        up_to_date = self.up_to_date()
         return tuple(
             row.name
             for row in self.state.nodes.values()
@@ -402,7 +424,7 @@ class Log:
         epoch = opening_epoch(core.lineage, core.promised) if may_lag else core.promised
         self.state.update_core(
             lineage=Lineage(epoch=epoch, number=core.lineage.number, epoch_id=view.id),
-            electorate=tuple(sorted(member.node_id for member in view.proposal.members)),
+            electorate=find_electorate(self.state, view),
             voters=tuple(node_id for node_id, _ in votes_of(view.proposal.hellos)),
         )
         self._happened.append(EpochRaised())
@@ -619,6 +641,8 @@ class Log:
                 (h.cluster_name for h in proposal.hellos if h.cluster_name), core.cluster_name
             ),
         )
+        if state.core.value.level < WITH_DISARMED:
+            state.disarmed.value = ()
         in_sync = [
             hello.node for hello in proposal.hellos if hello.node_id not in self._out_of_sync
         ]

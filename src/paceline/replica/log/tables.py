@@ -371,6 +371,7 @@ class Photograph(Struct, frozen=True, gc=False, kw_only=True, omit_defaults=True
     witnesses: tuple[tuple[NodeName, tuple[NodeName, ...]], ...] = ()
     ancestry: tuple[str, ...] = ()
     unedited: Unedited | None = None
+    disarmed: tuple[NodeName, ...] = ()
 
 
 _OPTIONAL = frozenset(each.name for each in msgspec.structs.fields(Photograph) if not each.required)
@@ -436,8 +437,9 @@ class State:
         self.refusals: Cell[tuple[Refusal, ...]] = Cell(undo, ())
         """The interlock's latest refusals. Added by `apply_plans`, and removed by a cleanup."""
         self.witnesses: Table[NodeName, tuple[NodeName, ...]] = Table(undo)
-        """For each member that has left, the nodes whose custodian it is (`Left.witness_of`). Set
-        by `Left`, and dropped when the member returns."""
+        """Each member's `Left.witness_of`, until it returns."""
+        self.disarmed: Cell[tuple[NodeName, ...]] = Cell(undo, ())
+        """The nodes for which neither a watchdog nor sbd counts as fencing (`disarmed`)."""
         self.ancestry: Cell[tuple[str, ...]] = Cell(undo, ())
         """The versions that the configuration descends from. Extended by each `Changed`
         (`ancestry`)."""
@@ -592,6 +594,7 @@ class State:
             witnesses=self.witnesses.items(),
             ancestry=self.ancestry.value,
             unedited=self.unedited.value,
+            disarmed=self.disarmed.value,
         )
 
     def _owners(self) -> list[NodeName]:
@@ -641,6 +644,7 @@ class State:
         self.witnesses.load(dict(photograph.witnesses))
         self.ancestry.value = photograph.ancestry
         self.unedited.value = photograph.unedited
+        self.disarmed.value = photograph.disarmed
 
     def digest(self) -> str:
         """Return a hash of the state, by which members find out whether they are in sync.

@@ -59,6 +59,13 @@ class VolatileState(Struct, frozen=True, gc=False, kw_only=True):
     is_bound: bool = False
     """The watchdog was fed on proof of quorum only (`member.fencing.watchdog`)."""
 
+    known_leave: str = ""
+    """The boot id, if this node has the note that lets it disarm (`member.shutdown.disarming`)."""
+
+
+class _KnownLeave(Struct, frozen=True, gc=False, kw_only=True):
+    known_leave: str
+
 
 class _Binding(Struct, frozen=True, gc=False, kw_only=True):
     """The part of `VolatileState` that is kept even if the rest is not."""
@@ -71,7 +78,13 @@ _DECODER = msgspec.msgpack.Decoder(VolatileState)
 
 
 def encode_volatile(
-    state: State, boot_id: str, joining: Container[NodeId], failures: Kept, *, is_bound: bool
+    state: State,
+    boot_id: str,
+    joining: Container[NodeId],
+    failures: Kept,
+    *,
+    is_bound: bool,
+    has_note: bool,
 ) -> bytes:
     """Return the volatile state as bytes. Before the first view, only `is_bound` is kept.
 
@@ -103,6 +116,7 @@ def encode_volatile(
             activations=state.activations.items(),
             failures=failures,
             is_bound=is_bound,
+            known_leave=boot_id if has_note else "",
         )
     )
 
@@ -122,12 +136,16 @@ def was_watchdog_free(kept: bytes, boot_id: str) -> bool:
 
 
 def encode_known_leave(boot_id: str) -> bytes:
-    """Return what replaces the state when a member leaves resources running, and the others know.
+    """Return bytes that keep only the note of a disarmed node, and no state."""
+    return msgspec.msgpack.encode(_KnownLeave(known_leave=boot_id))
 
-    The journal cannot record that, because it is written before they have answered.
-    `restore_volatile` finds no state in these bytes.
-    """
-    return msgspec.msgpack.encode({"known_leave": boot_id})
+
+def has_known_leave(kept: bytes, boot_id: str) -> bool:
+    """Return whether an earlier daemon of this boot has kept the note of a disarmed node."""
+    try:
+        return msgspec.msgpack.decode(kept, type=_KnownLeave).known_leave == boot_id
+    except msgspec.MsgspecError:
+        return False
 
 
 def restore_volatile(state: State, kept: bytes, me: NodeName, boot_id: str) -> Kept | None:

@@ -43,7 +43,8 @@ class Turn(IntEnum):
     FENCINGS = 3
     REQUESTS = 4
     LEAVE = 5
-    PLAN = 6
+    REARM = 6
+    PLAN = 7
 
 
 class Outlet:

@@ -38,6 +38,7 @@ from paceline.replica.events import (
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_activations import activations_on, is_reachable
 from paceline.replica.log.apply_fencing import NO_NODE_ID, OFF_TASKS, find_present
+from paceline.replica.log.disarmed import is_disarmed
 from paceline.replica.log.entries import AttributesSet, FenceReported, Flight
 from paceline.replica.log.happenings import FlightBegan, PlanBegan, ViewEstablished
 from paceline.replica.log.log import Log
@@ -148,9 +149,7 @@ class FenceOrders:
         exposure = self._find_exposure(flight.action)
         why_no_reset = self._why_no_reset(flight, view, settings, exposure)
         is_explained = (
-            settings.watchdog_timeout_ms
-            or exposure.disks
-            or self._has_left_resources(flight.action)
+            settings.watchdog_timeout_ms or exposure.disks or self._is_disarmed(flight.action)
         )
         self._run_count += 1
         life = Life(
@@ -244,7 +243,7 @@ class FenceOrders:
         attributes = self._state.attributes.get(target) or ()
         levels = levels_for(configuration, target, attributes, executor=me)
         levels = run.exposure.safe_levels(levels)
-        if self._has_left_resources(action):
+        if self._is_disarmed(action):
             return tuple(
                 level
                 for level in levels
@@ -292,15 +291,9 @@ class FenceOrders:
             if not {*exposure.disks} <= {*run.exposure.disks}:
                 run.expose(exposure, _why_exposed(run.target, exposure))
 
-    def _has_left_resources(self, action: PlannedAction) -> bool:
-        """Return whether the node to be fenced has left the cluster with resources running.
-
-        Its sbd and its watchdog stopped when it left, so they cannot reset it.
-        """
-        row = self._state.nodes.get(action.node)
-        has_left = row is not None and row.presence in (Presence.LEFT, Presence.UNSEEN)
-        is_off = action.task in OFF_TASKS
-        return is_off and has_left and bool(activations_on(self._state, action.node))
+    def _is_disarmed(self, action: PlannedAction) -> bool:
+        """Return whether the node to be switched off may have stopped its sbd and its watchdog."""
+        return action.task in OFF_TASKS and is_disarmed(self._state, action.node)
 
     def _restart_if_devices_changed(self) -> tuple[Effect, ...]:
         """Restart each waiting run whose devices were reconfigured, and reset its backoff.
@@ -328,10 +321,10 @@ class FenceOrders:
         """Return why the target's watchdog does not count as its fencing, or "" if it does."""
         if flight.action.task not in OFF_TASKS or flight.action.node == self._identity.node:
             return "it counts only when another node requests a reboot or power-off"
-        if self._has_left_resources(flight.action):
+        if self._is_disarmed(flight.action):
             return (
-                f"sbd and watchdog stopped when {flight.action.node} left the cluster with "
-                "resources running; switch it off, then run  "
+                f"{flight.action.node} may have stopped its sbd and watchdog, and left the cluster "
+                "with resources running; switch it off, then run  "
                 f"pcs stonith confirm {quote(flight.action.node)}"
             )
         if exposure.disks:
@@ -370,13 +363,22 @@ class FenceOrders:
             self._outlet.emit(*self._dispatch(event, may_fence))
         for run in self._runs.values():
             run.is_for_loss &= not is_termination_requested(self._state, run.target)
-            if view is not None and run.may_end_by_reset:
+            if view is not None and run.may_end_by_reset and self._is_view_remembered(view):
                 self._end_by_reset(run, view)
             elif not may_fence:
                 run.hold()
             elif run.outcome is None and self._may_be_resumed(run):
                 self._outlet.emit(*self._resume_or_abandon(run))
         self._outlet.want(Turn.FENCINGS)
+
+    def _is_view_remembered(self, view: View) -> bool:
+        """Return whether a target that its watchdog spares could not undo what this view knows.
+
+        It may still take a member that has been away for down, and would be the base of a later
+        majority if this view were on too few disks.
+        """
+        has_returned = not all(hello.is_current for hello in view.proposal.hellos)
+        return not (has_returned and view.proposal.is_majority) or self._log.is_safe
 
     def _may_be_resumed(self, run: FenceRun) -> bool:
         """Return whether the run is between commands, so that it can be resumed or abandoned.
@@ -519,6 +521,7 @@ class FenceOrders:
         """
         view = happening.view
         self._sent.clear()
+        self._checked_document = b""  # A target may have turned out to be disarmed.
         self._timing.view_established(view)
         losses = {x.target: x.incident for x in self._runs.values() if x.is_for_loss}
         self._stalls.view_established(view, losses)

@@ -9,6 +9,7 @@ have a shared disk in use (`cib.fencing.paused_guests`).
 """
 
 from paceline.model.identifiers import NodeName
+from paceline.replica.log.disarmed import is_disarmed
 from paceline.replica.log.tables import State, Watchdog
 from paceline.replica.log.views import View, votes_of
 from paceline.replica.member.settings import Settings
@@ -53,8 +54,10 @@ def why_promise_outdated(state: State, view: View, target: NodeName) -> str:
     """Return why the target may have ended its promise unheard, or "" if it cannot have.
 
     An awaited node may have had quorum without these members. It could then leave with resources
-    running and disarm its watchdog (`left_running`).
+    running and disarm its watchdog (`log.disarmed`).
     """
+    if is_disarmed(state, target):
+        return f"{target} is disarmed"
     row = state.nodes.get(target)
     is_awaited = row is not None and row.node_id in view.proposal.awaited
     return f"{target} may have gone on alone, and stopped its watchdog since" if is_awaited else ""

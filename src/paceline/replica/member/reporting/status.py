@@ -123,6 +123,7 @@ def read_status(
         feature_set=FEATURE_SET,
         awaited=awaited,
         behind=behind,
+        disarmed=tuple(name for name in state.disarmed.value if name in state.nodes),
         refusals=state.refusals.value,
         repetitions=repetitions,
         checks=published.checks,

@@ -9,11 +9,11 @@ unclean.
     allowed    --its vote is not needed, and its operations have ended---> journaling
     journaling --the journal has the leave, or DISK_MS: send Left--------> sent
     sent       --Left is delivered---------------------------------------> clean exit
-    sent       --the same, but it leaves resources under a watchdog or sbd--> awaiting answers
-    awaiting answers --all have answered, or ANSWERS_MS--> exit, clean only if no node is unaware
+    sent       --the same, but a node is to be disarmed------------------> awaiting disks
+    awaiting disks --the set is acknowledged, or ANSWERS_MS--> exit, clean if idle or with its note
 
 A new view repeats these steps from the announcement. `needed_votes` decides whether the vote is
-needed, and `left_running` which nodes are unaware. Only a clean exit disarms the watchdog and sbd.
+needed, and `disarming` keeps the note. Only a clean exit disarms the watchdog and sbd.
 
 The daemon exits without a clean leave if `shutdown-escalation` expires, if there is no view to
 leave from, or if the log says that this node has been fenced.
@@ -23,9 +23,10 @@ from paceline.model.errors import check
 from paceline.model.identifiers import NodeId, NodeName, RequestId
 from paceline.model.stateless import may_give_up_fencing, may_leave_unfenced
 from paceline.replica.effects import EXIT_STAYS_DOWN, KeepVolatile, Leave, Reply
-from paceline.replica.events import GroupChanged, Submitted
+from paceline.replica.events import Submitted
 from paceline.replica.identity import Identity
 from paceline.replica.log.apply_activations import activations_on
+from paceline.replica.log.disarmed import WITH_DISARMED
 from paceline.replica.log.entries import AttributesSet, Left, Pong
 from paceline.replica.log.happenings import (
     NodeChanged,
@@ -46,7 +47,8 @@ from paceline.replica.member.fencing.watchdog import OwnWatchdog
 from paceline.replica.member.operations.execution import Execution
 from paceline.replica.member.outlet import Outlet, Timer, Turn
 from paceline.replica.member.settings import SettingsReader
-from paceline.replica.member.shutdown.left_running import find_unanswered, find_unaware, uses_sbd
+from paceline.replica.member.shutdown.disarming import Disarming, uses_sbd
+from paceline.replica.member.shutdown.left_running import are_records_known
 from paceline.replica.member.shutdown.needed_votes import find_need_for_vote
 from paceline.replica.member.stateless.pair import is_pair
 from paceline.replica.member.storage.disk import Disk
@@ -57,9 +59,9 @@ from paceline.scheduler.state.nodes import remote_names
 NO_VIEW_MS = 30_000
 """How often a node that is shutting down checks for a view. If it has none then, it gives up."""
 DISK_MS = 2000
-"""How long it waits for its journal. After that it leaves without claiming to be a custodian."""
+"""How long it waits for its journal. After that its `Left` promises nothing about its disk."""
 ANSWERS_MS = 30_000
-"""How long it waits for the others' journals. A member that has not answered by then is unaware."""
+"""How long it waits for the others' journals."""
 VOTE_MS_MAX = 25 * 60_000
 """The longest wait for other nodes, whatever `shutdown-escalation` says. After 30 minutes systemd
 kills the daemon, which would leave the watchdog armed."""
@@ -80,10 +82,9 @@ class Leaving:
         waits: NodeWaits,
         watchdog: OwnWatchdog,
         self_fencing: SelfFencing,
-        *,
-        kept: bytes,
+        disarming: Disarming,
     ) -> None:
-        """Begin with no shutdown requested. `kept` is the previous daemon's volatile state."""
+        """Begin with no shutdown requested."""
         self._identity = identity
         self._log = log
         self._outlet = outlet
@@ -94,16 +95,14 @@ class Leaving:
         self._waits = waits
         self._watchdog = watchdog
         self._self_fencing = self_fencing
+        self._disarming = disarming
         self._unmanaged_on: tuple[str, ...] = ()
         """The nodes with active unmanaged resources. Set when a plan allows this node to leave."""
         self._answered: set[NodeId] | None = None
-        """The members that have answered this node's `Left`. It is None until that is delivered and
-        needs answers, and again after a new view."""
-        self._is_known_to_have_left = kept == encode_known_leave(identity.boot_id)
-        """The previous daemon of this boot left with resources running, and the others knew that.
-        They still do, so this exit is clean even though absent nodes cannot answer. Cleared by a
-        view with quorum, and by any other daemon, which no longer counts this node as having left.
-        """
+        """The members that have answered this node's `Left` beside 0.7.0. It is None until that
+        entry is delivered, and again after a new view."""
+        self._disarms: tuple[NodeName, ...] = ()
+        """The nodes that this member's last `Left` adds to the set of disarmed nodes."""
         self._is_leaving = False
         """Set by a request, or when a plan reaches this node's shutdown. Never cleared."""
         self._allowed_to_leave: set[NodeName] = set()
@@ -148,14 +147,9 @@ class Leaving:
         """Forget which nodes may leave, because the new plan may have more work for them."""
         self._allowed_to_leave.clear()
 
-    def group_changed(self, event: GroupChanged) -> None:
-        """Stop relying on an earlier leave as soon as another daemon can hear from this one."""
-        self._is_known_to_have_left &= len(event.members) <= 1
-
-    def view_established(self, happening: ViewEstablished) -> None:
+    def view_established(self, _: ViewEstablished) -> None:
         """Repeat a shutdown in progress in the new view, whose members may not know of it."""
         self._answered = None
-        self._is_known_to_have_left &= not happening.view.is_quorate
         self._outlet.want(Turn.LEAVE)
 
     def advance(self) -> None:
@@ -167,7 +161,7 @@ class Leaving:
         if not self._is_leaving or view is None:
             return
         if self._answered is not None:
-            self._leave_when_answered(view, self._answered)
+            self._leave_when_written(view, self._answered)
             return
         self._announce_shutdown(view)
         me = self._identity
@@ -180,11 +174,23 @@ class Leaving:
         if self._stays_for_others() or not self._execution.is_quiet:
             self._outlet.want(Turn.LEAVE)
             return
-        self._left_in, witnessed = view.id, self._find_witnessed(view)
-        self._disk.prepare_to_leave(witnessed)
+        self._left_in, unmanaged_on = view.id, self._find_unmanaged(view)
+        self._disk.prepare_to_leave(unmanaged_on)
         self._disk.mark_not_current()
-        self._disk.send_when_written(self._left(witness_of=(me.node, *witnessed)))
+        is_needed = self._has_set and self._is_counted_on
+        self._disarms = self._disarming.find_entries(view, unmanaged_on) if is_needed else ()
+        in_custody = () if self._has_set else unmanaged_on
+        self._disk.send_when_written(self._left(witness_of=(me.node, *in_custody)))
         self._outlet.set_timer(self._disk_timer, DISK_MS)
+
+    @property
+    def _has_set(self) -> bool:
+        return self._log.state.core.value.level >= WITH_DISARMED
+
+    @property
+    def _is_counted_on(self) -> bool:
+        """Whether the others may rely on this node's watchdog or sbd."""
+        return self._watchdog.is_bound or uses_sbd(self._settings)
 
     def _leave_without_journal(self) -> None:
         """If `Left` still waits for the disk, send one instead that promises nothing."""
@@ -197,6 +203,7 @@ class Leaving:
             node=self._identity.node,
             boot_id=self._identity.boot_id,
             incarnation=self._identity.incarnation,
+            disarms=self._disarms,
             witness_of=witness_of,
             journaled=self._disk.member_records,
         )
@@ -253,13 +260,13 @@ class Leaving:
             self._outlet.set_timer(self._escalation_timer, NO_VIEW_MS)
             self._outlet.want(Turn.LEAVE)
 
-    def _find_witnessed(self, view: View) -> tuple[NodeName, ...]:
+    def _find_unmanaged(self, view: View) -> tuple[NodeName, ...]:
         """Return the members and remote nodes that may later leave with resources running.
 
-        This member becomes their custodian: it journals their records, so that it knows of them if
-        it returns first. They are the nodes with unmanaged resources. In maintenance mode, or if
-        this node leaves resources running itself, they are all nodes with records: the whole
-        cluster may be stopping that way.
+        This member journals their records, so that it knows of them if it returns first and does
+        not fence. They are the nodes with unmanaged resources. In maintenance mode, or if this node
+        leaves resources running itself, they are all nodes with records: the whole cluster may be
+        stopping that way.
         """
         state, me = self._log.state, self._identity.node
         is_for_all = self._settings.read().is_in_maintenance or activations_on(state, me)
@@ -295,19 +302,14 @@ class Leaving:
             self._disk.mark_current()
 
     def node_left(self, happening: NodeLeft) -> None:
-        """Handle a delivered `Left`.
-
-        Another member that leaves resources running gets an answer, once the journal has their
-        records. After its own `Left` this daemon exits, or first awaits such answers if it leaves
-        resources under a watchdog or sbd.
-        """
+        """Wait for the disks after this member's own `Left`. Beside 0.7.0, answer another's."""
         state, view = self._log.state, self._log.view
         row, is_running = state.nodes.get(happening.node), activations_on(state, happening.node)
         self._outlet.want(Turn.LEAVE)
         if not self._identity.is_life(happening.node, happening.boot_id, happening.incarnation):
-            if view and row and is_running:
+            if view and row and is_running and not self._has_set:
                 self._disk.send_when_written(Pong(view=view.id, to=row.node_id, nonce=0))
-        elif is_running and (self._watchdog.is_bound or uses_sbd(self._settings)):
+        elif self._disarms or (is_running and self._is_counted_on):
             self._answered = set()
             self._outlet.set_timer(self._answers_timer, ANSWERS_MS)
         else:
@@ -319,27 +321,39 @@ class Leaving:
             self._answered.add(happening.sender.node_id)
             self._outlet.want(Turn.LEAVE)
 
-    def _leave_when_answered(self, view: View, answered: set[NodeId]) -> None:
-        """Exit once all members have answered, or have had the time to.
+    def _leave_when_written(self, view: View, answered: set[NodeId]) -> None:
+        """Exit once the members' disks have what they need, or have had the time to.
 
         The watchdog and sbd are disarmed only if no other node could start a second copy of what is
         left running. Otherwise they reset this node.
         """
-        state, me = self._log.state, self._identity.node
-        if find_unanswered(state, view, answered) and self._outlet.has_timer(self._answers_timer):
+        state, me = self._log.state, self._identity
+        if self._awaits_disks(view, answered) and self._outlet.has_timer(self._answers_timer):
+            self._outlet.want(Turn.LEAVE)
             return
-        unaware = find_unaware(state, view, me, answered, has_sbd=uses_sbd(self._settings))
-        if not unaware or self._is_known_to_have_left:
-            kept = encode_known_leave(self._identity.boot_id)
-            self.leave("left the cluster", is_clean=True, kept=kept)
-            return
-        running = ", ".join(record.resource for record in activations_on(state, me))
-        text = (
-            f"{running} may still be running here, and {', '.join(unaware)} would start a second "
-            "copy without knowing that: the watchdog stays armed and will reset this node"
-        )
-        self._outlet.note("error", "watchdog-kept", text)
-        self.leave("left with resources running, which some nodes do not know")
+        running = ", ".join(record.resource for record in activations_on(state, me.node))
+        has_sbd = uses_sbd(self._settings)
+        if self._disarming.has_note or are_records_known(
+            state, view, me.node, answered, has_sbd=has_sbd
+        ):
+            self.leave("left the cluster", is_clean=True, kept=encode_known_leave(me.boot_id))
+        elif not running:
+            self.leave("left the cluster", is_clean=True)
+        else:
+            text = (
+                f"{running} may still be running here, and too few nodes have stored that, so they "
+                "could start a second copy: the watchdog stays armed and will reset this node"
+            )
+            self._outlet.note("error", "watchdog-kept", text)
+            self.leave("left with resources running, which some nodes do not know")
+
+    def _awaits_disks(self, view: View, answered: set[NodeId]) -> bool:
+        """Return whether a member's write is still to come that could let a node disarm."""
+        rows = [row for row in self._log.state.nodes.values() if row.name in view.nodes]
+        if not self._has_set:
+            return any(x.presence is Presence.PRESENT and x.node_id not in answered for x in rows)
+        is_writing = view.is_quorate and len(self._log.up_to_date()) < len(rows)
+        return is_writing and not self._disarming.is_acknowledged(view)
 
     def node_changed(self, happening: NodeChanged) -> None:
         """Exit if the log says that this node was fenced, although it is still running.

@@ -34,7 +34,7 @@ def is_losing_quorum(log: Log) -> bool:
     state, view = log.state, log.view
     if view is None or not view.is_quorate:
         return False
-    rows = [row for row in state.nodes.values() if _is_staying(state, row)]
+    rows = [row for row in state.nodes.values() if is_staying(state, row)]
     if {row.name for row in rows}.issuperset(view.nodes):
         return False
     # With `last_man_standing` the needed votes fall within a view, so the newest Hellos count.
@@ -78,7 +78,7 @@ def _needs_quorum(state: State, row: NodeRow, *, is_working: bool) -> bool:
     `is_working` says that a plan is needed or running, or that an action is in flight.
     """
     has_watchdog = find_watchdog(state, row.name) is not None
-    if _is_staying(state, row):
+    if is_staying(state, row):
         # With a watchdog it would be reset, so the scheduler is stopping its resources now.
         # Without one, `no-quorum-policy` decides after the others have left.
         return has_watchdog and is_working
@@ -86,7 +86,7 @@ def _needs_quorum(state: State, row: NodeRow, *, is_working: bool) -> bool:
     return has_watchdog or is_working
 
 
-def _is_staying(state: State, row: NodeRow) -> bool:
+def is_staying(state: State, row: NodeRow) -> bool:
     """Return whether a node's daemon is in its grace time, or present and not shutting down."""
     is_leaving = asks_for_shutdown(dict(state.attributes.get(row.name) or ()))
     return row.presence is Presence.MISSING or (row.presence is Presence.PRESENT and not is_leaving)

@@ -42,7 +42,7 @@ from paceline.replica.log.views import View, configured_nodes
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.remotes.remote_addresses import RemoteAddresses
 from paceline.replica.member.settings import SettingsReader
-from paceline.replica.member.shutdown.left_running import uses_sbd
+from paceline.replica.member.shutdown.disarming import uses_sbd
 from paceline.replica.member.storage.journal import RETRY_MS, JournalKeeper
 from paceline.replica.member.storage.recovery import Recovered
 
@@ -72,8 +72,8 @@ class Disk:
         """The nodes in the state that corosync.conf no longer lists. `_find_left_running`
         recomputes it in a view, and uses the last value between views."""
         self.addresses = RemoteAddresses(log.state)
-        self._witness_of: tuple[NodeName, ...] = ()
-        """The nodes whose custodian this member is after its leave. Set by `prepare_to_leave`."""
+        self._unmanaged_on: tuple[NodeName, ...] = ()
+        """The nodes whose records the journal keeps after a leave. Set by `prepare_to_leave`."""
         found = recovered.state
         self._has_left = found is not None and found.has_left
         """Set by `prepare_to_leave`, cleared by `mark_current`, and stored in the journal."""
@@ -148,10 +148,11 @@ class Disk:
         self._bare_metal = tuple(sorted((*kept, *reported)))
 
     def find_custody(self) -> tuple[Activation, ...]:
-        """Return the records of nodes that have left or are unseen, if nodes fence themselves."""
+        """Return the records of the nodes that count as disarmed, for `log.custody`."""
+        state = self._log.state
         records = tuple(
             record
-            for left in find_left_running(self._log.state)
+            for left in find_left_running(state, also_of=state.disarmed.value)
             for record in left.records
             if not record.is_stranded
         )
@@ -313,9 +314,9 @@ class Disk:
         nodes = view.nodes if view is not None else ()
         self._write(self.journal.write_epoch(self._durable_state(), nodes))
 
-    def prepare_to_leave(self, witness_of: tuple[NodeName, ...]) -> None:
-        """Write that this node is leaving, with the records of these nodes (`Left.witness_of`)."""
-        self._witness_of, self._has_left, self.has_stayed = witness_of, True, False
+    def prepare_to_leave(self, unmanaged_on: tuple[NodeName, ...]) -> None:
+        """Write that this node is leaving, with the records of these nodes."""
+        self._unmanaged_on, self._has_left, self.has_stayed = unmanaged_on, True, False
         self._left_running = self._find_left_running()
         self._write_state()
 
@@ -350,8 +351,8 @@ class Disk:
         """Return the records that the journal must keep: those of members, and of remote nodes.
 
         `log.journal_records` always includes the nodes that left or were not seen. This adds the
-        nodes that this member is a custodian of, removed nodes if fencing is on, and remote nodes
-        whose address has changed or may change.
+        nodes of `prepare_to_leave`, removed nodes if fencing is on, and remote nodes whose address
+        has changed or may change. It also adds the disarmed nodes, because 0.7.0 goes by records.
         """
         state, view, settings = self._log.state, self._log.view, self._settings.read()
         if view is not None and (listed := dict(configured_nodes(view.proposal.hellos))):
@@ -361,7 +362,8 @@ class Disk:
                 if row.node_id not in listed and row.name not in view.nodes
             }
         removed = self._removed if settings.is_fencing_on else ()
-        also_of = {*self._witness_of, *removed, *self.addresses.find_readdressed()}
+        also_of = {*self._unmanaged_on, *removed, *self.addresses.find_readdressed()}
+        also_of.update(state.disarmed.value)
         if self._may_be_outdated():
             also_of |= self.addresses.find_reached()
         return find_left_running(state, also_of=also_of), find_left_on_remotes(

@@ -13,6 +13,7 @@ from paceline.replica.log.volatile_state import encode_volatile
 from paceline.replica.member.fencing.watchdog import OwnWatchdog
 from paceline.replica.member.outlet import Outlet, Timer
 from paceline.replica.member.remotes.remote_addresses import RemoteAddresses
+from paceline.replica.member.shutdown.disarming import Disarming
 from paceline.replica.member.storage.inherited_failures import InheritedFailures
 
 RECORDS_DELAY_MS = 1000
@@ -35,6 +36,7 @@ class VolatileKeeper:
         failures: InheritedFailures,
         watchdog: OwnWatchdog,
         addresses: RemoteAddresses,
+        disarming: Disarming,
     ) -> None:
         """Begin with the state that an earlier daemon left, if any."""
         self._identity = identity
@@ -43,6 +45,7 @@ class VolatileKeeper:
         self._failures = failures
         self._watchdog = watchdog
         self._addresses = addresses
+        self._disarming = disarming
         self._written, self._records_written = self._change_markers(), log.state.activations.changes
         """The change markers, and the records' change counter, at the last write or at startup."""
         self._timer = Timer(
@@ -79,6 +82,7 @@ class VolatileKeeper:
             self._joining(),
             self._failures.to_keep(),
             self._watchdog.is_bound,
+            self._disarming.has_note,
         )
 
     def _joining(self) -> tuple[NodeId, ...]:
@@ -96,5 +100,6 @@ class VolatileKeeper:
             self._joining(),
             self._failures.to_keep(),
             is_bound=self._watchdog.is_bound,
+            has_note=self._disarming.has_note,
         )
         self._outlet.emit(KeepVolatile(content=content))
