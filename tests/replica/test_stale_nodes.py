@@ -44,6 +44,8 @@ CONFIRMED = {"promised": 5 + ERA}
 STALE = {
     "fenced": ({}, off(1)),
     "unseen": ({}, off(1, "")),
+    "by a current node whose journal lags": ({"epoch": 6}, off(1) | {"is_current": True}),
+    "by a later majority": (off(2), off(1) | {"epoch": 6, "electorate": (2, 3)}),
     "before a reboot": ({}, off(1, since="old")),
     "later than its own count": (off(2, "old"), off(1)),
     "confirmed": ({"epoch": 6}, off(1) | CONFIRMED),
@@ -55,6 +57,7 @@ NOT_STALE = {
     "has booted": ({}, off(1, "old")),
     "unseen before a reboot": ({}, off(1, "", since="old") | CONFIRMED),
     "both counted off": (off(2), off(1)),
+    "both, and the other was alone": (off(2), off(1) | {"epoch": 6, "electorate": (2,)}),
     "has been in a later view": ({"epoch": 6}, off(1)),
     "has confirmed another node since": (CONFIRMED, off(1)),
     "older release": ({"level": 8}, off(1)),

@@ -57,8 +57,9 @@ def _is_stale_for(hello: Hello, other: Hello) -> bool:
     """Return whether `other` has counted `hello` as off, and that is the last word.
 
     A node that ran nothing is not reset when it is counted as off, and may take over later. Then it
-    has been in a later view, or has counted the other as off too. Between two such nodes only an
-    administrator's confirmation decides, which skips an era.
+    has been in a later view, or has counted the other as off too. Between two such nodes, a later
+    view of several members decides, or an administrator's confirmation, which skips an era. Nobody
+    has taken over from a node that is current, even if its daemon's restart has set its epoch back.
     """
     counted = _find_count(other, hello.node, hello.boot_id)
     if counted is None:
@@ -67,7 +68,9 @@ def _is_stale_for(hello: Hello, other: Hello) -> bool:
     if own_era != other_era:
         return own_era < other_era
     is_mutual = any(_find_count(hello, other.node, x) for x in (counted.own_boot_id, other.boot_id))
-    return not is_mutual and hello.lineage.epoch <= other.lineage.epoch
+    if is_mutual:
+        return hello.lineage.epoch < other.lineage.epoch and len(other.electorate) > 1
+    return other.is_current or hello.lineage.epoch <= other.lineage.epoch
 
 
 def _find_count(hello: Hello, node: NodeName, boot_id: str) -> CountedOff | None:

@@ -302,7 +302,8 @@ class OwnWatchdog:
             self._has_promised = True
             self._promise(view, self._reset_ms)
         elif not self._has_promised:
-            self._is_bound = False
+            # A node that has missed this view may rely on an earlier promise until it is outranked.
+            self._is_bound &= not self._log.is_safe
         elif not self._reset_ms or has_lowered_quorum(view):
             self._promise(view, 0)
 

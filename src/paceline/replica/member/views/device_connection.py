@@ -8,7 +8,8 @@ needs no clock, which may have stood still too.
     unproved --a reading shows a connection: send Ping--> pinged --another member's Pong--> proved
     any --a reading shows another connection--> unproved
 
-The Pong shows that the others were there after the connection had begun.
+The Pong shows that the others were there after the connection had begun. The Ping waits for the
+journal, or the next daemon would find a proved connection beside a state from before the pause.
 """
 
 from paceline.model.identifiers import NodeId
@@ -83,7 +84,8 @@ class DeviceConnection:
             self._disk.keep_connection(event.connection)
         else:
             self._ping = (NONCE_BASE + event.number, event.connection)
-            self._outlet.send(Ping(view=view.id, nonce=self._ping[0], wants_answer=True))
+            self._disk.cancel_sending(Ping)
+            self._disk.send_when_written(Ping(view=view.id, nonce=self._ping[0], wants_answer=True))
 
     def pong_heard(self, happening: PongHeard) -> None:
         """Take the answer to the last `Ping` as the proof of its connection."""
