@@ -4,7 +4,7 @@
 # only says what is missing, `--tests` also installs what `./dev test` needs, `--large` more programs for tests,
 # `--machines` what nodes with kernels of their own and their tests need, `--more-machines` their long tests,
 # `--extra` the tests that only `./dev test --everything` runs.
-# `--demo` installs the BMCs of `./dev demo`.
+# `--demo` installs the BMCs of `./dev demo`, and `--spin` the model checker of `./dev specification`.
 # `--pacemaker` and `--alternatives` install what the benchmarks compare Paceline with.
 # Several of these may be given, and are installed together.
 set -eu
@@ -78,6 +78,11 @@ missing_web_tools() {
 missing_compiler() {
     have cc || say gcc gcc "some tests compile small C programs"
     [ -e /usr/include/stdio.h ] || say libc6-dev glibc-devel "their headers"
+}
+
+missing_spin() {
+    missing_compiler
+    have spin || say spin spin "it checks the protocol's specification"
 }
 
 # What `./dev demo` needs for the README's commands (`--demo`).
@@ -394,7 +399,7 @@ case ${1:-} in
     --install-with-apt) shift; install_with_apt "$@" ;;
     *) while :; do
            case ${1:-} in
-               --demo | --tests | --browser | --web-tools | --large | --machines | --more-machines | --extra | --pacemaker | --alternatives)
+               --demo | --spin | --tests | --browser | --web-tools | --large | --machines | --more-machines | --extra | --pacemaker | --alternatives)
                    lists="$lists missing_$(say "${1#--}" | tr - _)"; shift ;;
                *) break ;;
            esac

@@ -46,6 +46,7 @@ def make_steps(version: str) -> Steps:
     sim, tests = ".venv/bin/paceline sim", "./dev test --everything"
     return {
         "lint": ("./dev lint", "./dev conformance --check --failures 0"),
+        "protocol": ("./dev specification --release",),
         "upgrade": (
             f"{tests} --parallel tests/lab/test_upgrade_from_last_release.py"
             " tests/released/test_stored.py",
