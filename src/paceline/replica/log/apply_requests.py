@@ -329,6 +329,9 @@ def _release(state: State, view: View, entry: ActivationReleased, happened: list
         if not record.is_stranded:
             state.forget_resource(entry.node, record.resource)
         happened.append(RecordReleased(record=record, user=entry.user))
+    is_emptied = not records[0].is_stranded and not activations_on(state, entry.node)
+    if is_emptied and entry.node not in view.nodes:
+        state.disarmed.value = tuple(each for each in state.disarmed.value if each != entry.node)
     state.want_plan(f"{entry.user} released {entry.resource} on {entry.node}")
     return ""
 

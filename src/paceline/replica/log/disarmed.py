@@ -5,8 +5,9 @@ prove nothing. The set names nodes and no resources, so an entry cannot become i
 stored like the tickets: each change advances the lineage, and so reaches every later view once it
 is acknowledged.
 
-A `Left` adds nodes. A node removes its own entry with `Rearmed`, and a fencing or confirmation
-removes that of its target (`apply_nodes`). `member.shutdown.disarming` is each member's side.
+A `Left` adds nodes. A node removes its own entry with `Rearmed`. That of an absent node ends with
+its fencing, a confirmation, or the release of its last record. `member.shutdown.disarming` is each
+member's side.
 """
 
 from collections.abc import Set
