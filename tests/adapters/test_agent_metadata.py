@@ -79,6 +79,16 @@ def test_an_agent_that_prints_nothing_is_an_error(tmp_path: Path, script: str) -
         agents(tmp_path).metadata(DUMMY)
 
 
+def test_an_agent_that_cannot_be_started_is_refused_with_the_cause(tmp_path: Path) -> None:
+    path = install(tmp_path, "Dummy", "")
+    path.write_bytes(b"#!/usr/bin/env bash\r\n")
+    with pytest.raises(AgentMetadataError, match="Windows line endings"):
+        agents(tmp_path).metadata(DUMMY)
+    path.chmod(0o644)
+    with pytest.raises(AgentMetadataError, match=r"chmod \+x"):
+        agents(tmp_path).metadata(DUMMY)
+
+
 def test_a_missing_agent_is_an_error(tmp_path: Path) -> None:
     with pytest.raises(AgentMetadataError, match="does not exist"):
         agents(tmp_path).metadata(DUMMY)

@@ -22,6 +22,7 @@ from paceline.adapters.host.user_commands import program_environment, why_refuse
 from paceline.adapters.process import background_jobs, binaries, job_relay
 from paceline.model.service.observation import Outcome
 from paceline.model.service.user_commands import UserCommand
+from paceline.ports.host_calls import InspectHost
 from paceline.services.hooks import Hook
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="the files must belong to root")
@@ -69,17 +70,11 @@ def as_hook(folder, *argv):
 @pytest.mark.parametrize(
     "content",
     [
-        SH,
-        b"\n#! only a comment\n" + SH,
-        b"# from Notepad\r\n" + SH.strip(),
-        b"\n#!/bin/bash\n" + BASH,
-        BOM_UTF8 + b"#!/bin/bash\n" + BASH,
-        BOM_UTF8 + b"#!/usr/bin/env bash\n" + BASH,
+        b"#!/bin/sh\n" + SH,
+        b"#! /usr/bin/env bash \n" + BASH,
         b"#!/usr/bin/env -S bash -e\n" + BASH,
         b"#!/bin/sh\ncat >/dev/null <<END\nGET / HTTP/1.0\r\n\r\nEND\n" + SH,
-        crlf(b"#!/usr/bin/perl -w\n" + PERL),
-        crlf(b"#!/usr/bin/env perl\n" + PERL),
-        BOM_UTF8 + crlf(b"#!/usr/bin/perl\n" + PERL),
+        b"#!/usr/bin/perl -w\n" + crlf(PERL),
     ],
 )
 def test_script_runs_alike_as_a_hook_and_as_a_check(folder, content):
@@ -89,34 +84,53 @@ def test_script_runs_alike_as_a_hook_and_as_a_check(folder, content):
 
 
 @pytest.mark.parametrize(
-    ("content", "mode", "cause"),
+    ("content", "cause"),
     [
-        (crlf(b"#!/bin/sh\n" + SH), 0o755, "Windows line endings"),
-        (crlf(b"#!/usr/bin/env bash\n" + SH), 0o755, "Windows line endings"),
-        (crlf(b"#!/bin/sh -e\n" + SH), 0o755, "Windows line endings"),
-        (b"#!/bin/sh\rexit 0\r", 0o755, "CR line endings"),
-        ("#!/bin/sh\n".encode("utf-16"), 0o755, "UTF-16"),
-        (b"#!/bin/fish9\n", 0o755, "/bin/fish9 is not installed"),
-        (b"#!/usr/bin/env python9\n", 0o755, "python9 is not installed"),
-        (b"#!/usr/bin/env bash -e\n", 0o755, "bash -e is not installed"),
-        (b"#!/etc/passwd\n", 0o755, "/etc/passwd is not executable"),
-        (b"#!/bin/sh\n", 0o644, "chmod +x"),
-        (b"MZ\x90\0", 0o755, "neither a script nor a program for Linux"),
-        (FOREIGN, 0o755, "is built for s390x"),
-        (TRUE[:40], 0o755, "damaged"),
-        (TRUE.replace(b"/ld-", b"/no-", 1), 0o755, "its loader"),
+        ("#!/bin/sh\n".encode("utf-16"), "UTF-16"),
+        (b"#!/bin/fish9\n", "/bin/fish9 is not installed"),
+        (b"#!/usr/bin/env python9\n", "python9 is not installed"),
+        (b"#!/usr/bin/env bash -e\n", "bash -e is not installed"),
+        (b"#!/etc/passwd\n", "/etc/passwd is not executable"),
+        (b"MZ\x90\0", "neither a script nor a program for Linux"),
+        (FOREIGN, "is built for s390x"),
+        (TRUE[:40], "damaged"),
+        (TRUE.replace(b"/ld-", b"/no-", 1), "its loader"),
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_program_that_cannot_start_is_refused_with_the_cause(
-    folder, monkeypatch, content, mode, cause
-):
+def test_program_that_cannot_start_is_refused_with_the_cause(folder, monkeypatch, content, cause):
     monkeypatch.setattr(binaries, "FORMATS", folder / "none")
-    path = save(folder, content, mode=mode)
+    path = save(folder, content)
     assert cause in (why := refusal(path))
     assert why == as_hook(folder, path) == as_check(path).text
     assert as_check(path).outcome is Outcome.CHECKER
     assert refusal("sh", "-c", f'{path} "$PACELINE_STATE"') == why
+
+
+@pytest.mark.parametrize(
+    ("content", "mode", "cause"),
+    [
+        (SH, 0o755, "has no #! line"),
+        (b"#!/bin/sh\n" + SH, 0o644, "is not executable"),
+        (b"\n #!/bin/bash\n" + BASH, 0o755, "white space before"),
+        (BOM_UTF8 + b"#!/bin/bash\n" + BASH, 0o755, "byte order mark"),
+        (crlf(b"#!/bin/sh -e\n" + SH), 0o755, "Windows line endings"),
+        (crlf(b"#!/usr/bin/env perl\n" + PERL), 0o755, "Windows line endings"),
+        (b"#!/bin/sh\recho ran\rexit 7\r", 0o755, "CR line endings"),
+    ],
+)
+def test_script_fails_alike_everywhere_until_the_advice_is_followed(folder, content, mode, cause):
+    path = save(folder, content, "my script", mode)
+    why = refusal(path)
+    assert cause in why
+    assert why == as_hook(folder, path) == as_check(path).text
+    assert as_check(path).outcome is Outcome.CHECKER
+    assert run_program(Recipient(path=path), {}, "nobody") == why
+    asked = LocalSystem({}).inspect(InspectHost(programs=(path,))).find_fault(path)
+    assert asked == why or asked.endswith(f"chmod +x '{path}'")
+    subprocess.run(["sh", "-c", why.partition("(to fix it: ")[2][:-1]], check=True)
+    assert refusal(path) == ""
+    assert as_check(path).text == "exit status 7: ran"
 
 
 def test_program_for_an_emulator_is_accepted(folder, monkeypatch):
@@ -148,21 +162,16 @@ def test_script_that_the_user_cannot_read_is_refused_but_a_binary_runs(folder, m
 
 
 @pytest.mark.parametrize(
-    ("before", "content", "name", "cause"),
+    ("before", "content"),
     [
-        ((), crlf(b": a\n: b\n"), "script", "Windows line endings"),
-        ((), b"#!/bin/sh\nexit\nif :; then\r\n:\nfi\n", "script", "Windows line endings"),
-        ((), BOM_UTF8 + b"#!/bin/sh -e\n:\n", "script", "byte order mark"),
-        ((), b"exit\n", "script.py", "no #! line"),
-        (("bash",), crlf(b"#!/bin/bash\n: a\n"), "script", "Windows line endings"),
-        (("timeout", "5", "sh", "-e"), crlf(b": a\n"), "script", "Windows line endings"),
+        ((), b"#!/bin/sh\nexit\nif :; then\r\n:\nfi\n"),
+        (("bash",), crlf(b"#!/bin/bash\n: a\n")),
+        (("timeout", "5", "sh", "-e"), crlf(b": a\n")),
     ],
 )
-def test_script_that_would_be_misread_is_refused_when_set_but_still_runs(
-    folder, before, content, name, cause
-):
-    argv = (*before, save(folder, content, name))
-    assert cause in refusal(*argv)
+def test_script_that_would_be_misread_is_refused_when_set_but_still_runs(folder, before, content):
+    argv = (*before, save(folder, content))
+    assert "Windows line endings" in refusal(*argv)
     assert as_check(*argv).outcome is Outcome.SERVED
 
 

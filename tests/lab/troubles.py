@@ -372,8 +372,8 @@ TROUBLES = (
             r"sed -i 's/$/\r/' /srv/agents/shop",
         ),
         service="ocf:own:shop",
-        cause="ocf:own:shop cannot run on worker2: it has DOS line ends",
-        advice="On worker2, .*line ends",
+        cause="ocf:own:shop cannot run on worker2: it has Windows line endings",
+        advice="On worker2, repair it: sed",
         by_hand=r"sed -i 's/\r$//' /srv/agents/shop",
     ),
     Trouble(
@@ -384,7 +384,7 @@ TROUBLES = (
         ),
         service="ocf:own:shop",
         cause="ocf:own:shop cannot run on worker2: it is not executable",
-        advice="On worker2, make it executable",
+        advice="On worker2, repair it: chmod",
         by_hand="chmod +x /srv/agents/shop",
     ),
     Trouble(

@@ -4,6 +4,7 @@ They are rows of `node_calls.CALLS`. Reading files and changing anything is rese
 the cluster, on behalf of users who have the right to everything.
 """
 
+import shlex
 from enum import StrEnum
 from typing import Protocol
 
@@ -151,6 +152,8 @@ class HostInspected(Struct, frozen=True, kw_only=True):
     distribution: str = ""
     """Such as `ubuntu 24.04`."""
     programs: dict[str, str] = {}
+    faults: dict[str, str] = {}
+    """Why some of these programs cannot be started, by the same names. 0.7.0 does not say."""
     units: dict[str, UnitState] = {}
     paths: dict[str, PathState] = {}
     disks: dict[str, DiskState] = {}
@@ -164,6 +167,14 @@ class HostInspected(Struct, frozen=True, kw_only=True):
     handshakes: tuple[Handshake, ...] = ()
     commands: tuple[str, ...] = ()
     """Why each could not be run, or ""."""
+
+    def find_fault(self, program: str) -> str:
+        """Return why one of the requested programs cannot be started, or ""."""
+        if program in self.programs:
+            return self.faults.get(program, "")
+        if not program.startswith("/"):
+            return f"{program} is not on the PATH, and is no absolute path"
+        return f"{program} is missing, or needs: chmod +x {shlex.quote(program)}"
 
 
 class WriteFile(Struct, frozen=True, kw_only=True, tag="write-file"):

@@ -96,9 +96,13 @@ def test_a_file_that_cannot_be_parsed_may_be_missing(
 @pytest.mark.parametrize(
     ("text", "mode", "fault"),
     [
-        (b"#!/bin/sh\n", 0o644, "is not executable"),
-        (b"#!/bin/sh\r\n", 0o755, "has DOS line ends"),
-        (b"#!/nowhere/python2\n", 0o755, "needs /nowhere/python2, which is not installed"),
+        (b"#!/bin/sh\n", 0o644, "is not executable (to fix it: chmod +x {})"),
+        (
+            b"#!/bin/sh\r\n",
+            0o755,
+            r"has Windows line endings, CRLF (to fix it: sed -i 's/\r$//' {})",
+        ),
+        (b"#!/no/sh\n", 0o755, "names an interpreter that cannot run: /no/sh is not installed"),
     ],
 )
 def test_an_agent_that_cannot_be_started_is_explained(
@@ -108,4 +112,4 @@ def test_an_agent_that_cannot_be_started_is_explained(
     path.write_bytes(text)
     path.chmod(mode)
     entry = run(site, make_operation("start"))
-    assert (entry.rc, entry.exit_reason) == (5, f"cannot run {path}: it {fault}")
+    assert (entry.rc, entry.exit_reason) == (5, f"cannot run {path}: it {fault.format(path)}")

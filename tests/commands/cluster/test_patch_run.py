@@ -101,6 +101,14 @@ def test_each_objection_is_given_once_and_names_its_node(cluster: Cluster) -> No
     assert cluster.run(PATCH, 1).count("node3 is in maintenance mode") == 1
 
 
+def test_program_that_a_node_cannot_start_is_named_before_anything_changes(cluster) -> None:
+    for name in ("node1", "node3"):
+        cluster.network.nodes[name].system.programs.add("/opt/update")
+    fault = "node2: /opt/update is missing, or needs: chmod +x /opt/update"
+    assert fault in cluster.run(PATCH.replace("update", "/opt/update"), 1)
+    assert "No patch run" in cluster.run("paceline cluster patch")
+
+
 def test_password_of_the_command_is_not_printed(cluster: Cluster) -> None:
     said = cluster.run(f"{PATCH.replace('--yes', '--dry-run')} --password=CANARY --token CANARY")
     assert "update --password=******** --token ********" in said

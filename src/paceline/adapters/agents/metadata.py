@@ -22,6 +22,7 @@ from paceline.adapters.executor.service import (
 )
 from paceline.adapters.own_agents import OWN_AGENTS, command_for_any_user, locate_agent
 from paceline.adapters.process.as_user import words_as_user
+from paceline.adapters.process.executables import find_fault
 from paceline.adapters.process.run_command import run_bounded
 from paceline.adapters.process.user_ids import UserIds
 from paceline.adapters.remote.metadata import CONNECTION_METADATA
@@ -266,7 +267,9 @@ class InstalledAgents:
     def _ask_agent(self, path: str, arguments: tuple[str, ...], agent: AgentName) -> bytes:
         """Return what the agent prints as metadata, from the cache where its file is the same."""
         if not _is_executable(path):
-            raise AgentMetadataError("Agent does not exist or has no metadata")
+            raise AgentMetadataError(
+                find_fault(path, self._path) or "Agent does not exist or has no metadata"
+            )
         try:
             digest = hashlib.sha256(read_bytes(path)).hexdigest()[:32]
         except (OSError, ValueError) as error:
@@ -304,7 +307,8 @@ class InstalledAgents:
             )
         if done.rc != 0 or not done.out.strip():
             told = done.err.decode(errors="replace").strip() or f"exit status {done.rc}"
-            raise AgentMetadataError(f"{path} printed no metadata: {told}")
+            fault = find_fault(path, env["PATH"])
+            raise AgentMetadataError(fault or f"{path} printed no metadata: {told}")
         return done.out
 
 

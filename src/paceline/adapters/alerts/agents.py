@@ -15,6 +15,7 @@ from msgspec import Struct
 
 from paceline.adapters.auth.accounts import CLUSTER_USER
 from paceline.adapters.process.as_user import run_as_user
+from paceline.adapters.process.executables import find_fault
 from paceline.adapters.process.run_command import RC_NOT_STARTED, Completed
 from paceline.adapters.process.user_ids import ids_of
 from paceline.cib.features.builtin_alerts import MAIL, WEBHOOK, is_enabled
@@ -162,6 +163,8 @@ def _named_facts(alert: RaiseAlert) -> dict[str, str]:
 
 def run_program(recipient: Recipient, environment: dict[str, str], user: str = CLUSTER_USER) -> str:
     """Run it once, to its end; return what went wrong, or ""."""
+    if fault := find_fault(recipient.path, environment.get("PATH", SEARCH_PATH)):
+        return fault
     ids = ids_of(user)
     if ids is None:
         done = Completed(rc=RC_NOT_STARTED, err=f"user '{user}' does not exist".encode())

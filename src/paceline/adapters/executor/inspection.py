@@ -22,7 +22,6 @@ SECONDS_MAX = 3.0
 HOLDERS_MAX = 3
 FIRST_FILES = 64
 """Servers open their ports early, so a first search skips the rest of each process's files."""
-_FIRST_LINE_BYTES_MAX = 256
 _PROGRAM = r"bin(?:file|ary|path)?$|exe(?:cutable)?$|program$|script$"
 _INPUT = r"conf(?:ig)?(?:_?file)?$"
 """Names of parameters whose file must exist before a start, unlike a pid file or a log."""
@@ -82,21 +81,6 @@ def findings(task: str, parameters: Mapping[str, str], output: str) -> Iterator[
         inside = f"{top.rstrip('/')}/"
         if holders := _holders(lambda target: f"{target}/".startswith(inside)):
             yield f"{top} is held by {holders}"
-
-
-def find_script_fault(path: Path) -> str:
-    """Return why a script cannot be started, or "". The kernel says only "No such file"."""
-    try:
-        with path.open("rb") as file:
-            first = file.readline(_FIRST_LINE_BYTES_MAX)
-    except (OSError, ValueError):
-        return ""
-    if not first.startswith(b"#!"):
-        return "" if first.startswith(b"\x7fELF") else "it does not begin with #!"
-    if first.endswith(b"\r\n"):
-        return "it has DOS line ends"
-    interpreter = next(iter(first[2:].decode(errors="replace").split()), "")
-    return "" if Path(interpreter).exists() else f"it needs {interpreter}, which is not installed"
 
 
 def _missing_files(parameters: Mapping[str, str]) -> Iterator[str]:

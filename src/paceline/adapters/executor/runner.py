@@ -24,7 +24,7 @@ from paceline.adapters.executor.fence import (
 from paceline.adapters.executor.fence_actions import METADATA_MS_MAX as FENCE_METADATA_MS_MAX
 from paceline.adapters.executor.fence_actions import FenceActions, why_skipped, with_node_id
 from paceline.adapters.executor.fence_plugins import PluginCallError
-from paceline.adapters.executor.inspection import Inspector, find_script_fault
+from paceline.adapters.executor.inspection import Inspector
 from paceline.adapters.executor.lsb import lsb_command
 from paceline.adapters.executor.mounts import probe_commands, wanted_uuid, why_not_mounted
 from paceline.adapters.executor.ocf import agent_path, metadata_command, ocf_command
@@ -65,6 +65,7 @@ from paceline.adapters.executor.virtual_ip import (
 from paceline.adapters.node_paths import STARTED_FOLDER
 from paceline.adapters.process import tool_calls
 from paceline.adapters.process.diagnosis import DiagnosisFolder
+from paceline.adapters.process.executables import find_fault
 from paceline.adapters.process.spawn import (
     Command,
     Ended,
@@ -367,7 +368,7 @@ class AgentRunner:
         command = ocf_command(operation, self._folders.ocf_root, self._base, node_id=self._node_id)
         if not _is_program(path := command.argv[0]):
             name = f"agent ocf:{agent.provider}:{agent.agent_type}"
-            self._later(on_answer, _no_program(Path(path), name))
+            self._later(on_answer, self._find_fault(path) or not_installed(name))
             return
         missing = find_missing_interface(operation.action)
 
@@ -459,7 +460,8 @@ class AgentRunner:
 
     def _run_lsb(self, operation: Operation, agent: Agent, on_answer: AnswerHandler) -> None:
         if not _is_program(path := script_path(self._folders.lsb, agent.agent_type)):
-            self._later(on_answer, _no_program(path, f"init script {agent.agent_type}"))
+            name = f"init script {agent.agent_type}"
+            self._later(on_answer, self._find_fault(str(path)) or not_installed(name))
             return
         command = lsb_command(operation, self._folders.lsb, self._base)
         self._run_command(operation, command, command.secrets, on_answer, is_lsb=True)
@@ -684,13 +686,18 @@ class AgentRunner:
                 return
             # Like a missing agent: as a plain error, a probe would lead to a stop and a fencing.
             is_unstartable = isinstance(error, OSError) and error.errno in (ENOENT, ENOEXEC)
-            fault = find_script_fault(Path(command.argv[0])) if is_unstartable else ""
-            answer = not_runnable_here if fault else not_run
-            self._later(on_failure, answer(f"cannot run {command.argv[0]}: {fault or error}"))
+            fault = self._find_fault(command.argv[0]) if is_unstartable else None
+            plain = not_run(f"cannot run {command.argv[0]}: {error}")
+            self._later(on_failure, fault or plain)
             return
         self._running += 1
         self._idle.clear()
         self._log.spawned(operation_id, process.pid, process.start_time)
+
+    def _find_fault(self, path: str) -> Answer | None:
+        """Return the answer for an agent that is there, but cannot be started."""
+        fault = find_fault(path, self._base["PATH"]).removeprefix(path)
+        return not_runnable_here(f"cannot run {path}: it{fault}") if fault else None
 
     def _later(self, on_answer: AnswerHandler, answer: Answer) -> None:
         self._loop.call_soon(on_answer, answer)
@@ -705,12 +712,6 @@ def _with_parameters(operation: Operation, more: dict[str, str]) -> Operation:
     parameters = tuple((dict(operation.action.parameters) | more).items())
     action = msgspec.structs.replace(operation.action, parameters=parameters)
     return msgspec.structs.replace(operation, action=action)
-
-
-def _no_program(path: Path, name: str) -> Answer:
-    if os.access(path, os.F_OK) and not path.is_dir():
-        return not_runnable_here(f"cannot run {path}: it is not executable")
-    return not_installed(name)
 
 
 def _is_program(path: Path | str) -> bool:

@@ -20,6 +20,7 @@ from paceline.adapters.host.handshakes import try_handshakes
 from paceline.adapters.host.neighbors import find_hardware, read_interfaces
 from paceline.adapters.host.os_release import read_os_release
 from paceline.adapters.host.user_commands import program_environment, run_user_command, why_refused
+from paceline.adapters.process.executables import find_fault
 from paceline.adapters.process.run_command import RC_NOT_STARTED, Completed, run_bounded
 from paceline.adapters.storage.durable_files import replacing, sync_folder
 from paceline.model.errors import refusal
@@ -67,10 +68,12 @@ class LocalSystem:
         site_ms = SLOW_SITE_MS_MAX if request.waits_long else SITE_MS_MAX
         answers = _ask_sites(request.sites, site_ms) if request.sites else ()
         system = read_os_release()
+        programs = {name: found for name in request.programs if (found := self._which(name))}
         return HostInspected(
             family=system.family,
             distribution=system.distribution,
-            programs={name: found for name in request.programs if (found := self._which(name))},
+            programs=programs,
+            faults={x: why for x in programs if (why := find_fault(programs[x], self._path))},
             units=self._units(request.units),
             paths=_paths(request.paths, with_text=False) | _paths(request.files, with_text=True),
             disks={x: read_disk(self._run, x) for x in request.disks if _is_disk(x)},

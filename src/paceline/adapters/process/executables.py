@@ -1,16 +1,16 @@
-"""Tell from a program's file how it is started, or why it cannot be.
+"""Tell from a program's file why it cannot be started.
 
-Editors save scripts without `#!`, with a byte order mark or with Windows line endings, and the
-kernel starts none of these. So Paceline names their interpreter itself, where that can read them.
-Functions raise ValueError with the cause and the remedy, and OSError if they cannot read a file.
+The kernel only says "No such file" or "Exec format error", and `env` and `setpriv` hand a file that
+it refuses to /bin/sh. The checks raise ValueError with the path, the cause and the remedy, and
+OSError if they cannot read a file.
 """
 
 import os
 import re
+import shlex
 import shutil
 import stat
 from codecs import BOM_UTF8, BOM_UTF16_BE, BOM_UTF16_LE
-from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -18,17 +18,9 @@ from paceline.adapters.process.binaries import ELF, check_binary, is_registered
 from paceline.adapters.process.user_ids import UserIds
 from paceline.model.service.user_commands import is_shell
 
-SHELL = "/bin/sh"
-"""It runs a script without `#!`, as in execvp(3)."""
 HEAD_BYTES, SCRIPT_BYTES_MAX = 512, 64 * 1024
-INTERPRETERS_MAX = 4
-"""An interpreter may itself be a script. The kernel follows this many."""
-_FIRST_LINE = re.compile(
-    rb"(?:#!|(?:%b)?\s*#!(?= */))[ \t]*([^\s\0]+)[ \t]*([^\r\n\0]*)(\r?)" % BOM_UTF8
-)
-"""The interpreter, its argument, and a CR. A byte order mark or empty lines may be before it."""
+_FIRST_LINE = re.compile(rb"#![ \t]*([^\s\0]+)[ \t]*([^\r\n\0]*)")
 _BROKEN = re.compile(rb"(^|;)\s*(then|else|fi|do|done|esac|exit \d+)\r$")
-_OTHER_LANGUAGES = (".py", ".pl", ".rb", ".php", ".js")
 _ACL = "system.posix_acl_access"
 
 
@@ -44,58 +36,74 @@ def find_program(name: str, search_path: str) -> str:
         raise ValueError(f"{path} is not a file")
     if os.statvfs(path).f_flag & os.ST_NOEXEC:
         raise ValueError(f"{path} is on a file system that is mounted with noexec; move it")
-    raise ValueError(f"{path} is not executable (to fix it: chmod +x {path})")
+    raise _fault(path, "is not executable", "chmod +x")
 
 
-def named_interpreter(path: str) -> tuple[str, ...]:
-    """Return the interpreter in a script's `#!` line, and its argument if it has one."""
-    found = _FIRST_LINE.match(_read(path))
-    words = (found[1], found[2].strip()) if found else ()
-    return tuple(os.fsdecode(each) for each in words if each)
+def find_fault(path: str, search_path: str) -> str:
+    """Return why the file at an absolute path cannot be started; "" also if it cannot be read."""
+    try:
+        if path.startswith("/") and os.path.isfile(path):
+            check_starts(find_program(path, search_path), search_path)
+    except ValueError as error:
+        return str(error)
+    except OSError:
+        pass  # A binary needs no permission to read.
+    return ""
 
 
-def words_before(path: str, search_path: str, depth: int = 0) -> tuple[str, ...]:
-    """Return the interpreter to start a program with; nothing if the kernel can start it."""
+def check_starts(path: str, search_path: str) -> None:
+    """Raise if an executable file is neither a binary nor a script with a valid `#!` line."""
     head = _read(path)
-    if found := _FIRST_LINE.match(head):
-        words, has_cr = named_interpreter(path), bool(found[3])
-        program = _check_interpreter(path, words, search_path, depth)
-        if head.startswith(b"#!") and not has_cr:
-            return ()
-        if head.startswith(b"#!") and (is_shell(program) or b"\r\n" not in head):
-            raise _wrong_line_endings(path)
-        # A shell takes a line with a byte order mark for a command that fails, so `-e` would exit.
-        return (program,) if is_shell(program) and head.startswith(BOM_UTF8) else words
     if head.startswith(ELF):
         check_binary(path, head)
-        return ()
-    if is_registered(path, head):
-        return ()
+    elif head.startswith(b"#!") or not is_registered(path, head):
+        _check_first_line(path, head)
+        try:
+            find_program(os.path.join("/", named_interpreter(path)), search_path)
+            find_program(_name_after_env(path) or path, search_path)
+        except ValueError as error:
+            raise ValueError(f"{path} names an interpreter that cannot run: {error}") from None
+
+
+def _check_first_line(path: str, head: bytes) -> None:
     _check_is_text(path, head)
-    return (SHELL,)
+    if head.startswith(BOM_UTF8):
+        raise _fault(path, "begins with a byte order mark, BOM", r"sed -i '1s/^\xef\xbb\xbf//'")
+    if head[:1].isspace() and head.lstrip().startswith(b"#!"):
+        raise _fault(path, "has white space before its #! line", r"sed -i -z '1s/^\s*//'")
+    if not _FIRST_LINE.match(head):
+        cause = "has no #! line, such as #!/bin/sh for a shell script"
+        raise _fault(path, cause, "sed -i '1i #!/bin/sh'" if head else "echo '#!/bin/sh' >")
+    if b"\r" in head.partition(b"\n")[0]:
+        raise _wrong_line_endings(path)
 
 
-def _check_interpreter(path: str, words: Sequence[str], search_path: str, depth: int) -> str:
-    """Return the program that will read the script, also if `env` starts it."""
-    if depth > INTERPRETERS_MAX:
-        raise ValueError("too many scripts are each other's interpreters")
-    try:
-        program = find_program(os.path.join("/", words[0]), search_path)
-        if os.path.basename(program) == "env" and (name := _name_after_env(words[1:])):
-            return find_program(name, search_path)
-        if words_before(program, search_path, depth + 1):
-            raise ValueError(f"{program} does not begin with a valid #! line")
-    except ValueError as error:
-        if depth:
-            raise
-        raise ValueError(f"the interpreter in the #! line of {path} cannot run: {error}") from None
-    return program
+def named_interpreter(path: str) -> str:
+    """Return the interpreter in a script's `#!` line, or ""."""
+    found = _FIRST_LINE.match(_read(path))
+    return os.fsdecode(found[1]) if found else ""
 
 
-def _name_after_env(arguments: Sequence[str]) -> str:
+def _name_after_env(path: str) -> str:
     """Without `-S`, env takes the rest of the line for one name. Other options are left to env."""
-    found = re.fullmatch(r"-S\s*([\w/][\w/.+-]*)(?:\s.*)?|([\w/][^=]*)", "".join(arguments))
+    line = _FIRST_LINE.match(_read(path))
+    rest = os.fsdecode(line[2].strip()) if line and os.path.basename(line[1]) == b"env" else ""
+    found = re.fullmatch(r"-S\s*([\w/][\w/.+-]*)(?:\s.*)?|([\w/][^=]*)", rest)
     return found[1] or found[2] if found else ""
+
+
+def check_text(path: str, interpreter: str = "") -> None:
+    """Raise if a script would start, but be misread. By default, its own interpreter reads it."""
+    text = _read(path, SCRIPT_BYTES_MAX)
+    if interpreter:
+        _check_is_text(path, text)
+    if not is_shell(interpreter or _name_after_env(path) or named_interpreter(path)):
+        return
+    # Single lines may end in CR on purpose, such as those of an HTTP request.
+    lines = [x for x in text.removeprefix(BOM_UTF8).split(b"\n")[:-1] if x.strip()[:1] != b"#"]
+    has_crlf = (lines and all(x.endswith(b"\r") for x in lines)) or any(map(_BROKEN.search, lines))
+    if has_crlf or (b"\r" in text and b"\n" not in text):
+        raise _wrong_line_endings(path)
 
 
 def _check_is_text(path: str, head: bytes) -> None:
@@ -106,10 +114,13 @@ def _check_is_text(path: str, head: bytes) -> None:
 
 
 def _wrong_line_endings(path: str) -> ValueError:
-    if b"\r\n" not in _read(path, SCRIPT_BYTES_MAX):
-        return ValueError(f"{path} has CR line endings (to fix it: sed -i 's/\\r/\\n/g' {path})")
-    remedy = f"sed -i 's/\\r$//' {path}"
-    return ValueError(f"{path} has Windows line endings, CRLF (to fix it: {remedy})")
+    if b"\r\n" in _read(path, SCRIPT_BYTES_MAX):
+        return _fault(path, "has Windows line endings, CRLF", r"sed -i 's/\r$//'")
+    return _fault(path, "has CR line endings", r"sed -i 's/\r/\n/g'")
+
+
+def _fault(path: str, cause: str, command: str) -> ValueError:
+    return ValueError(f"{path} {cause} (to fix it: {command} {shlex.quote(path)})")
 
 
 def check_readable(path: str, user: str, ids: UserIds) -> None:
@@ -128,50 +139,6 @@ def _has_acl(path: Path) -> bool:
     with suppress(OSError):
         return _ACL in os.listxattr(path)
     return False
-
-
-def check_text(path: str, interpreter: str = "") -> None:
-    """Raise if a script would start, but be misread. By default, its own interpreter reads it."""
-    text, named = _read(path, SCRIPT_BYTES_MAX), named_interpreter(path)
-    if text.startswith(ELF) or (not (interpreter or named) and is_registered(path, text)):
-        return
-    _check_is_text(path, text)
-    if not (interpreter or named) and (path.endswith(_OTHER_LANGUAGES) or text[:5] == b"<?php"):
-        raise ValueError(f"{path} has no #! line, so {SHELL} would run it; add one")
-    if not any(map(is_shell, (interpreter,) if interpreter else _programs_in(named))):
-        return
-    # Single lines may end in CR on purpose, such as those of an HTTP request.
-    lines = [x for x in text.removeprefix(BOM_UTF8).split(b"\n")[:-1] if x.strip()[:1] != b"#"]
-    has_crlf = (lines and all(x.endswith(b"\r") for x in lines)) or any(map(_BROKEN.search, lines))
-    if has_crlf or (b"\r" in text and b"\n" not in text):
-        raise _wrong_line_endings(path)
-    has_options = bool(re.search(r"(^|\w )-\w", "".join(named[1:])))
-    if text.startswith(BOM_UTF8) and has_options and not interpreter:
-        raise _byte_order_mark(path)
-
-
-def _programs_in(named: Sequence[str]) -> Iterator[str]:
-    yield named[0] if named else SHELL
-    yield _name_after_env(named[1:])
-
-
-def check_starts_by_itself(path: str, search_path: str) -> None:
-    """Raise if another program, such as `timeout` or a shell, could not start this one."""
-    path = find_program(path, search_path)
-    words = words_before(path, search_path)
-    if words and not is_shell(words[0]):
-        head = _read(path)
-        if head.startswith(b"#!"):
-            raise _wrong_line_endings(path)
-        if head.startswith(BOM_UTF8):
-            raise _byte_order_mark(path)
-        raise ValueError(f"{path} does not begin with its #! line; remove what is before it")
-    check_text(path)
-
-
-def _byte_order_mark(path: str) -> ValueError:
-    remedy = f"sed -i '1s/^\\xef\\xbb\\xbf//' {path}"
-    return ValueError(f"{path} begins with a byte order mark, BOM (to fix it: {remedy})")
 
 
 def _read(path: str, bytes_max: int = HEAD_BYTES) -> bytes:

@@ -31,13 +31,13 @@ def root_command(argv: Sequence[str], search_path: str, user: str, ids: UserIds)
     program = executables.find_program(argv[0], search_path)
     try:
         _check_path(program)
-        before = executables.words_before(program, keep_root_folders(search_path))
-        for path in (*before[:1], *_further_code(program, argv[1:])):
+        executables.check_starts(program, keep_root_folders(search_path))
+        for path in _further_code(program, argv[1:]):
             _check_path(os.path.join("/", path))
         executables.check_readable(program, user, ids)
     except OSError as error:
         raise ValueError(f"cannot read {error.filename or program}: {error.strerror}") from error
-    return (*(os.path.join("/", each) for each in before[:1]), *before[1:], program, *argv[1:])
+    return (program, *argv[1:])
 
 
 def check_scripts(argv: Sequence[str], search_path: str) -> None:
@@ -47,17 +47,17 @@ def check_scripts(argv: Sequence[str], search_path: str) -> None:
     """
     program = executables.find_program(argv[0], search_path)
     search_path = keep_root_folders(search_path)
+    executables.check_starts(program, search_path)
     executables.check_text(program)
     name, script = os.path.basename(program), "".join(argv[1:2])
     if name in _WRAPPERS and not any(each.startswith("PATH=") for each in argv):
         for index, word in enumerate(argv[1:], 1):
             if _is_program(word, search_path):
-                executables.check_starts_by_itself(word, search_path)
                 check_scripts(argv[index:], search_path)
                 return
     elif is_shell(name) and re.fullmatch(r"-[a-z]*c", script):
         if (found := _LEADING_PATH.match("".join(argv[2:3]))) and os.path.isfile(found[0]):
-            executables.check_starts_by_itself(found[0], search_path)
+            check_scripts((found[0],), search_path)
     elif _INTERPRETER.fullmatch(name):
         script = next((each for each in argv[1:] if not re.fullmatch(r"-[euvxwBI]+", each)), "")
         if script.startswith("/") and os.path.isfile(script):
@@ -104,7 +104,8 @@ def _further_code(program: str, arguments: Sequence[str]) -> Iterator[str]:
 
 
 def _interpreter_of(program: str) -> Iterator[str]:
-    yield from executables.named_interpreter(program)[:1]
+    if interpreter := executables.named_interpreter(program):
+        yield interpreter
 
 
 def _check_path(path: str) -> None:

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from paceline.cib.agents.parse import parse_metadata
 from paceline.cib.parse.document import read_configuration
+from paceline.cib.tree import parse_cib
 from paceline.foresight.design.check import check_design
 from paceline.foresight.design.members import members_of
 from paceline.foresight.design.mistake import DesignCheck, Mistake
@@ -20,6 +21,7 @@ from paceline.ports.agents import AgentLibrary, AgentMetadataError
 from paceline.ports.cib_store import CibSnapshot
 
 if TYPE_CHECKING:
+    from paceline.ports.host_calls import HostInspected
     from paceline.ports.peers import Peers
 
 INSPECT_MS_MAX = 1000
@@ -64,17 +66,20 @@ def warnings_for_change(
         old, new = read_configuration(before.document), read_configuration(after)
     except InvalidRequestError:  # A damaged configuration may be replaced.
         return []
-    if before.is_partial or _design(old) == _design(new):
+    if before.is_partial:
         return []
+    members = before.status.nodes if before.status is not None else ()
+    online = [each.name for each in members if each.kind is NodeKind.MEMBER and each.is_online]
+    alerts = list(_alert_warnings(open_peers, online, before.document, after))
+    if _design(old) == _design(new):
+        return alerts
     advice: Advice = {}
     with contextlib.suppress(InPlaceError):  # It would make the caller repeat the change.
         advice = advice_of(new, load_agents())
-    members = before.status.nodes if before.status is not None else ()
-    online = [each.name for each in members if each.kind is NodeKind.MEMBER and each.is_online]
     nodes = dict(_inspect(open_peers, online, _added(needs_of(old), needs_of(new))))
     found = check_design(new, advice=advice, nodes=nodes).mistakes
     known = {each.title for each in check_design(old, advice=advice).mistakes} if found else set()
-    texts = [_warning(each) for each in found if each.title not in known]
+    texts = [*alerts, *(_warning(each) for each in found if each.title not in known)]
     if len(texts) > WARNINGS_MAX:
         more = len(texts) - WARNINGS_MAX + 1
         return [*texts[:-more], f"{more} more design mistakes; 'paceline overview' lists them"]
@@ -97,6 +102,32 @@ def _added(old: Needs, new: Needs) -> Needs:
 def _inspect(
     open_peers: Callable[[], "Peers"], nodes: Sequence[str], needs: Needs
 ) -> Iterator[tuple[str, NodeSoftware]]:
+    for node, host in _ask(open_peers, nodes, needs):
+        missing = (e for e in needs.programs if not host.programs.keys() & e.split("|"))
+        enabled = (name for name, unit in host.units.items() if unit.is_enabled)
+        yield node, NodeSoftware(missing=frozenset(missing), enabled=frozenset(enabled))
+
+
+def _alert_warnings(
+    open_peers: Callable[[], "Peers"], nodes: Sequence[str], before: bytes, after: bytes
+) -> Iterator[str]:
+    """Name the new alert programs that cannot be started. pcs accepts any path."""
+    added = sorted(_alert_programs(after) - _alert_programs(before))
+    for node, host in _ask(open_peers, nodes, Needs(programs=tuple(added))):
+        for fault in filter(None, map(host.find_fault, added)):
+            yield f"An alert program cannot run on {node}: {fault}"
+
+
+def _alert_programs(document: bytes) -> set[str]:
+    if b"<alert" not in document:  # Parsing a large configuration again takes time.
+        return set()
+    alerts = parse_cib(document).iterfind("configuration/alerts/alert")
+    return {path for each in alerts if (path := each.get("path", "")).startswith("/")}
+
+
+def _ask(
+    open_peers: Callable[[], "Peers"], nodes: Sequence[str], needs: Needs
+) -> Iterator[tuple[str, "HostInspected"]]:
     """Ask the nodes. A warning is not worth a long wait, so one that is silent is left out."""
     if not nodes or needs == Needs():
         return
@@ -107,9 +138,7 @@ def _inspect(
     with contextlib.suppress(PacelineError):
         for node, host in open_peers().ask(asked, HostInspected, wait_ms_max=INSPECT_MS_MAX):
             if isinstance(host, HostInspected):
-                missing = (e for e in needs.programs if not host.programs.keys() & e.split("|"))
-                enabled = (name for name, unit in host.units.items() if unit.is_enabled)
-                yield node, NodeSoftware(missing=frozenset(missing), enabled=frozenset(enabled))
+                yield node, host
 
 
 def _warning(mistake: Mistake) -> str:

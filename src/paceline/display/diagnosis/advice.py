@@ -6,7 +6,6 @@ the user, or only shows something, is part of the text.
 
 import re
 from collections.abc import Callable, Mapping
-from shlex import join
 
 from paceline.display.diagnosis.case import Case
 from paceline.model.agents.diagnosis import FailureKind
@@ -19,7 +18,6 @@ Advice = tuple[str, tuple[Remedy, ...]]
 """The cause, and the remedies that come before the cleanup."""
 RAISED_TIMEOUT_MS_MIN = 60_000
 """The agent was killed, so nobody knows how long it needs. A generous timeout costs little."""
-_TO_UNIX = r"s/\r$//"
 _DISK_PARAMETERS = ("device", "vgname", "volgrpname", "raiddev")
 
 
@@ -61,12 +59,8 @@ def _missing_agent(case: Case) -> Advice:
 
 def _broken_agent(case: Case) -> Advice:
     path, _, fault = case.line.removeprefix("cannot run ").partition(": it ")
-    if "executable" in fault:
-        fix = f"make it executable: {join(('chmod', '+x', path))}"
-    elif "line ends" in fault:
-        fix = f"convert its line ends: {join(('sed', '-i', _TO_UNIX, path))}"
-    else:
-        fix = f"install its interpreter, or correct the first line of {path}"
+    fault, _, command = fault.partition(" (to fix it: ")
+    fix = f"repair it: {command.removesuffix(')')}" if command else f"correct {path}"
     return f"the agent {case.agent} cannot run on {case.where}: it {fault}", _fix(case, fix)
 
 

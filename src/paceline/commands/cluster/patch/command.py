@@ -9,6 +9,7 @@ from paceline.cib.tree import Element, parse_cib
 from paceline.commands.cluster.patch.cycle import (
     FORCE_HINT,
     Run,
+    check_program,
     draining_commands,
     examine_nodes,
     objections_to,
@@ -32,7 +33,6 @@ from paceline.commands.cluster.patch.progress import (
     run_id,
     write_progress,
 )
-from paceline.commands.peers.hosts import Hosts
 from paceline.commands.request.confirming import says_yes
 from paceline.commands.request.contract import Command, Needs, Outcome, Ports, Request, UsageError
 from paceline.commands.request.edit import edit_cib, read_cib
@@ -46,7 +46,6 @@ from paceline.model.rights import Right
 from paceline.model.secrecy.masked_command import masked_command, masked_program
 from paceline.model.status import NodeKind
 from paceline.model.values.node_name import find_name
-from paceline.ports.host_calls import InspectHost
 
 WAIT_MS = 3600 * 1000
 """The default for each wait: updates are slow, and so are servers that count their memory."""
@@ -140,14 +139,7 @@ def _check_all(run: Run, names: Sequence[str]) -> None:
         for title in serious_problems(ports).values():
             request.findings.error("not-patched", title, is_forceable=True)
     request.findings.stop_if_errors()
-    program = run.command[0]
-    found = Hosts(request, ports, run.steps).inspect(names, InspectHost(programs=(program,)))
-    if lacking := [name for name in names if program not in found[name].programs]:
-        raise refusal(
-            "no-such-program",
-            f"'{program}' is not an executable program on {', '.join(lacking)}",
-            advice="  Give a name on the PATH, or an absolute path that exists on every node.",
-        )
+    check_program(run, names)
 
 
 def _mention_loose_resources(run: Run) -> None:

@@ -33,7 +33,7 @@ from paceline.model.health.problem import ServiceState, Severity
 from paceline.model.secrecy.masked_command import masked_program
 from paceline.model.serving import serving_in
 from paceline.ports.cib_store import CibSnapshot
-from paceline.ports.host_calls import RunProgram
+from paceline.ports.host_calls import InspectHost, RunProgram
 from paceline.problems.finder import find_problems
 from paceline.services.checks.configured import read_checked
 from paceline.services.checks.results import results_of, verdict_of
@@ -262,10 +262,21 @@ def stops_cluster(run: Run, node: str) -> bool:
     return read_votes(run.ports, read_cluster_conf(run.ports)).keeps_quorum([node])
 
 
+def check_program(run: Run, nodes: Sequence[str]) -> None:
+    """Raise InvalidRequestError if one of these nodes could not start the command."""
+    program = run.command[0]
+    hosts = Hosts(run.request, run.ports, run.steps)
+    found = hosts.inspect(nodes, InspectHost(programs=(program,)))
+    if faults := [f"  {x}: {why}" for x in nodes if (why := found[x].find_fault(program))]:
+        raise refusal("no-such-program", "\n".join(("the command cannot be started:", *faults)))
+
+
 def _run_command(run: Run, node: str) -> None:
     """After an interruption, a command that is still running or has ended is not run again."""
     job = Job(run.request, run.ports, node, "patch")
     state = job.state()
+    if state is State.NONE:
+        check_program(run, (node,))  # It may have changed since the run began.
     if (
         state is State.NONE
         and stops_cluster(run, node)
