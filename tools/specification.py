@@ -133,7 +133,7 @@ def check(folders: Mapping[int, Path], case: Case, expected: str, *, shows_steps
     cost = f" ({float(figures[1]):,.0f} states, {figures[2]} s)" if figures else ""
     print(f"{case}: {problem or ('found' if expected else 'holds')}{cost}", flush=True)
     if "assertion violated" in output and (problem or shows_steps):
-        print(search(folder, case, "-S").partition("pan:")[0])
+        print(search(folder, case, "-S", f"{SPECIFICATION.name}.trail").partition("pan:")[0])
     return not problem
 
 

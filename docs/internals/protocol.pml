@@ -34,7 +34,7 @@ byte FENCING, SHARED_DISK, TROUBLES, SLOW_DISKS, WITHOUT, GOAL;
 #define AWAITED_NODES   11  /* the watchdog of an awaited node does not count */
 #define SAFE_RETURN     12  /* beside a member that has been away, an absent node counts as off only in a safe view */
 #define SAFE_RELEASE    13  /* a watchdog becomes free only in a safe view */
-#define PROOF_ON_DISK   14  /* a new connection counts only when the journal has caught up */
+#define PROOF_ON_DISK   14  /* a new connection counts only in an opened view, when the journal has caught up */
 #define CURRENT_WORD    15  /* a current member's count makes a node stale, whatever their epochs are */
 #define UNWRITTEN_LEAVE 16  /* a node whose leave is not in its journal stays in the electorate */
 #define LEFT_FOR_GOOD   17  /* opening a view does not bring a member that has left back into it */
@@ -278,7 +278,7 @@ proctype Node(byte me) provided (!is_writing) {
 
     /* member.views.device_connection */
     :: d_step { N == 2 && has(view & ~connected, me) && (shared.electorate & ~view) == 0 &&
-            (is_written(me) || !RULE(PROOF_ON_DISK)) ->
+            ((is_open && is_written(me)) || !RULE(PROOF_ON_DISK)) ->
         say("%d proves its connection\n"); connected = connected | node(me) }
 
     /* The resource. It need not stop before a leave, because it may be unmanaged. A move is a trouble. */

@@ -78,7 +78,8 @@ class DeviceConnection:
         if view is None or not event.connection or event.connection == self._disk.connection:
             return
         members = {member.node_id for member in view.proposal.members}
-        if self._lacks_electors(members):
+        # Until the view is opened, another member's journal may still say that it is alone.
+        if self._lacks_electors(members) or not self._log.is_open:
             return
         if len(members) == 1:
             self._disk.keep_connection(event.connection)
