@@ -1,9 +1,6 @@
 """What a commit costs in each mode of a PostgreSQL pair, beside a single server.
 
-    ./dev bench commits [--rounds N] [--seconds N]
-
-pgbench inserts one row for each commit. The nodes share this machine's processors and disk, and
-their network has no delay: on real nodes, add one round trip to each commit that waits.
+./dev bench commits [--rounds N] [--seconds N] [--no-record]
 """
 
 import argparse
@@ -12,8 +9,10 @@ from collections import defaultdict
 from pathlib import Path
 from statistics import median
 
+import msgspec
 from alternatives import lab_name
 from numbers_given import positive
+from origin import RESULTS, Origin, origin_now
 
 from paceline.lab import Lab
 from paceline.lab.postgresql.database import (
@@ -25,6 +24,7 @@ from paceline.lab.postgresql.database import (
     wait_for,
 )
 
+KEPT = RESULTS / "commits.json"
 SINGLE = "single server"
 MODES = ("asynchronous", "adaptive", "synchronous")
 CLIENTS = (1, 8)
@@ -42,14 +42,22 @@ _SCRIPT = "/root/commit.sql"
 _WAITING = "select count(*) from pg_stat_replication where sync_state <> 'async'"
 
 
+class Measured(msgspec.Struct, frozen=True, kw_only=True):
+    """The commits a second of each round, by the number of clients and the server."""
+
+    rates: dict[int, dict[str, list[float]]]
+    origin: Origin
+
+
 def main(words: list[str]) -> int:
-    """Print a line for each server and number of clients; return the exit status."""
+    """Measure, print and record."""
     parser = argparse.ArgumentParser(prog="./dev bench commits", description=__doc__.split("\n")[0])
     parser.add_argument("--rounds", type=positive, default=3, help="turns of each server")
     parser.add_argument("--seconds", type=positive, default=3, help="length of each measurement")
+    parser.add_argument("--no-record", action="store_true", help="write no results")
     given = parser.parse_args(words)
     programs = max(Path("/").glob(_PROGRAMS.removeprefix("/")))
-    rates = defaultdict[tuple[int, str], list[float]](list)
+    rates = {clients: defaultdict[str, list[float]](list) for clients in CLIENTS}
     with Lab(lab_name(), nodes=2, disk_mib=DISK_MIB) as lab:
         database = set_up(lab, programs)
         for _ in range(given.rounds):
@@ -58,14 +66,44 @@ def main(words: list[str]) -> int:
                 for clients in CLIENTS:
                     pgbench = [f"{programs}/pgbench", f"-c{clients}", f"-T{given.seconds}"]
                     out = lab.client.run([*pgbench, "-n", "-f", _SCRIPT, target]).check().out
-                    rates[clients, server].append(float(re.findall(r"tps = ([\d.]+)", out)[0]))
-    print("clients  server         ms per commit  commits per second (range)  of the single server")
-    for (clients, server), found in sorted(rates.items(), key=lambda each: each[0][0]):
-        rate, spread = median(found), f"({min(found):.0f} to {max(found):.0f})"
-        share = rate / median(rates[clients, SINGLE])
-        figures = f"{1000 * clients / rate:13.2f}  {rate:8.0f} {spread:17}  {share:.0%}"
-        print(f"{clients:7}  {server:13}  {figures}")
+                    rates[clients][server].append(float(re.findall(r"tps = ([\d.]+)", out)[0]))
+    measured = Measured(
+        rates={clients: dict(found) for clients, found in rates.items()},
+        origin=origin_now("bench", "commits", *words),
+    )
+    print(_section_of(measured))
+    if not given.no_record:
+        KEPT.write_bytes(msgspec.json.format(msgspec.json.encode(measured), indent=1) + b"\n")
     return 0
+
+
+def section() -> str:
+    """Return the section of RESULTS.md; empty where nothing was measured."""
+    if not KEPT.exists():
+        return ""
+    return _section_of(msgspec.json.decode(KEPT.read_bytes(), type=Measured))
+
+
+def _section_of(measured: Measured) -> str:
+    rows = "\n".join(
+        f"| {clients} | {server} | **{1000 * clients / median(found):.2f}** "
+        f"| {median(found):,.0f} ({min(found):,.0f} to {max(found):,.0f}) "
+        f"| {median(found) / median(servers[SINGLE]):.0%} |"
+        for clients, servers in measured.rates.items()
+        for server, found in servers.items()
+    )
+    return f"""## What a commit costs
+
+A PostgreSQL pair in each mode, beside a single server. pgbench inserts one row for each commit.
+The nodes share one machine's processors and disk, and their network has no delay. On real nodes,
+add one round trip to each adaptive or synchronous commit.
+
+| clients | server | ms for a commit | commits a second | of the single server |
+| --- | --- | --- | --- | --- |
+{rows}
+
+Measured with {measured.origin.sentence}.
+"""
 
 
 def set_up(lab: Lab, programs: Path) -> Database:

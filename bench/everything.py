@@ -109,6 +109,7 @@ PARTS = (
             ),
         ),
     ),
+    _part("commits", 2, "--rounds 5", "--rounds 1 --seconds 1"),
     _part("resolver", 4, "--pairs 3", "--pairs 1", packages="--alternatives"),
     _part("keepalived", 9, "--pairs 4", "--pairs 1", packages="--alternatives"),
     _part("addresses", 30, "--pairs 3", "--pairs 1", packages="--alternatives"),

@@ -66,6 +66,7 @@ def _sections(folder: Path) -> dict[str, str]:
     import addresses
     import agreement
     import batch
+    import commits
     import false_alarms
     import file_sync
     import foresee
@@ -91,9 +92,9 @@ def _sections(folder: Path) -> dict[str, str]:
     import scheduler
 
     parts = (
-        keepalived, addresses, resolver, patroni, false_alarms, machines, scale, ring, scheduler,
-        remote_nodes, small_files, simulation, batch, foresee, cli, web, history, monitoring,
-        idle_services, idle_commands, file_sync, soak, agreement,
+        keepalived, addresses, resolver, patroni, commits, false_alarms, machines, scale, ring,
+        scheduler, remote_nodes, small_files, simulation, batch, foresee, cli, web, history,
+        monitoring, idle_services, idle_commands, file_sync, soak, agreement,
     )  # fmt: skip
     failover = results.report(results.read_all(folder / "results"))
     first = {"web_service": web_service.section(), "failover": failover}
