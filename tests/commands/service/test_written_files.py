@@ -1,5 +1,6 @@
 """The warning about files that the server has written on one node only."""
 
+import json
 import os
 import shutil
 
@@ -64,6 +65,15 @@ def test_uploads_are_reported_until_they_are_synced_or_excluded(cluster):
     assert both["files-differ"].startswith("/srv/www/new.php")
     cluster.run("paceline service files exclude web /srv/content/uploads")
     assert found(cluster).keys() == {"files-differ"}
+
+
+def test_foresee_expects_a_failover_to_a_standby_that_only_lacks_files(cluster):
+    cluster.run(WEB)
+    before = cluster.run("paceline foresee table --json")
+    write(cluster, "srv/content/uploads/a.png")
+    assert "files-written" in found(cluster)
+    after = cluster.run("paceline foresee table --json")
+    assert json.loads(after)["findings"] == json.loads(before)["findings"]
 
 
 @pytest.mark.safety("0.8.0")

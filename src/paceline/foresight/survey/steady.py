@@ -28,6 +28,7 @@ from paceline.scheduler.reading import read_state
 from paceline.scheduler.state.failures import find_operation
 from paceline.scheduler.state.parameters import resource_parameters
 from paceline.scheduler.work import Resource, Role, Work
+from paceline.services.readiness import find_file_lacks
 from paceline.services.records import read_services
 
 PROMOTION_SCORE = "1"
@@ -142,7 +143,14 @@ def _find_unready(now: Snapshot) -> tuple[Standbys, ...]:
     if not (services := read_services(now.configuration)):
         return ()
     found = find_standbys(now, view_of(now, updated_ms=now.status.now_ms), services.values())
-    return tuple(each for each in found if each.unfit)
+    narrowed = (each._replace(unfit=_unable(now, each)) for each in found)
+    return tuple(each for each in narrowed if each.unfit)
+
+
+def _unable(now: Snapshot, standbys: Standbys) -> dict[str, str]:
+    """A node that only lacks some files is not ready, but it does take over."""
+    lacks = find_file_lacks(now.status.readiness, standbys.service.resources[0])
+    return {node: why for node, why in standbys.unfit.items() if why != lacks.get(node)}
 
 
 def _settled(snapshot: Snapshot, ring: Ring, failing: Sequence[OperationResult]) -> Snapshot:
