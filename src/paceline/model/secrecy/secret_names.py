@@ -16,7 +16,8 @@ _SHORT_NAMES = r"(?<!by)(?<!com)pass|pwd|pw|psk|community|key"
 _LONG_NAMES = r"passw|passphrase|passcode|secret|credential|token|webhook[_-]?ur[il]|hexadecimal.kg"
 _SECRET_NAME = re.compile(rf"{_LONG_NAMES}|(?:{_SHORT_NAMES})$", re.IGNORECASE)
 _LATER_NAME = re.compile(
-    r"(?:master|cli_|basic[_-]?)auth$|^authorization$|api[_-]?key|(?:^|_)pass(?:_?\d+|_r[ow])$",
+    r"(?:master|cli_|basic[_-]?)auth$|^authorization$|api[_-]?key|(?:^|_)pass(?:_?\d+|_r[ow])$"
+    r"|(?:^|[_-])(?:pin|salt)$",
     re.IGNORECASE,
 )
 """These are masked too, but are no part of `holds_secret`, on which all releases must agree."""
@@ -48,7 +49,9 @@ _DIRECTIVES = tuple(
     for each in (
         *(f"{name}{_SAME_COMMAND}{option}{_ARGUMENT}" for name, option in _CLIENT_OPTIONS),
         rf"(?:insecure-password|BindPassword|binddn_passwd)[ \t]+{_ARGUMENT}",
-        f"-(?:storepass|masterauth) +{_ARGUMENT}",
+        f"-(?:storepass|masterauth|password) +{_ARGUMENT}",
+        rf"""(?:sqlplus|rman|expdp|impdp){_SAME_COMMAND}["']?\w{{1,128}}/([^\s@"']+)""",
+        rf"""(?:smb|rpc)client{_SAME_COMMAND}(?:-U *|--user[ =])["']?[^\s%]{{1,200}}%([^\s"']+)""",
         r"""(?:curl .{0,200}?(?<= )(?:-u *|--user[ =])|stats auth +)["']?[^\s:]+:([^\s"']+)""",
         r"""Authorization +["']?(?:Basic|Bearer) +([\w.~+/=-]+)""",
         r"""(?:^|,)user(?:name)?=[^\s,%]{1,200}%([^\s,"']+)""",
