@@ -28,7 +28,7 @@ def started(site, made, record):
     [
         (UUID, "disk", ""),
         (OTHER, "disk", f"holds the file system {OTHER}"),
-        ("", "disk", "is missing, unreadable or blank"),
+        ("", "disk", "has failed, timed out or found no file system"),
         pytest.param(OTHER, "earlier", "", id="the user has chosen another device"),
     ],
 )

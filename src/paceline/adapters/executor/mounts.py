@@ -38,8 +38,10 @@ def why_not_mounted(action: PlannedAction, output: bytes) -> str:
     found, wanted = output.decode(errors="replace").strip(), wanted_uuid(action)
     if found == wanted:
         return ""
-    what = f"holds the file system {found}" if found else "is missing, unreadable or blank"
-    return f"{_device(action)} {what}; {FILE_SYSTEM} names {wanted}"
+    device = _device(action)
+    if found:
+        return f"{device} holds the file system {found}; {FILE_SYSTEM} names {wanted}"
+    return f"`blkid --probe {device}` has failed, timed out or found no file system"
 
 
 def _device(action: PlannedAction) -> str:
