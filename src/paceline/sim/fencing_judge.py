@@ -25,8 +25,8 @@ REJOINED_MS = 3_000
 """After this time in one ring, the daemons have agreed on a view."""
 COMMAND_MS_MAX = BMC_DELAY_MS + 2_000
 """The longest delay that a run configures, and the time to ask a healthy device a question."""
-RACE_MS_MAX = 30_000
-"""The same for two nodes: twice the default lead if priorities count, a delay, and a retry."""
+DEFAULT_LEAD_MS, RETRY_MS = 12_000, 6_000
+"""One of two nodes waits for a lead, twice if priorities count, and for the other's retry."""
 RECONNECTED_MS = 10_000
 """For so long after a node has reached its Corosync, it may still wait for others to rejoin."""
 STALLS_MIN, STALLS_MS = 3, 600_000
@@ -53,8 +53,8 @@ class FencingJudge:
         self._harm, self._judge, self._machines = harm, judge, machines
         self._requested_us: dict[NodeName, int] = {}
         """When an administrator last asked to fence each node."""
-        self._began: dict[NodeName, tuple[int, object]] = {}
-        """When each node last began a fencing that has sent no command, and in which ring."""
+        self._began: dict[NodeName, tuple[int, object, int]] = {}
+        """Of each node's fencing that has sent no command: its start, ring and longest wait."""
         self._attempts_us: list[int] = []
         """When all fencings began, also those that failed without asking a device."""
         self._thawed_us: dict[NodeName, list[int]] = {}
@@ -78,14 +78,15 @@ class FencingJudge:
             self._thawed_us.setdefault(machine.name, []).append(self._clock.now_us)
         for effect in effects:
             if isinstance(effect, Note) and effect.code == "fencing-began":
-                self._began[machine.name] = (self._clock.now_us, self._ring_of(machine))
+                ring, limit_ms = self._ring_of(machine), self._longest_wait_ms(machine)
+                self._began[machine.name] = (self._clock.now_us, ring, limit_ms)
                 self._attempts_us.append(self._clock.now_us)
             elif isinstance(effect, ExecuteFence) and effect.operation.task in OFF_TASKS:
                 self._check_command(machine, effect.operation)
 
     def _check_command(self, executor: Machine, operation: FenceOperation) -> None:
         target = self._machines.get(operation.target)
-        began_us, ring = self._began.pop(executor.name, (0, None))
+        began_us, ring, limit_ms = self._began.pop(executor.name, (0, None, 0))
         if target is None or self._is_requested(target.name):
             return
         stalls = sum(x > began_us - STALLS_MS * MS for x in self._thawed_us.get(target.name, ()))
@@ -97,10 +98,17 @@ class FencingJudge:
         )
         is_undisturbed &= began_us > self._connected_us.get(executor.name, 0) + RECONNECTED_MS * MS
         waited_ms = (self._clock.now_us - began_us) // MS
-        limit_ms = RACE_MS_MAX if len(self._machines) == 2 else COMMAND_MS_MAX
         if is_undisturbed and waited_ms > limit_ms and self._has_only_old_failures(began_us):
             what = f"waited {waited_ms} ms to fence {target.name} with a device that works"
             self._judge.accuse("N7", executor.name, what)
+
+    def _longest_wait_ms(self, executor: Machine) -> int:
+        if len(self._machines) != 2:
+            return COMMAND_MS_MAX
+        rulebook = self._judge.ledger.of_node(executor.name)
+        values = (rulebook.values(each.parameters) for each in rulebook.primitives.values())
+        lead_ms = BMC_DELAY_MS if any("pcmk_delay_base" in x for x in values) else DEFAULT_LEAD_MS
+        return lead_ms * (2 if "priority-fencing-delay" in rulebook.options else 1) + RETRY_MS
 
     def _ring_of(self, machine: Machine) -> object:
         return self._engine.nodes[machine.node_id].ring
