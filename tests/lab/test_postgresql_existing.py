@@ -24,6 +24,7 @@ pytestmark = [
 
 DATA = paf_guide.DATA
 ADD = f"paceline service add postgresql db --address {ADDRESS}/24"
+NO_DATABASES = "ipproto tcp dport 5432 prohibit"
 CREATE = f"""set -e
 rm -rf /etc/postgresql/{paf_guide.VERSION}
 install -d -o postgres -g postgres /var/lib/postgresql /etc/postgresql /run/postgresql
@@ -58,6 +59,17 @@ def succeed(node: Member, line: str) -> str:
     return node.shell(line, timeout_s=600).check().out
 
 
+def cut_replication(database: Database, primary: str, standby: Member) -> None:
+    """Without the rule, the standby would soon catch up over the second link."""
+    database.lab.cut(primary, standby.name, device="ens33")
+    run(standby, f"ip rule add {NO_DATABASES}")
+
+
+def heal_replication(database: Database, standby: Member) -> None:
+    database.lab.heal()
+    run(standby, f"ip rule del {NO_DATABASES}")
+
+
 def test_data_is_never_replaced_without_the_option(database: Database) -> None:
     node = database.lab.node("worker3")
     for options, advice in (
@@ -81,13 +93,13 @@ def test_existing_database_and_its_settings_reach_every_node(database: Database)
 
 
 def test_lone_stale_standby_is_not_promoted_until_the_other_returns(database: Database) -> None:
-    lab, stale = database.lab, database.lab.node("worker1")
-    lab.cut("worker2", "worker1", device="ens33")
+    stale = database.lab.node("worker1")
+    cut_replication(database, "worker2", stale)
     database.ask("insert into commits default values")
     succeed(stale, "pcs node standby worker3 --wait && pcs node standby worker2")
     wait_until_shown(stale, "not promoted: the latest commits may be only on worker2 or worker3")
     assert sql(stale, "select pg_is_in_recovery()") != "f\n"
-    lab.heal()
+    heal_replication(database, stale)
     succeed(stale, "pcs resource ban db-clone worker3 --promoted && pcs node unstandby worker3")
     assert wait_for("a primary", lambda: database.find_primary(1)) == "worker1"
     assert database.ask("select count(*) from commits") == "1"
@@ -99,13 +111,13 @@ def test_lone_stale_standby_is_not_promoted_until_the_other_returns(database: Da
 
 def test_accepted_loss_promotes_and_the_others_rejoin_by_command(database: Database) -> None:
     lab, stale = database.lab, database.lab.node("worker3")
-    lab.cut("worker1", "worker3", device="ens33")
+    cut_replication(database, "worker1", stale)
     database.ask("insert into commits default values")
     succeed(stale, "pcs node standby worker2 --wait && pcs node standby worker1")
     # After the network is healed, worker3 would catch up from a server that still runs.
     wait_for("worker1's stop", lambda: not run(lab.node("worker1"), "pgrep -x postgres || true"))
     wait_until_shown(stale, "--accept-data-loss")
-    lab.heal()
+    heal_replication(database, stale)
     succeed(stale, "paceline service switchover db worker3 --accept-data-loss")
     succeed(stale, "pcs node unstandby worker1 worker2")
     for name in ("worker1", "worker2"):
