@@ -44,6 +44,7 @@ ADDED_NAMES = (
     ("paceline.replica.events", "DeviceConnectionRead"),
 )
 """Effects that an earlier release never has, and their answers."""
+ADDED_CONSTANTS = (("paceline.model.agents.exit_status", "NOT_RUNNING", 7),)
 ADDED_FIELDS = (
     ("paceline.replica.effects", "ProbeNetwork", "is_for_clients", True),
     ("paceline.replica.effects", "KeepStanding", "connection", ""),
@@ -98,6 +99,8 @@ def _import_with_todays_world(release: Path) -> None:
     sys.path[:0] = map(str, (release / "src", release, CHECKOUT / "tests/sim/pair"))
     for module, name in ADDED_NAMES:
         vars(import_module(module)).setdefault(name, type(name, (), {}))
+    for module, name, number in ADDED_CONSTANTS:
+        vars(import_module(module)).setdefault(name, number)
     for module, name, field, value in ADDED_FIELDS:
         kind = getattr(import_module(module), name)
         if not hasattr(kind, field):
