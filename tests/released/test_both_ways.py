@@ -24,12 +24,16 @@ def is_within(found: object, written: object) -> bool:
 
 
 def without_new_questions(written: str, old: Release) -> str:
-    """Leave out calls and requests that the old release has not: it refuses them, and goes on."""
+    """Leave out calls and requests that the old release has not: it refuses them, and goes on.
+
+    Also the entry that is only sent when no old release is a member.
+    """
     known = {(x["kind"], x["class"]) for x in map(json.loads, old.run(WRITE).splitlines())}
     questions = ("request", "node request", "node answer")
     return "\n".join(
         json.dumps(sample)
         for sample in map(json.loads, written.splitlines())
+        if sample["class"] != "Rearmed"
         if sample["kind"] not in questions or (sample["kind"], sample["class"]) in known
     )
 

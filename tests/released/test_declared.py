@@ -8,8 +8,10 @@ from old_release import TODAY, Release
 
 SCRIPT = Path(__file__).with_name("declared.py")
 
-GONE: dict[str, str] = {}
-"""What is not taken any more, each with the reason; the changelog lists them."""
+GONE = dict.fromkeys(
+    ("PACELINE_LAB_LAUNCHERS", "PACELINE_LAUNCHER_TRIED"), "internal to the compiled launcher"
+)
+"""What is not taken any more, each with the reason. The changelog lists what the manual had."""
 
 
 @pytest.fixture(scope="module")

@@ -68,7 +68,7 @@ def test_step_that_cannot_apply_is_refused():
 def test_failed_check_of_the_log_refuses_the_change_and_is_found(monkeypatch):
     story = Story("pair", "calm", 1, KEEPS_ALL)
     daemons = [machine.daemon for machine in story.machines]
-    monkeypatch.setattr(apply_requests, "_advance_lineage", lambda *_, **__: "")
+    monkeypatch.setattr(apply_requests, "advance_lineage", lambda *_, **__: "")
     story.take("unmanage")
     assert "moves the lineage" in story.judge.violations[0].what
     assert story.clients.changes[-1].outcome is Outcome.REFUSED

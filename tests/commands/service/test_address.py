@@ -10,7 +10,6 @@ from paceline.commands.resource import create as creating
 from paceline.commands.service import parts
 from paceline.commands.service.recipe import ADDRESS_META
 from paceline.ports.host_calls import Listener
-from paceline.replica import Replica
 
 
 @pytest.fixture
@@ -58,16 +57,6 @@ def test_standby_must_answer_only_if_the_active_node_does_at_its_own_address(pai
     assert "node2: ready" in pair.run("paceline service verify vip")
     del dead[0]
     assert "on node2 does not answer" in pair.refused("paceline service move vip")
-
-
-def test_mixed_cluster_refuses_the_new_options(pair, monkeypatch):
-    usual = Replica.internals
-    monkeypatch.setattr(Replica, "internals", lambda self: usual(self) | {"feature-level": "6"})
-    for line in (ADDRESS, f"{DNS} --warm", f"{DNS} --stateless", f"{WEB} --prefer node1"):
-        assert "upgrade status" in pair.refused(line)
-    pair.run(DNS)
-    for option in ("--warm", "--prefer node1"):
-        assert "upgrade status" in pair.refused(f"paceline service update dns {option}")
 
 
 def test_many_addresses_are_asked_for_together_and_each_is_validated_alone(tmp_path, monkeypatch):

@@ -66,7 +66,7 @@ def test_site_that_is_served_only_by_name_is_checked_by_it(cluster):
 
 
 def test_ipv6_address_is_refused_for_a_server_that_listens_only_on_ipv4(cluster):
-    with_nginx(cluster, "listen 80;", 80, None)
+    with_nginx(cluster, "listen 80;", 80, lambda *_: "")
     for number, system in enumerate(map(cluster.system, NODES), start=1):
         system.addresses = (f"fd00::{number}/64",)
     line = "paceline service add web --server nginx --address fd00::30/64"
