@@ -1,1 +1,4 @@
-"""Running this node's actions, and reporting their results."""
+"""Running this node's actions, and reporting their results.
+
+Begin with `execution`.
+"""

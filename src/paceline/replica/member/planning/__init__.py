@@ -1,1 +1,4 @@
-"""When the coordinator plans, and which plans it may send."""
+"""When the coordinator plans, and which plans it may send.
+
+Begin with `coordinator`.
+"""

@@ -1,1 +1,4 @@
-"""The clients' requests, and their answers."""
+"""The clients' requests, and their answers.
+
+`pending_requests` holds them until `answering` can say what became of them.
+"""

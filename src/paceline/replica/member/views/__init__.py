@@ -1,1 +1,4 @@
-"""Who is in the view, and what this member may conclude about the others."""
+"""Who is in the view, and what this member may conclude about the others.
+
+Begin with `membership`.
+"""
