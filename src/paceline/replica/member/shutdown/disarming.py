@@ -69,6 +69,7 @@ class Disarming:
         self._group: tuple[MemberAddress, ...] = ()
         self._rearming_in = ""
         """The view in which this member's `Rearmed` is on its way. It takes no note meanwhile."""
+        self._unsent: Rearmed | None = None
 
     def find_entries(self, view: View, unmanaged_on: Container[NodeName]) -> tuple[NodeName, ...]:
         """Return the members that this one's `Left` must add to the set.
@@ -112,6 +113,7 @@ class Disarming:
             return
         elif self._log.is_open and len(view.nodes) > 1 and self._are_all_staying(view):
             self.has_note, self._rearming_in = False, view.id
+            self._unsent = Rearmed(view=view.id)
             self._outlet.want(Turn.REARM)
         elif self.is_acknowledged(view):
             self.has_note = True
@@ -122,4 +124,6 @@ class Disarming:
 
     def send_rearmed(self) -> None:
         """Remove this node's entry. This is a turn, so the note is already gone from /run."""
-        self._outlet.send(Rearmed(view=self._rearming_in))
+        entry, self._unsent = self._unsent, None
+        if entry is not None:
+            self._outlet.send(entry)
