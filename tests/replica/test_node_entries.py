@@ -219,6 +219,12 @@ def test_node_without_daemon_is_lost_when_its_corosync_goes_too(presence):
     assert ledger.presence("n2") == "lost"
 
 
+def test_node_whose_journal_lacks_its_leave_is_still_awaited():
+    ledger = Ledger()
+    assert not ledger.send(Left, "n2", node="n2")
+    assert (ledger.presence("n2"), ledger.state.core.value.electorate) == ("left", (1, 2, 3))
+
+
 def test_goodbye_counts_only_from_the_daemon_that_leaves():
     ledger = Ledger()
     ledger.set("n2", ping="1")
@@ -227,7 +233,7 @@ def test_goodbye_counts_only_from_the_daemon_that_leaves():
     assert ledger.send(Left, "n2", node="n2", incarnation=0) == "old-life"
     assert ledger.send(Left, "n2", node="stranger") == "old-life"
     assert ledger.presence("n2") == "present"
-    assert not ledger.send(Left, "n2", node="n2")
+    assert not ledger.send(Left, "n2", node="n2", witness_of=("n2",))
     assert ledger.told(NodeChanged) == [NodeChanged(node="n2", before="present", after="left")]
     assert ledger.told(NodeLeft) and ledger.told(EpochRaised)
     assert (ledger.attributes("n2"), ledger.flying(), ledger.state.core.value.electorate) == (
@@ -238,7 +244,7 @@ def test_goodbye_counts_only_from_the_daemon_that_leaves():
     ledger.plan(action(1, "monitor", "A", "n2"))
     assert not ledger.flying(), "it is still in the view, and runs nothing any more"
     for node in ("n3", "n1"):
-        ledger.send(Left, node, node=node)
+        ledger.send(Left, node, node=node, witness_of=(node,))
     assert ledger.state.core.value.electorate == (1,), "the last to leave has the newest copy"
 
 
