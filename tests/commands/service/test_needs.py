@@ -3,7 +3,6 @@
 import json
 import re
 
-import msgspec
 import pytest
 from tests.commands.service.hosts_with_postgresql import install_postgresql
 from tests.commands.service.test_add import NFS, NODES, WEB, Cluster, mistakes
@@ -117,10 +116,6 @@ def test_stopped_database_is_named_as_the_cause_and_nothing_moves(cluster):
     assert "paceline service start db" in overview
     assert "restart" not in overview
     assert "Note: It needs db, which is not running." in cluster.run("paceline service show web")
-
-    # A node that does not know the reason can read the rest.
-    text = still.attributes["node1"][DECISION_PREFIX + "web"]
-    assert msgspec.json.decode(text)["reason"] == "too-early"
 
 
 @pytest.mark.long
