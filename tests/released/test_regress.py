@@ -110,7 +110,8 @@ def test_only_accepted_stories_of_the_sample_are_worse_than_with_the_last_releas
 def test_release_that_lacks_a_part_is_refused_with_its_name(tmp_path, capsys):
     old_release("0db21573")
     assert regress(tmp_path, "--of", "0db21573", "--seeds", "1") == 2
-    assert "0db21573 lacks a part that today's world needs: " in capsys.readouterr().err
+    said = capsys.readouterr().err
+    assert re.search(r"0db21573 lacks a part that today's world needs: .*'paceline\.", said)
 
 
 @pytest.mark.long
