@@ -1,4 +1,4 @@
-"""Maintain the durable set of disarmed nodes, for which no watchdog and no sbd counts (ADR 14).
+"""Maintain the durable set of disarmed nodes, for which no watchdog and no sbd counts (ADR 28).
 
 A node that leaves resources running stops its watchdog and sbd, so waiting for its reset would
 prove nothing. The set names nodes and no resources, so an entry cannot become incomplete. It is

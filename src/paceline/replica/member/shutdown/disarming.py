@@ -1,4 +1,4 @@
-"""Decide whether a member that leaves resources running may disarm its watchdog and sbd (ADR 14).
+"""Decide whether a member that leaves resources running may disarm its watchdog and sbd (ADR 28).
 
 It may if it has the *note*: it has seen its entry in the set of disarmed nodes acknowledged
 (`log.disarmed`). Otherwise they stay armed, and reset the node. The note is kept in /run, because a
